@@ -28,9 +28,9 @@ internal sealed class ClusterTlsConfigurator
         {
             return new ClusterTlsConfigurator(new CertificateFileMonitor(
                 "cluster", files.Certificate, files.Key, files.Authority, TimeProvider.System, loaded =>
-                loaded.IsPeerTrusted(loaded.Certificate, usageOid: null)
-                    ? null
-                    : $"{files.Certificate} has expired or is not signed by the CA in {files.Authority}"));
+                    loaded.IsPeerTrusted(loaded.Certificate, usageOid: null)
+                        ? null
+                        : $"{files.Certificate} has expired or is not signed by the CA in {files.Authority}"));
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {

@@ -75,7 +75,6 @@ internal static class DevelopmentFileWriter
                 Tenant = p.Tenant,
                 Roles = p.Roles,
                 Issuer = settings.Issuer,
-                Audience =
-                settings.PrimaryAudience
+                Audience = settings.PrimaryAudience
             }, time));
 }

@@ -35,8 +35,8 @@ internal sealed class AiAgentSignInEndpoints(ApiSettings settings)
     /// <summary>Returns the <c>WWW-Authenticate</c> header value for a request without a valid token.</summary>
     public string GetChallengeHeader(HttpRequest request) =>
         settings.AiAgentClientIds.IsEmpty || !request.Path.StartsWithSegments(ResourcePath, StringComparison.Ordinal)
-        ? "Bearer"
-        : $"Bearer resource_metadata=\"{GetBaseUrl(request)}{MetadataPath}{ResourcePath}\", scope=\"{settings.AiAgentScope}\"";
+            ? "Bearer"
+            : $"Bearer resource_metadata=\"{GetBaseUrl(request)}{MetadataPath}{ResourcePath}\", scope=\"{settings.AiAgentScope}\"";
 
     private Task GetResourceMetadataAsync(HttpContext context) => settings.AiAgentClientIds.IsEmpty
         ? ProblemResponseWriter.WriteAsync(

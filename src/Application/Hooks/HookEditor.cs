@@ -25,8 +25,7 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
             return CreateValidationFailure("kind", "cannot be changed; delete the webhook and create it again, which gives it a new URL and secret");
         var hook = requested with
         {
-            HookId = before?.Hook.HookId
-            ?? RandomNumberGenerator.GetString(IdAlphabet, IdLength),
+            HookId = before?.Hook.HookId ?? RandomNumberGenerator.GetString(IdAlphabet, IdLength),
             Owner = author.Actor.Person
         };
         return secret is null && before is not null ? new(before with { Hook = hook }) : WithSecret(hook, secret);

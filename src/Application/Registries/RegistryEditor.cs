@@ -94,8 +94,8 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
 
     private EditResult<T>? CheckVersionConflict(string name, T? before, ChangeAuthor author) =>
         author.ExpectedVersion is { } expected && expected != (before?.Version ?? 0)
-        ? EditResult<T>.FromRefusal(ApiError.VersionConflict, FormatConflictMessage(name, before, expected))
-        : null;
+            ? EditResult<T>.FromRefusal(ApiError.VersionConflict, FormatConflictMessage(name, before, expected))
+            : null;
 
     private (RegistryChange<T>?, EditResult<T>) BuildSaveChange(
         T? before, EditResult<T> edit, Registry<T> registry, ChangeAuthor author, Func<T, AuditEntry> createAudit)

@@ -64,8 +64,8 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids
         return new()
         {
             View = useWorkers && !await IsOrchestrationEnabledAsync(tenant)
-            ? await CancelAfterBackoutAsync(view, startRequest.TraceId)
-            : view
+                ? await CancelAfterBackoutAsync(view, startRequest.TraceId)
+                : view
         };
     }
 

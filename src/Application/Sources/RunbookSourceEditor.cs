@@ -23,9 +23,9 @@ public sealed class RunbookSourceEditor(
     /// <summary>Adds or replaces a source. An existing source keeps its push webhook URL.</summary>
     public Task<EditResult<RunbookSource>> PutSourceAsync(RunbookSource requested, ChangeAuthor author) =>
         PutItemAsync(requested.Name, author, SourceAuditChange.PutAction, (before, registry) =>
-        requested.Credential is { } id && !credentials.GetItems(registry.Tenant).ContainsKey(id)
-            ? EditResult<RunbookSource>.FromRefusal(ApiError.UnknownCredential, $"Credential {id} was not found.")
-            : new(requested with { PushId = before?.PushId ?? RandomNumberGenerator.GetHexString(PushIdBytes, lowercase: true) }),
+            requested.Credential is { } id && !credentials.GetItems(registry.Tenant).ContainsKey(id)
+                ? EditResult<RunbookSource>.FromRefusal(ApiError.UnknownCredential, $"Credential {id} was not found.")
+                : new(requested with { PushId = before?.PushId ?? RandomNumberGenerator.GetHexString(PushIdBytes, lowercase: true) }),
         (before, after) => SourceAuditChange.FormatAuditDetail(before, after, author.Actor.Owner));
 
     /// <summary>Removes a source. Its runbooks remain and can be edited directly again.</summary>

@@ -17,8 +17,7 @@ internal sealed record ApiNameCompleter(string ListPath, string NameField, param
         "/api/v1/executions?limit=50&steps=false", "session_id", "runbook_id", "ticket_id", "state");
     private static readonly ApiNameCompleter SessionsAwaitingApproval = Sessions with
     {
-        ListPath = Sessions.ListPath
-        + "&state=waiting_for_approval"
+        ListPath = Sessions.ListPath + "&state=waiting_for_approval"
     };
 
     /// <summary>The completers, keyed by the argument, option or command name that appears in the help text.</summary>

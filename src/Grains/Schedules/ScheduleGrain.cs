@@ -187,13 +187,13 @@ internal sealed partial class ScheduleGrain(
 
     private static ScheduleReply? CheckVersionConflict(StoredSchedule? current, long? expectedVersion) =>
         expectedVersion is null || expectedVersion == (current?.Schedule.Version ?? 0)
-        ? null
-        : CreateRefusedReply(ApiError.VersionConflict, (expectedVersion, current) switch
-        {
-            (0, _) => "A schedule with this name already exists.",
-            (_, null) => "The schedule was deleted.",
-            _ => $"The schedule was changed by {current.Schedule.UpdatedBy}. Reload it and try again.",
-        });
+            ? null
+            : CreateRefusedReply(ApiError.VersionConflict, (expectedVersion, current) switch
+            {
+                (0, _) => "A schedule with this name already exists.",
+                (_, null) => "The schedule was deleted.",
+                _ => $"The schedule was changed by {current.Schedule.UpdatedBy}. Reload it and try again.",
+            });
 
     private DateTimeOffset GetTruncatedUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
 

@@ -95,9 +95,9 @@ internal sealed partial class WorkerEndpointGrain(
     public Task<EndpointReply<byte[]>> LoadFileAsync(SessionId session, string sha256) =>
         HandleWorkerCallAsync<byte[]>(
             sha256 is not null && InputFile.IsValidDigest(sha256) ? null : "sha256 must be a SHA-256 digest in lowercase hex", async worker =>
-            await files.LoadInputFileAsync(worker.Client, session, sha256!, worker.Closed) is { } content
-                ? new(content)
-                : new(null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker, or has no such file.")));
+                await files.LoadInputFileAsync(worker.Client, session, sha256!, worker.Closed) is { } content
+                    ? new(content)
+                    : new(null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker, or has no such file.")));
 
     public Task<EndpointReply<(long Bytes, string Limit)>> GetArtifactSizeLimitAsync(SessionId session) =>
         HandleWorkerCallAsync<(long Bytes, string Limit)>(null, async worker =>
@@ -115,8 +115,8 @@ internal sealed partial class WorkerEndpointGrain(
 
     public Task<EndpointReply<bool>> DrainAsync() =>
         HandleWorkerCallAsync<bool>(null, async worker => await worker.Client.WorkerGrain.GetWorkerViewAsync() is null
-        ? new(false, NotRegisteredRefusal)
-        : new(true, (await worker.Client.WorkerGrain.DrainAsync(worker.Identity.Actor, "requested by the worker")).Refusal));
+            ? new(false, NotRegisteredRefusal)
+            : new(true, (await worker.Client.WorkerGrain.DrainAsync(worker.Identity.Actor, "requested by the worker")).Refusal));
 
     public Task<EndpointReply<bool>> UnregisterAsync() => HandleWorkerCallAsync<bool>(null, async worker =>
     {

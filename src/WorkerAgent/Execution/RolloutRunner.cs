@@ -94,7 +94,7 @@ internal sealed class RolloutRunner(
     private async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnHostBatchAsync(
         ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken) =>
         await driftChecker.CheckForDriftAsync(hosts, recordStart, cancellationToken)
-        ?? await commands.RunOnMultipleHostsAsync(step, hosts, recordStart, observer.WaitForLeaseAsync, pump, cancellationToken);
+            ?? await commands.RunOnMultipleHostsAsync(step, hosts, recordStart, observer.WaitForLeaseAsync, pump, cancellationToken);
 
     private static async Task<StepExecutionResult> GetHostResultAsync(
         Task<IReadOnlyDictionary<string, StepExecutionResult>> batchTask, PlannedHost host) => (await batchTask)[host.Name];

@@ -37,8 +37,8 @@ internal static partial class WorkerCertificateLoader
 
     private static string? ValidateWorkerName(LoadedCertificate loaded, WorkerProcessSettings settings) =>
         WorkerCertificateSubject.FromCertificate(loaded.Certificate)?.WorkerId == settings.Options.Name
-        ? null
-        : $"the certificate {settings.CertificatePath} is for {loaded.Certificate.Subject}, not for a worker named {settings.Options.Name}";
+            ? null
+            : $"the certificate {settings.CertificatePath} is for {loaded.Certificate.Subject}, not for a worker named {settings.Options.Name}";
 
     private static void LogCertificateUpdate(ILogger log, CertificateNotification update)
     {

@@ -160,7 +160,7 @@ internal sealed class SandboxedProcess : ICommandProcess
         return exitStatus with
         {
             OngoingOperation = AttachedServices.OfType<SystemctlBroker>().Select(broker => broker.OngoingOperation)
-            .FirstOrDefault(job => job is not null)
+                .FirstOrDefault(job => job is not null)
         };
     }
 

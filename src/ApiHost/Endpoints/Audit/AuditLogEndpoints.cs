@@ -37,8 +37,7 @@ internal sealed class AuditLogEndpoints(IAuditSearch auditSearch)
             new RouteDoc($"Export up to {AuditCsvExporter.MaxRows:N0} audit log entries as CSV")
             {
                 ResponseMediaType = "text/csv",
-                QueryParameters =
-                FilterParameters
+                QueryParameters = FilterParameters
             }
         );
     }

@@ -41,8 +41,7 @@ internal sealed class CredentialEndpoints(
     {
         group.MapGet("", ListCredentialsAsync, new RouteDoc("List credentials without their values, one row per environment")
         {
-            ResponseType =
-            typeof(Page<Credential>),
+            ResponseType = typeof(Page<Credential>),
             QueryParameters = QueryParameterDoc.PagingParameters
         });
         group.MapGet(

@@ -13,8 +13,7 @@ internal sealed class FeatureFlagEndpoints(IGrainFactory grains)
         var group = routes.MapGroup("/api/v1/feature-flags").RequireAuthorization(AccessPolicies.Read);
         group.MapGet("", ListFeatureFlagsAsync, new RouteDoc("List the tenant's effective feature flags")
         {
-            ResponseType =
-            typeof(Page<FeatureFlagView>),
+            ResponseType = typeof(Page<FeatureFlagView>),
             QueryParameters = QueryParameterDoc.PagingParameters
         });
         group

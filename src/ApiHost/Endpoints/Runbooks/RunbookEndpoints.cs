@@ -108,8 +108,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             var pageQuery = new RunbookQuery
             {
                 After = PaginationHelper.DecodeCursor(cursor),
-                Limit = limit
-                + 1,
+                Limit = limit + 1,
                 Text = text,
                 Retired = retired,
                 Ids = ids

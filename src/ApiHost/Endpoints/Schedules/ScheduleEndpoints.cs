@@ -139,8 +139,8 @@ internal sealed class ScheduleEndpoints(
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, stored) with
         {
             Anchor = stored?.Every == schedule.Every
-            ? stored?.Anchor ?? now
-            : now
+                ? stored?.Anchor ?? now
+                : now
         };
         var times = ScheduleRules.ValidateSchedule(actor.Tenant, schedule, now, body.Fail);
         var problems = await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);

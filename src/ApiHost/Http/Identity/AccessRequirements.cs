@@ -20,6 +20,6 @@ internal sealed class AccessDeniedReason(IAuthorizationHandler handler, ApiError
     /// <summary>Returns the error for a failed authorization. A policy that gives no reason results in a generic error.</summary>
     public static Refusal ToRefusal(AuthorizationFailure? failure) =>
         failure?.FailureReasons.OfType<AccessDeniedReason>().FirstOrDefault() is { } denial
-        ? Refusal.Create(denial.Code, denial.Message)
-        : Refusal.Create(ApiError.Forbidden, "Access to this endpoint is not allowed.");
+            ? Refusal.Create(denial.Code, denial.Message)
+            : Refusal.Create(ApiError.Forbidden, "Access to this endpoint is not allowed.");
 }

@@ -42,8 +42,8 @@ internal sealed class AccountTokenValidator(IAccountDirectory directory, Request
     /// </summary>
     public TokenValidationError? GetAiAgentStopError(Actor actor) =>
         ServiceAccountRules.CheckAiAgentsAllowed(directory.GetAiAgentStop(actor.Tenant)) is { } refusal
-        ? new("account", refusal.Detail) { Code = ApiError.FromWire(refusal.Code), Account = actor }
-        : null;
+            ? new("account", refusal.Detail) { Code = ApiError.FromWire(refusal.Code), Account = actor }
+            : null;
 
     private TokenValidationError? CheckTokenAndAccountStatus(TokenHolder holder)
     {

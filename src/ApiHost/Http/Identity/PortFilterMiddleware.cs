@@ -8,8 +8,8 @@ internal sealed class PortFilterMiddleware(RequestDelegate next)
 {
     public Task InvokeAsync(HttpContext context) =>
         context.GetEndpoint() is null || IsWorkerPath(context.Request.Path) != WorkerPortListener.IsWorkerPortRequest(context)
-        ? ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "No endpoint exists at this URL.")
-        : next(context);
+            ? ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "No endpoint exists at this URL.")
+            : next(context);
 
     private static bool IsWorkerPath(PathString path) =>
         path.StartsWithSegments("/api/v1/agent", StringComparison.Ordinal) || path.StartsWithSegments("/ws/agents", StringComparison.Ordinal);

@@ -77,12 +77,12 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
 
     private static MemberConstraints<StepOutputFrame> BuildOutputConstraints() =>
         BuildStepConstraints<StepOutputFrame>(f => f.StepNumber, f => f.Attempt)
-        .AddNumber("stream_seq", f => f.StreamSeq, 1)
-        .AddAllowedValues("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts")
-        .AddUtf8Text("data", f => f.Data, MaxDataBytes)
-        .AddText("host", f => f.Host, 1, MaxIdLength)
-        .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
-        .AddConditionalList("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
+            .AddNumber("stream_seq", f => f.StreamSeq, 1)
+            .AddAllowedValues("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts")
+            .AddUtf8Text("data", f => f.Data, MaxDataBytes)
+            .AddText("host", f => f.Host, 1, MaxIdLength)
+            .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
+            .AddConditionalList("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
 
     private static MemberConstraints<HostProgress> BuildHostConstraints() => new MemberConstraints<HostProgress>()
         .AddTextWithoutNul("host", h => h.Host, 1, MaxIdLength, isRequired: true)
@@ -105,16 +105,16 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
 
     private static MemberConstraints<StepResultFrame> BuildResultConstraints() =>
         BuildStepConstraints<StepResultFrame>(f => f.StepNumber, f => f.Attempt)
-        .ExcludeEnumValue("status", f => f.Status == StepOutcome.NotRun, "not_run")
-        .AddText("stdout", f => f.Stdout, 0, MaxTailLength)
-        .AddText("stderr", f => f.Stderr, 0, MaxTailLength)
-        .AddNumber("execution_ms", f => f.ExecutionMs, 0)
-        .AddText("sandbox_profile", f => f.SandboxProfile, 0, MaxIdLength)
-        .AddTextList("credential_ids", f => f.CredentialIds, MaxChecks, MaxIdLength)
-        .AddText("detail", f => f.Detail, 0, MaxTextLength)
-        .AddNumber("last_stream_seq", f => f.LastStreamSeq, 0)
-        .AddObjectList("redactions", f => f.Redactions ?? [], MaxRules, BuildRedactionHitConstraints())
-        .AddObjectList("outputs", f => f.Outputs, MaxChecks, BuildNamedValueConstraints(MaxTailLength))
-        .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
-        .AddObjectList("kept_files", f => f.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints());
+            .ExcludeEnumValue("status", f => f.Status == StepOutcome.NotRun, "not_run")
+            .AddText("stdout", f => f.Stdout, 0, MaxTailLength)
+            .AddText("stderr", f => f.Stderr, 0, MaxTailLength)
+            .AddNumber("execution_ms", f => f.ExecutionMs, 0)
+            .AddText("sandbox_profile", f => f.SandboxProfile, 0, MaxIdLength)
+            .AddTextList("credential_ids", f => f.CredentialIds, MaxChecks, MaxIdLength)
+            .AddText("detail", f => f.Detail, 0, MaxTextLength)
+            .AddNumber("last_stream_seq", f => f.LastStreamSeq, 0)
+            .AddObjectList("redactions", f => f.Redactions ?? [], MaxRules, BuildRedactionHitConstraints())
+            .AddObjectList("outputs", f => f.Outputs, MaxChecks, BuildNamedValueConstraints(MaxTailLength))
+            .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
+            .AddObjectList("kept_files", f => f.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints());
 }

@@ -23,7 +23,7 @@ internal sealed class LocalInstallation(CliContext context, LocalInstanceSetting
         new("API", [.. DotnetRuntimeLocator.BuildLaunchCommand(programs.ApiHost), .. GetConfigArguments()], GetStderrFilePath("api"))
         {
             Variables = GetCommonVariables().Append(new("CAVRA_API_PORT", ToInvariantString(_apiPort)))
-            .Append(new("CAVRA_AGENT_PORT", ToInvariantString(_workerPort))).ToDictionary(),
+                .Append(new("CAVRA_AGENT_PORT", ToInvariantString(_workerPort))).ToDictionary(),
         };
 
     /// <summary>Configures a worker that connects over WebSocket.</summary>

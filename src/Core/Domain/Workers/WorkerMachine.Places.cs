@@ -172,8 +172,8 @@ internal static partial class WorkerMachine
     /// </summary>
     public static DateTimeOffset? GetFailoverTime(WorkerStatus status, WorkerTimingOptions timing) =>
         status.Slots.Count == 0 || status.IsLossAnnounced
-        ? null
-        : GetEarlierTime(GetHeartbeatDeadline(status, timing), status.GraceEndsAt ?? GetChannelDeadline(status, timing) + timing.FailoverGrace);
+            ? null
+            : GetEarlierTime(GetHeartbeatDeadline(status, timing), status.GraceEndsAt ?? GetChannelDeadline(status, timing) + timing.FailoverGrace);
 
     private static DateTimeOffset? GetHeartbeatDeadline(WorkerStatus status, WorkerTimingOptions timing) =>
         status is { Registered: true, IsSilent: false } ? status.LastSeenAt + timing.OfflineTimeout : null;

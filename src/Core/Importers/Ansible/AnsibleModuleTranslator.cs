@@ -162,8 +162,7 @@ internal static class AnsibleModuleTranslator
         {
             "GET" => bodyText is null ? "L" : "L -X GET",
             "HEAD" => "L --head",
-            _ =>
-            $" -X {QuoteWord(requestedMethod)}"
+            _ => $" -X {QuoteWord(requestedMethod)}"
         };
         var headers = string.Concat(arguments.ConsumeMap("headers").Select(h => $" -H {QuoteWord($"{h.Name}: {h.Value}")}"));
         var body = bodyText is null ? "" : $" --data-raw {QuoteWord(bodyText)}";

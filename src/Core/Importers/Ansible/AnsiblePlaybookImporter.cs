@@ -142,8 +142,8 @@ internal static class AnsiblePlaybookImporter
     /// <summary>Returns a rollout that continues after a host fails, as Ansible does, unless the play sets a failure threshold.</summary>
     internal static DraftRollout? WithContinueOnFailure(string? hosts, DraftRollout? rollout) =>
         DraftStep.CanMatchMultipleHosts(hosts) && rollout?.StopAfter is null
-        ? (rollout ?? new DraftRollout()) with { StopAfter = "100%" }
-        : rollout;
+            ? (rollout ?? new DraftRollout()) with { StopAfter = "100%" }
+            : rollout;
 
     private static DraftRollout? ReadRollout(RawMap play, RunbookDraft draft)
     {

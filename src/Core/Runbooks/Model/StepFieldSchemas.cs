@@ -56,8 +56,8 @@ internal static class StepFieldSchemas
         new()
         {
             Argv = reader.GetStringList("command") is { IsEmpty: false } argv
-            ? argv
-            : [reader.GetString("command") ?? ""],
+                ? argv
+                : [reader.GetString("command") ?? ""],
             Shell = reader.GetBoolean("shell")
         };
 

@@ -76,5 +76,5 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
 
     public static IReadOnlyDictionary<string, StepFolder> GetStoredFoldersByPath(Runbook runbook) =>
         runbook.EnumerateAllSteps().Select(s => s.Step.Folder).OfType<StepFolder>()
-        .Where(f => f.Sha256 is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, StringComparer.Ordinal);
+            .Where(f => f.Sha256 is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, StringComparer.Ordinal);
 }

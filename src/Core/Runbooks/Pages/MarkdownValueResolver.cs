@@ -80,8 +80,8 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     /// <summary>Replaces each placeholder with a template for an input or a prompted value.</summary>
     public string ConvertPlaceholders(string text) => PlaceholderRegex().Replace(text, placeholder =>
         GetPlaceholderName(placeholder) is var name && _promptedValues.TryGetValue(name, out var known) && !_inputs.Contains(name)
-        ? $"{{{{steps.{known.Step}.{name}}}}}"
-        : $"{{{{inputs.{name}}}}}");
+            ? $"{{{{steps.{known.Step}.{name}}}}}"
+            : $"{{{{inputs.{name}}}}}");
 
     /// <summary>Returns the names of the variables that a script assigns.</summary>
     public static IReadOnlyList<string> GetAssignedVariables(string script) =>

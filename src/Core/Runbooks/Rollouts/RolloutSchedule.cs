@@ -52,8 +52,7 @@ public sealed record RolloutSchedule
         {
             FinishedCount = FinishedCount + 1,
             FailedCount = failed,
-            IsStopped = IsStopped || stopRollout || isCanaryFailure
-            || failed >= Rollout.StopAfter
+            IsStopped = IsStopped || stopRollout || isCanaryFailure || failed >= Rollout.StopAfter
         };
     }
 

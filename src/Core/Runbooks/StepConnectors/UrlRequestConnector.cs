@@ -61,9 +61,9 @@ public abstract class UrlRequestConnector : RemoteClientConnector
     /// <inheritdoc/>
     public override string? ValidateInputValues(StepCommand template, IReadOnlyDictionary<string, string> inputs) =>
         template.Argv.Length > UrlArgumentIndex
-        ? CommandUrlValidator.ValidatePathValues(
-            template.Argv[UrlArgumentIndex], PercentEncodeValues(inputs), allowEmptyLastSegment: template.Argv[0] is "GET" or "HEAD")
-        : null;
+            ? CommandUrlValidator.ValidatePathValues(
+                template.Argv[UrlArgumentIndex], PercentEncodeValues(inputs), allowEmptyLastSegment: template.Argv[0] is "GET" or "HEAD")
+            : null;
 
     private static Dictionary<string, string> PercentEncodeValues(IReadOnlyDictionary<string, string> inputs) =>
         inputs.ToDictionary(i => i.Key, i => Uri.EscapeDataString(i.Value), StringComparer.Ordinal);

@@ -88,8 +88,8 @@ public static class EvidenceVerifier
         return result with
         {
             Verdict = findings.Count == 0
-            ? result.Verdict
-            : EvidenceVerdict.Tampered,
+                ? result.Verdict
+                : EvidenceVerdict.Tampered,
             Findings = [.. findings],
             Notes = [.. notes]
         };

@@ -100,8 +100,8 @@ public sealed record NotificationRequest(byte[] Body, ImmutableArray<KeyValuePai
             Url = SubstituteRecordId(Url!),
             Search = null,
             DuplicateCheck = DuplicateCheck is null
-            ? null
-            : DuplicateCheck with { Url = SubstituteRecordId(DuplicateCheck.Url) }
+                ? null
+                : DuplicateCheck with { Url = SubstituteRecordId(DuplicateCheck.Url) }
         };
     }
 }

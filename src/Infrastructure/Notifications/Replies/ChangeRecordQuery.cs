@@ -59,9 +59,9 @@ internal static class ChangeRecordQuery
 
     private static ChangeRecord CreateRecord(NotificationProviderSettings settings, JsonElement fields, string? state, string? obstacle) =>
         obstacle is null
-        ? new(true, IsApprovedState(settings, state), ParseInstant(GetText(fields, settings.ChangeWindowFields[0])),
-            ParseWindowEnd(GetText(fields, settings.ChangeWindowFields[1])))
-        : new(true, false, null, null) { BlockingReason = obstacle };
+            ? new(true, IsApprovedState(settings, state), ParseInstant(GetText(fields, settings.ChangeWindowFields[0])),
+                ParseWindowEnd(GetText(fields, settings.ChangeWindowFields[1])))
+            : new(true, false, null, null) { BlockingReason = obstacle };
 
     private static bool IsApprovedState(NotificationProviderSettings settings, string? state) =>
         settings.ApprovedStates.Contains(state ?? "", StringComparer.OrdinalIgnoreCase);

@@ -73,8 +73,7 @@ internal static class SessionEventSerializer
                 OccurredAt = stored.CreatedAt,
                 CausedBy = stored.Actor,
                 Step = stored.StepNumber,
-                AssignedWorker =
-                stored.WorkerId
+                AssignedWorker = stored.WorkerId
             };
         }
         catch (JsonException e)

@@ -10,8 +10,7 @@ internal static partial class SessionFold
         if (e is { AssignmentId: null, Targets: not null })
             return session with
             {
-                TargetsWaitSince = session.TargetsWaitSince
-                ?? e.OccurredAt,
+                TargetsWaitSince = session.TargetsWaitSince ?? e.OccurredAt,
                 TargetsWaitUntil = e.WaitUntil,
                 TargetsWaitFor = e.Detail
             };
@@ -106,8 +105,8 @@ internal static partial class SessionFold
             Unsettled = MayReceiveLateResult(e) ? session.Run?.Key : null,
             Settled = MayReceiveLateResult(e) || session.Run is null ? s.Settled : s.Settled.Add(session.Run.Key),
             Hosts = MayReceiveLateResult(e)
-            ? StepHostFold.MarkHostsUnknown(s.Hosts, session.Plan.Steps[s.Number - 1], reason)
-            : StepHostFold.FailRunningHosts(s.Hosts, reason),
+                ? StepHostFold.MarkHostsUnknown(s.Hosts, session.Plan.Steps[s.Number - 1], reason)
+                : StepHostFold.FailRunningHosts(s.Hosts, reason),
         }) with
         { Run = null, Orphans = SessionTargetRules.GetUpdatedOrphans(session, MayReceiveLateResult(e), e.OccurredAt) };
 

@@ -73,8 +73,8 @@ internal static class StepHostFold
 
     public static List<string> GetUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
         step.Hosts.IsDefaultOrEmpty
-        ? []
-        : [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is null or { State: StepState.Pending })];
+            ? []
+            : [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is null or { State: StepState.Pending })];
 
     /// <summary>Lists the hosts on which the step has not started, or returns null if there are none.</summary>
     public static string? DescribeUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>

@@ -41,8 +41,8 @@ public sealed class HostConnector : StepConnector
     /// </summary>
     public override ConnectorFailure? ClassifyFailure(ConnectorCall call, ConnectorExitResult exit) =>
         exit.UnfinishedWork is { } job && exit.ExitCode != 0
-        ? new(StepOutcome.Unknown, exit.ReasonWhenUnknown, $"{job} did not finish; the service manager is still running it")
-        : null;
+            ? new(StepOutcome.Unknown, exit.ReasonWhenUnknown, $"{job} did not finish; the service manager is still running it")
+            : null;
 
     /// <inheritdoc/>
     internal override IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)

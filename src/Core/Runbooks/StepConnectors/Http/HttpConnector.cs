@@ -41,7 +41,7 @@ public sealed class HttpConnector : UrlRequestConnector
         // Many servers honor method override headers, so a GET with such a header is not read-only.
         var method =
             call.Headers.Where(h => h.Name.Replace('_', '-').ToUpperInvariant() is "X-HTTP-METHOD-OVERRIDE" or "X-HTTP-METHOD" or "X-METHOD-OVERRIDE")
-            .Select(h => h.Value.ToUpperInvariant()).FirstOrDefault(m => call.IsReadOnly && m is not ("GET" or "HEAD")) ?? call.Method;
+                .Select(h => h.Value.ToUpperInvariant()).FirstOrDefault(m => call.IsReadOnly && m is not ("GET" or "HEAD")) ?? call.Method;
         return new StepCommand { Argv = ["curl", "--request", method, .. body, call.Url.OriginalString] };
     }
 

@@ -78,9 +78,9 @@ public static class ReadOnlySqlClientRewriter
 
     private static int CountAppliedEdits(StepCommand command, CommandInsertion edit) =>
         FindSqlClientCalls(command).Where(call => call.Program == edit.Program).Sum(call =>
-        edit.Sql is null
-            ? call.Arguments.Take(1).Count(argument => argument.Text == edit.Text)
-            : SqlArgumentExtractor.FindSqlTexts(call.Program, call.Arguments).Count(sql => sql.Text == edit.Text + edit.Sql));
+            edit.Sql is null
+                ? call.Arguments.Take(1).Count(argument => argument.Text == edit.Text)
+                : SqlArgumentExtractor.FindSqlTexts(call.Program, call.Arguments).Count(sql => sql.Text == edit.Text + edit.Sql));
 
     /// <summary>Returns the offsets of the anchor from last to first, so that an insertion does not shift the remaining offsets.</summary>
     private static IEnumerable<int> FindAnchors(string text, string anchor) =>
