@@ -31,7 +31,9 @@ using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.Application;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Silo.Retention;
+using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -59,6 +61,7 @@ internal static class ApiFeatureExtensions
         .AddChangeEndpoints()
         .AddHostCaEndpoints()
         .AddCredentialEndpoints()
+        .AddSingleton<IWorkerCertificateMonitor, CertificateExpiryMonitor>()
         .AddWorkerPortEndpoints()
         .AddHostedService<SampleRunbookStartupService>()
         .AddStepEngine();

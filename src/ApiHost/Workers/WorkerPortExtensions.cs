@@ -1,7 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Workers.Polling;
 using Cavra.Actors.Application.Workers;
-using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
@@ -9,7 +8,6 @@ namespace Cavra.Actors.ApiHost.Workers;
 internal static class WorkerPortExtensions
 {
     public static IServiceCollection AddWorkerPortEndpoints(this IServiceCollection services) => services
-        .AddSingleton<IWorkerCertificateMonitor, CertificateExpiryMonitor>()
         .AddSingleton<WorkerCredentialEndpoints>()
         .AddSingleton<WorkerGrainClientFactory>()
         .AddSingleton<WorkerRegistrationEndpoints>()

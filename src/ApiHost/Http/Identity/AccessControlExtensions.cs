@@ -1,7 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.Application.Clock;
-using Cavra.Actors.Silo.Hosting;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 
@@ -32,8 +31,8 @@ internal static class AccessControlExtensions
     // Validate tokens against the wall clock, which issuers use to set expiry times. Deadlines use the monotonic clock instead.
     private static void AddTokenValidation(this IServiceCollection services, ApiSettings settings) => services
         .AddSingleton(s => new JwksKeyCache(
-            settings.Jwks ?? settings.Data.JwksFile, s.CreateHttpClient(nameof(JwksKeyCache)), GetWallClock(s),
-            s.GetRequiredService<ILogger<JwksKeyCache>>()))
+            settings.Jwks ?? settings.Data.JwksFile, s.GetRequiredService<IHttpClientFactory>().CreateClient(nameof(JwksKeyCache)),
+            GetWallClock(s), s.GetRequiredService<ILogger<JwksKeyCache>>()))
         .AddSingleton(s => new TokenClaimsValidator(settings.Issuer, settings.Audiences, settings.Claims, GetWallClock(s), settings.AiAgentClientIds))
         .AddSingleton<JwtVerifier>()
         .AddSingleton<AccountTokenValidator>()

@@ -3,7 +3,7 @@
 # the command's environment as it is. The caller sets cavra_account, cavra_keep (an option or empty) and, if there is one, cavra_password, and
 # defines cavra_enter, which changes to the command's folder.
 #
-# Login certificates contain a hash of this code without its comment lines. See ApprovedScript before you change it.
+# Login certificates contain a hash of this code without its comment lines. See CertificateScriptBuilder before you change it.
 
 # No process can change to this folder. With it, sudo-rs makes all its checks and then stops with a message that names the folder.
 cavra_nowhere=/dev/null/cavra-probe
