@@ -30,15 +30,21 @@ public sealed class AgentClientTests
         _ = client.WorkerGrain;
         await client.ReportFramesAsync(new SessionId(7), []);
 
-        asked.ShouldBe(["IAgentPort worker-a", "IExecutionSession 7", "Report as worker-a"]);
+        asked.ShouldBe(["IAgentPort worker-a", "IExecutionSession 7", "ReportFramesAsync as worker-a"]);
         // All that it has: whoever adds a way decides what every worker may do.
         typeof(WorkerGrainClient)
             .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly)
             .Select(m => m.Name)
             .Order(StringComparer.Ordinal)
-            .ShouldBe(["Refer", "Release", "Report", "TenantOfFile", "TenantOfKept", "get_Port", "get_Worker"]);
+            .ShouldBe([
+                "CreateChannelReference", "DeleteChannelReference", "FindTenantForArtifactsAsync", "FindTenantForInputFileAsync", "ReportFramesAsync",
+                "get_Worker", "get_WorkerGrain",
+            ]);
         typeof(IAgentPort).GetMethods().Select(m => m.Name).Order(StringComparer.Ordinal)
-            .ShouldBe(["ChannelAlive", "CloseChannel", "Drain", "Heartbeat", "OpenChannel", "Register", "Unregister", "View"]);
+            .ShouldBe([
+                "CloseChannelAsync", "DrainAsync", "GetWorkerViewAsync", "OpenChannelAsync", "RecordChannelPongAsync", "RecordHeartbeatAsync",
+                "RegisterWorkerAsync", "UnregisterAsync",
+            ]);
     }
 
     [Fact]
@@ -56,6 +62,6 @@ public sealed class AgentClientTests
                 )
             );
 
-        naming.Select(Path.GetFileName).ShouldBe(["AgentClient.cs"]);
+        naming.Select(Path.GetFileName).ShouldBe(["WorkerGrainClient.cs"]);
     }
 }

@@ -76,7 +76,7 @@ public sealed class AssuranceErrorTests(AssuranceHost host) : IClassFixture<Assu
         "/acknowledgements/audit-delivery/worker-health-alerts/x/acknowledgements",
         """{"provider":"slack","acknowledged_by":"rm"}""",
         404,
-        "health state"
+        "health report"
     )]
     [InlineData(
         "/acknowledgements/audit-delivery/retry-plans/x/acknowledgements",

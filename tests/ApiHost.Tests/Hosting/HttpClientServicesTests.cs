@@ -10,12 +10,12 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 public sealed class HttpClientServicesTests(ApiFixture fixture)
 {
     [Theory]
-    [InlineData("KeyRing", true, true)]
+    [InlineData("JwksKeyCache", true, true)]
     [InlineData("HostSourceReader", false, true)]
-    [InlineData("ObjectArchive", false, false)]
-    [InlineData("PagerDutySchedules", false, false)]
+    [InlineData("S3EvidenceArchive", false, false)]
+    [InlineData("PagerDutyScheduleClient", false, false)]
     [InlineData("NotificationSender", false, false)]
-    [InlineData("AssuranceConnectors", false, false)]
+    [InlineData("AssuranceNotificationSender", false, false)]
     [InlineData("ChangeRecordReader", false, false)]
     [InlineData("a library's client", true, true)]
     public void NamedClient_HasItsTransportSettings_AndNoLoggingHandler(string name, bool followsRedirects, bool usesProxy)
@@ -28,9 +28,9 @@ public sealed class HttpClientServicesTests(ApiFixture fixture)
     }
 
     [Theory]
-    [InlineData("PagerDutySchedules")]
+    [InlineData("PagerDutyScheduleClient")]
     [InlineData("NotificationSender")]
-    [InlineData("AssuranceConnectors")]
+    [InlineData("AssuranceNotificationSender")]
     [InlineData("ChangeRecordReader")]
     public async Task GuardedClient_RefusesAPrivateAddressThatIsNotAllowed(string name)
     {

@@ -34,8 +34,8 @@ public class DesignTests
     public void Endpoints_DoNotWriteDomainStateThemselves() =>
         SourceTree.Mentions(
             SourceTree.Files("src/ApiHost/Endpoints"),
-            "ICredentialStore", "SealedValues ", "ICheckpoints", "SignedZip", "proposals.Add(", "proposals.Decide(", "comments.Add(",
-            "investigations.Add(", "investigations.Change(", "store.Hold(", "store.Lift(").ShouldBeEmpty();
+            "ICredentialStore", "SealedValueService ", "ICheckpointWriter", "SignedZipWriter", ".TryAddAsync(", ".TrySaveDecisionAsync(",
+            ".TryUpdateAsync(", ".TryPlaceLegalHoldAsync(", ".TryLiftLegalHoldAsync(").ShouldBeEmpty();
 
     private static XDocument Load(string file) => XDocument.Load(Path.Combine(SourceTree.Root, file));
 }

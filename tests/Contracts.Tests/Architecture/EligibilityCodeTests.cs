@@ -12,5 +12,6 @@ public class EligibilityCodeTests
     public void Quorums_AreJudgedInPolicyOnly() =>
         SourceTree.Mentions(
             SourceTree.Files("src").Where(f => !Homes.Any(home => f.StartsWith(home, StringComparison.Ordinal))),
-            "QuorumJudge.Advances", "QuorumJudge.Counts", "QuorumJudge.IsMet", "QuorumJudge.Eligible").ShouldBeEmpty("ask Eligibility");
+            "QuorumEvaluator.CanAdvanceQuorum", "QuorumEvaluator.HasQualifyingRole", "QuorumEvaluator.IsMet", "QuorumEvaluator.GetEligibleApprovers")
+            .ShouldBeEmpty("use ApprovalEligibilityEvaluator");
 }

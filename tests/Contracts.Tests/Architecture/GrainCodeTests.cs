@@ -9,7 +9,7 @@ public class GrainCodeTests
     private static readonly IReadOnlyList<string> GrainCode =
     [
         .. Projects.SelectMany(project => SourceTree.Files($"src/{project}")).Except(["src/Application/Policy/PolicyTrialRunner.cs"])
-            .Where(file => !file.StartsWith("src/Application/Workers/AgentLink", StringComparison.Ordinal)),
+            .Where(file => !file.StartsWith("src/Application/Workers/WorkerChannelLink", StringComparison.Ordinal)),
     ];
 
     [Fact]

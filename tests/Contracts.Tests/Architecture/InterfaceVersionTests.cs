@@ -1,3 +1,4 @@
+using Cavra.Actors.Contracts.Wire;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Orleans.CodeGeneration;
@@ -24,7 +25,7 @@ public sealed class InterfaceVersionTests
         foreach (var (name, methods) in now.Where(n => before.ContainsKey(n.Key)))
             methods.ShouldBe(
                 before[name],
-                $"{name} has other methods than before: give it the next [Version], and see FormerCatalogCalls for silos that lack the new ones"
+                $"{name} changed: increment its [Version], and see RunbookCatalogUpgradeExtensions for silos that lack the new methods"
             );
 
         var text = new StringBuilder();
@@ -36,5 +37,6 @@ public sealed class InterfaceVersionTests
         type.GetCustomAttributes(typeof(VersionAttribute), inherit: false).Cast<VersionAttribute>().SingleOrDefault()?.Version ?? 0;
 
     private static string Methods(Type type) => string.Join(", ", type.GetMethods()
-        .Select(m => $"{m.Name}({string.Join(", ", m.GetParameters().Select(p => p.ParameterType.Name))})").Order(StringComparer.Ordinal));
+        .Select(m => $"{m.GetWireName()}({string.Join(", ", m.GetParameters().Select(p => p.ParameterType.Name))})")
+        .Order(StringComparer.Ordinal));
 }

@@ -12,9 +12,9 @@ public class WireTextTests
 
     [Fact]
     public void Enums_AreSpelledByWireNames() =>
-        SourceTree.Mentions(Others.Except(WithoutTypes), "CaseLower.ConvertName", ".ToString().ToLower").ShouldBeEmpty("use value.WireName()");
+        SourceTree.Mentions(Others.Except(WithoutTypes), "CaseLower.ConvertName", ".ToString().ToLower").ShouldBeEmpty("use value.ToWireName()");
 
     [Fact]
     public void Times_AreFormattedByWireTime() =>
-        SourceTree.Mentions(Others, "-dd'T'HH", "-ddTHH", ".ToString(\"O\"", ".ToString(\"o\"").ShouldBeEmpty("use WireTime.Text(at)");
+        SourceTree.Mentions(Others, "-dd'T'HH", "-ddTHH", ".ToString(\"O\"", ".ToString(\"o\"").ShouldBeEmpty("use WireTimeFormatter.FormatTimestamp");
 }

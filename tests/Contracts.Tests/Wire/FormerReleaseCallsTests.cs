@@ -64,12 +64,12 @@ public sealed class FormerReleaseCallsTests
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
-            var name = targetMethod!.Name;
+            var name = targetMethod!.GetWireName();
             Calls.Add(args?.OfType<long>().Select(version => $"{name} {version}").FirstOrDefault() ?? name);
             var isKnown = Known.TryGetValue(name, out var answer);
             _hasMoved |= isKnown;
             if (!isKnown && !(_hasMoved && Afterwards.TryGetValue(name, out answer)))
-                return Failed(targetMethod.ReturnType, new TypeLoadException(name));
+                return Failed(targetMethod!.ReturnType, new TypeLoadException(name));
             return typeof(Task).GetMethod(nameof(Task.FromResult))!.MakeGenericMethod(answer!.GetType()).Invoke(null, [answer]);
         }
 
