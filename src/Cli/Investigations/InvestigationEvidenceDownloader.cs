@@ -1,5 +1,4 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Evidence;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -9,7 +8,8 @@ internal static class InvestigationEvidenceDownloader
     internal static async Task<int> SaveEvidenceAsync(ApiCommandContext call, string ticket, string file)
     {
         var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
-        await EvidenceDownloader.SaveToNewFileAsync(call, file, InvestigationResolver.GetApiPath(investigation, "/evidence"));
+        var path = Path.GetFullPath(file, call.Context.CurrentDirectory);
+        await call.Api.DownloadAsync(InvestigationResolver.GetApiPath(investigation, "/evidence"), () => File.Create(path), call.CancellationToken);
         call.Printer.PrintLine($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {file}");
         return ExitCodes.Ok;
     }

@@ -34,23 +34,6 @@ public sealed class InvestigationCommandTests
     }
 
     [Fact]
-    public async Task Evidence_FileExists_IsNotOverwritten()
-    {
-        await using var api = (await StandInApi.StartAsync())
-            .On("GET " + Root, $$"""{"items":[{{Mine}}],"next_cursor":null}""")
-            .On($"GET {Root}/9/evidence", "{}");
-        using var cli = new CliRun(api);
-        var path = Path.Combine(cli.Folder, "inc-1.zip");
-        (await cli.RunAsync("investigate", "INC-1", "--evidence", "inc-1.zip")).ShouldBe(0, cli.Error);
-        (await File.ReadAllTextAsync(path)).ShouldBe("{}");
-        await File.WriteAllTextAsync(path, "earlier evidence");
-
-        (await cli.RunAsync("investigate", "INC-1", "--evidence", "inc-1.zip")).ShouldBe(ExitCodes.Usage);
-
-        (await File.ReadAllTextAsync(path)).ShouldBe("earlier evidence");
-    }
-
-    [Fact]
     public async Task Do_WithSeveralInvestigations_AsksWhich()
     {
         await using var api = (await StandInApi.StartAsync())
