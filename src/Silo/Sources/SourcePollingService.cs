@@ -19,7 +19,7 @@ internal sealed partial class SourcePollingService(
     // second poll.
     private const double MinIntervalFraction = 0.9;
 
-    private readonly Dictionary<string, (DateTimeOffset At, Task Look)> _lastPolls = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (DateTimeOffset At, Task Poll)> _lastPolls = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public override Task RunOnceAsync(CancellationToken cancellationToken)
@@ -33,7 +33,7 @@ internal sealed partial class SourcePollingService(
         foreach (var source in allSources)
         {
             var isDue = !_lastPolls.TryGetValue(source.PushId, out var last)
-                || (last.Look.IsCompleted && now - last.At >= TimeSpan.FromSeconds(source.EverySeconds));
+                || (last.Poll.IsCompleted && now - last.At >= TimeSpan.FromSeconds(source.EverySeconds));
             if (isDue) _lastPolls[source.PushId] = (now, PollSourceAsync(source));
         }
 

@@ -82,7 +82,7 @@ internal sealed record Run
     public bool Started { get; init; }
 
     /// <summary>The time allowed for the result: the step's timeout plus a margin.</summary>
-    public TimeSpan Patience => ResultBy - Since;
+    public TimeSpan ResultTimeout => ResultBy - Since;
 
     /// <summary>The sequence number of the last stored output chunk.</summary>
     public long LastStreamSeq { get; init; }

@@ -46,7 +46,7 @@ internal static partial class SessionFold
     private static Session ApplyStepStarted(Session session, StepStarted e) =>
         session.WithStep(e.Step!.Value, s => s with { StartedAt = e.OccurredAt }) with
         {
-            Run = session.Run! with { Started = true, Since = e.OccurredAt, ResultBy = e.OccurredAt + session.Run.Patience },
+            Run = session.Run! with { Started = true, Since = e.OccurredAt, ResultBy = e.OccurredAt + session.Run.ResultTimeout },
         };
 
     private static Session ApplyCredentialLeased(Session session, CredentialLeased e)

@@ -80,7 +80,7 @@ internal static class SessionTargetRules
             return session.Orphans;
         var worker = session.Placement.HasWorker ? session.Placement.Worker : session.Former?.Placement.Worker;
         return worker is { } workerId
-            ? session.Orphans.Add(new(execution.Key, workerId, execution.Started ? execution.ResultBy : now + execution.Patience))
+            ? session.Orphans.Add(new(execution.Key, workerId, execution.Started ? execution.ResultBy : now + execution.ResultTimeout))
             : session.Orphans;
     }
 }

@@ -57,17 +57,17 @@ internal static class SessionRowBuilder
     public static ImmutableArray<AssignmentRow> BuildChangedAssignmentRows(Session? before, Session after, DateTimeOffset now)
     {
         var previous = before?.Placement;
-        var @is = after.Placement;
+        var current = after.Placement;
         ImmutableArray<AssignmentRow> rows = [];
         if (
             previous is { HasWorker: true }
-            && previous.Assignment != @is.Assignment
+            && previous.Assignment != current.Assignment
             && after.Former is { } former
             && former.Placement.Assignment == previous.Assignment
         )
             rows = rows.Add(BuildAssignmentRow(former.Placement, former.Failure is null ? "released" : "failed", former.Failure, now));
-        if (@is.HasWorker && (previous is null || previous.Kind != @is.Kind || previous.Assignment != @is.Assignment))
-            rows = rows.Add(BuildAssignmentRow(@is, @is.Kind == PlacementKind.Held ? "active" : "assigned", null, now));
+        if (current.HasWorker && (previous is null || previous.Kind != current.Kind || previous.Assignment != current.Assignment))
+            rows = rows.Add(BuildAssignmentRow(current, current.Kind == PlacementKind.Held ? "active" : "assigned", null, now));
         return rows;
     }
 
