@@ -22,8 +22,8 @@ internal static class ExitCodes
     internal const int StillRunning = 5;
 
     internal const string HelpText =
-        "Exit codes: 0 completed, 1 failed (or a server or connection error), 2 usage error, 3 cancelled, 4 paused or waiting for a person, 5 still "
-            + "running when you stopped watching.";
+        "Exit codes: 0 (completed), 1 (failed, or a server or connection error), 2 (usage error), 3 (cancelled), 4 (paused or waiting for a person), "
+            + "5 (still running).";
 
     /// <summary>Returns the exit code for a session state.</summary>
     internal static int FromSessionState(string? state) => state switch

@@ -11,14 +11,14 @@ internal sealed class AccountAddCommand(CliContext context)
 
     private readonly Option<string> _kind = new("--kind")
     {
-        Description = "Account type: automation (a script or pipeline) or an AI agent",
+        Description = "Type of service account: use `account` for a script or pipeline, or `agent` for an AI agent",
         DefaultValueFactory = _ => "account",
         HelpName = "account|agent",
     };
 
     private readonly Option<string?> _owner = new("--owner")
     {
-        Description = "Account owner (default: you). The owner cannot approve the account's runs.",
+        Description = "Person responsible for the account (default: you). The owner cannot approve runs that the account starts.",
         HelpName = "NAME",
     };
 
@@ -29,25 +29,31 @@ internal sealed class AccountAddCommand(CliContext context)
         CreateRepeatableOption("--role", "Role to grant: viewer or operator (repeatable; default: operator)", "ROLE");
 
     private readonly Option<string[]> _runbooks =
-        CreateRepeatableOption("--runbook", "Runbook the account may run, or a prefix such as 'rb-disk-*' (repeatable; default: all)", "ID");
+        CreateRepeatableOption("--runbook", "ID of a runbook that the account may run, or a pattern such as 'rb-disk-*' (repeatable; default: "
+            + "all runbooks)", "ID");
 
     private readonly Option<string[]> _environments =
-        CreateRepeatableOption("--environment", "Environment the account may use (repeatable; default: all)", "dev|staging|prod");
+        CreateRepeatableOption("--environment", "Environment in which the account may start runs (repeatable; default: all "
+            + "environments)", "dev|staging|prod");
 
     private readonly Option<int?> _startsPerDay = new("--starts-per-day")
     {
-        Description = "Maximum runs per 24 hours (default for AI agents: 50)",
+        Description = "Maximum number of runs that the account can start in 24 hours (default for AI agents: 50)",
         HelpName = "N",
     };
 
-    private readonly Option<int?> _startsPerHost = new("--starts-per-host") { Description = "Maximum runs per host per 24 hours", HelpName = "N" };
+    private readonly Option<int?> _startsPerHost = new("--starts-per-host")
+    {
+        Description = "Maximum number of runs that the account can start on any single host in 24 hours",
+        HelpName = "N",
+    };
 
     private readonly Option<TimeSpan?> _expires =
         LifetimeOptionHelper.CreateDurationOption("--expires-in", "Account lifetime, such as 30d or 12h (default: never expires)");
 
     private readonly Option<bool> _replace = new("--replace")
     {
-        Description = "Replace all limits of an existing account, keeping its tokens",
+        Description = "If the account already exists, overwrite its settings with the options in this command. Its tokens remain valid.",
     };
 
     internal static Command Create(CliContext context) => new AccountAddCommand(context).BuildCommand();
@@ -58,7 +64,7 @@ internal sealed class AccountAddCommand(CliContext context)
         _roles.AcceptOnlyFromAmong("viewer", "operator");
         _environments.Aliases.Add("-e");
         _environments.AcceptOnlyFromAmong("dev", "staging", "prod");
-        var command = new Command("add", "Add a service account")
+        var command = new Command("add", "Add a service account for a script, pipeline or AI agent")
         {
             _name, _kind, _owner, _team, _description, _roles, _runbooks, _environments, _startsPerDay, _startsPerHost, _expires, _replace,
         };

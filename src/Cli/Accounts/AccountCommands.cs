@@ -16,13 +16,15 @@ internal static class AccountCommands
         {
             AccountAddCommand.Create(context),
             CreateListCommand(context),
-            AccountResource.CreateShowCommand(context, "Show a service account with its limits and tokens", PrintAccount),
+            AccountResource.CreateShowCommand(context, "Show a service account's permissions, run limits and tokens", PrintAccount),
             AccountResource.CreateRemoveCommand(context, "admin", "Remove a service account and its tokens"),
             CreateEnableOrDisableCommand(context, "enable", "Enable a disabled service account", "enabled"),
-            CreateEnableOrDisableCommand(context, "disable", "Disable a service account without stopping its active runs", "disabled"),
+            CreateEnableOrDisableCommand(context, "disable", "Disable a service account\n"
+                + "Requests from the account are blocked. Runs that it has already started are not stopped.", "disabled"),
             AccountTokenCommands.Create(context),
-            CreateAiAgentControlCommand(context, "stop-agents", "Block all requests from AI agents without stopping their active runs", "stop"),
-            CreateAiAgentControlCommand(context, "resume-agents", "Allow requests from AI agents again", "resume"),
+            CreateAiAgentControlCommand(context, "stop-agents", "Block all requests from AI agents\n"
+                + "Runs that AI agents have already started are not stopped. To lift the block, use `cavra account resume-agents`.", "stop"),
+            CreateAiAgentControlCommand(context, "resume-agents", "Allow requests from AI agents again after `cavra account stop-agents`", "resume"),
         };
 
     /// <summary>Prints an account's properties and its tokens.</summary>

@@ -13,7 +13,7 @@ internal static class AccountTokenCommands
         new("token", "Create, rotate and revoke service account tokens") { CreateIssueCommand(context), CreateRotateCommand(
             context), CreateRevokeCommand(context) };
 
-    private static Argument<string> CreateTokenIdArgument() => new("TOKEN") { Description = "Token ID, as shown by cavra account show" };
+    private static Argument<string> CreateTokenIdArgument() => new("TOKEN") { Description = "Token ID, as listed by `cavra account show`" };
 
     private static Option<TimeSpan?> CreateExpiresInOption() =>
         LifetimeOptionHelper.CreateDurationOption("--expires-in", "Token lifetime, up to 366d (default: 90d)");
@@ -21,7 +21,9 @@ internal static class AccountTokenCommands
     private static Command CreateIssueCommand(CliContext context)
     {
         var (name, expires) = (AccountCommands.AccountResource.CreateNameArgument(), CreateExpiresInOption());
-        var command = new Command("create", "Create a token and print it once to standard output") { name, expires };
+        var command = new Command(
+            "create",
+            "Create a token for a service account\nThe token is printed to standard output and cannot be displayed again.") { name, expires };
         return command.WithApiHandler(context, "admin", async call =>
             PrintNewToken(call, await call.Api.PostAsync(
                 AccountCommands.AccountResource.GetResourcePath(call.GetValue(name)) + "/tokens",
@@ -32,7 +34,9 @@ internal static class AccountTokenCommands
     {
         var (name, token, expires) = (AccountCommands.AccountResource.CreateNameArgument(), CreateTokenIdArgument(), CreateExpiresInOption());
         var overlap = LifetimeOptionHelper.CreateDurationOption("--overlap", "How long the old token stays valid, up to 7d (default: 1h)");
-        var command = new Command("rotate", "Create a replacement token and expire the old one after an overlap period")
+        var command = new Command(
+            "rotate",
+            "Replace a service account's token with a new one\nThe old token remains valid for an overlap period and then expires.")
         {
             name, token, expires, overlap,
         };
@@ -52,7 +56,9 @@ internal static class AccountTokenCommands
     private static Command CreateRevokeCommand(CliContext context)
     {
         var (name, token) = (AccountCommands.AccountResource.CreateNameArgument(), CreateTokenIdArgument());
-        return new Command("revoke", "Revoke a token without stopping the runs it started") { name, token }.WithApiHandler(context,
+        return new Command(
+            "revoke",
+            "Revoke a service account's token\nRuns that were started with the token are not stopped.") { name, token }.WithApiHandler(context,
             "admin", async call =>
         {
             var account = await call.Api.DeleteAsync(GetTokenPath(call, name, token), call.CancellationToken);

@@ -18,12 +18,12 @@ internal static class ApprovalCommands
     {
         var state = new Option<string>("--state")
         {
-            Description = "Filter by state",
+            Description = "Approval requests to list: open (still pending), decided or all",
             DefaultValueFactory = _ => "open",
             HelpName = "open|decided|all",
         };
         state.AcceptOnlyFromAmong("open", "decided", "all");
-        var command = new Command("approvals", "List pending approvals, earliest expiry first") { state };
+        var command = new Command("approvals", "List pending approvals\nThe requests that expire soonest are listed first.") { state };
         return command.WithApiHandler(context, "approver", async call =>
         {
             var page = await call.Api.GetAsync($"/api/v1/approvals?state={call.GetValue(state)}&limit=200", call.CancellationToken);
@@ -53,15 +53,19 @@ internal static class ApprovalCommands
         var id = RunCommands.CreateIdArgument();
         var step = new Option<int?>("--step", "-s") { Description = "Step number (optional if only one approval is pending)", HelpName = "N" };
         var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the decision", HelpName = "TEXT" };
-        var role = new Option<string?>("--role") { Description = "Role or group to act as, if you have several", HelpName = "ROLE" };
+        var role = new Option<string?>("--role")
+        {
+            Description = "Role or approver group that your decision counts for, if you belong to more than one",
+            HelpName = "ROLE",
+        };
         var approval = new Option<string?>("--approval-id")
         {
-            Description = "Approve or reject only the approval request with this ID",
+            Description = "Apply your decision only to the approval request with this ID",
             HelpName = "ID",
         };
         var digest = new Option<string?>("--digest")
         {
-            Description = "Approve or reject only if the step is unchanged and still matches this digest (hash)",
+            Description = "SHA-256 digest of the step that you reviewed. Your decision applies only if the step has not changed since then.",
             HelpName = "SHA256",
         };
         var command = new Command(verb, description) { id, step, notes, role, approval, digest };

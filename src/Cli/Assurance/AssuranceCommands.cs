@@ -12,7 +12,9 @@ internal static class AssuranceCommands
     private const string AuditDeliveryPath = DrillsPath + "/acknowledgements/audit-delivery";
 
     internal static Command Create(CliContext context) =>
-        new("assurance", "Manage rollback drills and retry failed deliveries of audit reports")
+        new("assurance", "Manage rollback drills and their audit records\n"
+            + "In a rollback drill, a team practices rolling back a release. Cavra notifies the team when a drill is due, records who acknowledged "
+            + "the notification, and sends that record to your audit systems.")
         {
             CreateHealthCommand(context),
             DrillScheduleCommand.Create(context),
@@ -24,7 +26,8 @@ internal static class AssuranceCommands
 
     private static Command CreateHealthCommand(CliContext context) =>
         new Command("health",
-            "Show the health of the worker that retries failed audit deliveries, with recommended actions")
+            "Show the health of the retry worker, with recommended actions\n"
+                + "The retry worker is a scheduled job that resends rollback drill records that could not be delivered to your audit systems.")
                 .WithApiHandler(context, "viewer", async call =>
         {
             var health = await call.Api.GetAsync(AuditDeliveryPath + "/worker-health", call.CancellationToken);
@@ -46,13 +49,13 @@ internal static class AssuranceCommands
     {
         var messageType = new Argument<string>("TYPE")
         {
-            Description = "What to send: drill (a drill notification), audit (the acknowledgement audit export) or alert (a retry worker health "
-                + "alert)",
+            Description = "What to send: `drill` notifies the team that a drill is due, `audit` exports the record of who acknowledged those "
+                + "notifications, and `alert` reports problems with the job that retries failed exports",
         };
         messageType.AcceptOnlyFromAmong("drill", "audit", "alert");
         var provider = new Option<string>("--provider", "-p")
         {
-            Description = "Comma-separated connector types to send to",
+            Description = "Comma-separated types of notification connector to send to, such as slack or splunk",
             DefaultValueFactory = _ => "all",
             HelpName = "TYPE",
         };
@@ -62,7 +65,10 @@ internal static class AssuranceCommands
             HelpName = "ID",
         };
         var force = new Option<bool>("--force") { Description = "Send even if no drill is due or the alert was already sent" };
-        var command = new Command("deliver", "Send a drill notification, audit export or health alert") { messageType, provider, schedule, force };
+        var command = new Command(
+            "deliver",
+            "Send a rollback drill notification, audit export or health alert\n"
+                + "In a rollback drill, a team practices rolling back a release.") { messageType, provider, schedule, force };
         return command.WithApiHandler(context, "operator", call =>
             DeliverAsync(call, call.GetValue(messageType), call.GetValue(provider)!, call.GetValue(schedule), call.GetValue(force)));
     }
@@ -110,28 +116,33 @@ internal static class AssuranceCommands
     {
         var id = new Argument<string>("ID")
         {
-            Description = "ID of a drill schedule, health report (gordackhealth-...) or retry plan (gordackretry-...)",
+            Description = "Item to acknowledge: the name of a drill schedule, the ID of a health report (starts with gordackhealth-) or the ID of a "
+                + "retry plan (starts with gordackretry-)",
         };
         var provider = new Option<string>("--provider", "-p")
         {
-            Description = "Provider that sent the notification",
+            Description = "Type of notification connector that the item relates to, such as slack or splunk",
             Required = true,
             HelpName = "TYPE",
         };
         var acknowledgedBy = new Option<string>("--by")
         {
-            Description = "Name or role to show on the acknowledgement (the signed-in user is also recorded)",
+            Description = "Name or role to record on the acknowledgment, in addition to the signed-in user",
             DefaultValueFactory = _ => "cli",
             HelpName = "NAME",
         };
         var state = new Option<string?>("--state")
         {
-            Description = "State to record: acknowledged (default), resolved, escalated or dismissed. For retries: accepted (default), deferred, "
-                + "escalated, resolved or dismissed.",
+            Description = "State to record. For a notification or alert: acknowledged (default), resolved, escalated or dismissed. For a retry plan: "
+                + "accepted (default), deferred, escalated, resolved or dismissed.",
             HelpName = "STATE",
         };
-        var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the acknowledgement", HelpName = "TEXT" };
-        var command = new Command("ack", "Acknowledge a notification, alert or retry plan (does not run retries)")
+        var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the acknowledgment", HelpName = "TEXT" };
+        var command = new Command(
+            "ack",
+            "Acknowledge a rollback drill notification, health alert or retry plan\n"
+                + "A retry plan lists failed deliveries to your audit systems that can be sent again. Acknowledging a plan does not send them. To "
+                + "send them, use `cavra assurance run-worker --live`.")
         {
             id, provider, acknowledgedBy, state, notes,
         };
@@ -161,7 +172,10 @@ internal static class AssuranceCommands
     }
 
     private static Command CreatePlanRetryCommand(CliContext context) =>
-        new Command("plan-retry", "Plan retries for failed audit deliveries without sending anything")
+        new Command(
+            "plan-retry",
+            "Create a plan to retry failed deliveries of rollback drill records to your audit systems\n"
+                + "This command sends nothing. Accept the plan with `cavra assurance ack`, and then run `cavra assurance run-worker --live`.")
             .WithApiHandler(context, "operator", async call =>
         {
             var response = await call.Api.PostAsync(
@@ -188,7 +202,10 @@ internal static class AssuranceCommands
 
     private static Command CreateRunWorkerCommand(CliContext context)
     {
-        var live = new Option<bool>("--live") { Description = "Send the retries that have been accepted, instead of doing a dry run" };
+        var live = new Option<bool>("--live")
+        {
+            Description = "Resend the deliveries whose retries were accepted with `cavra assurance ack`, instead of doing a dry run",
+        };
         var interval = new Option<int>("--interval")
         {
             Description = "Minutes between automatic runs of the retry worker",
@@ -197,7 +214,9 @@ internal static class AssuranceCommands
         };
         var disable = new Option<bool>("--disable") { Description = "Disable the retry worker's schedule" };
         return new Command(
-            "run-worker", "Retry failed audit deliveries (a dry run unless you pass --live)") { live, interval, disable }.WithApiHandler(
+            "run-worker", "Run the retry worker, which resends rollback drill records that could not be delivered to your audit systems\n"
+                + "This is a dry run unless you specify --live. After the first manual run, the worker also runs automatically at a "
+                + "fixed interval.") { live, interval, disable }.WithApiHandler(
             context,
             "operator",
             async call =>

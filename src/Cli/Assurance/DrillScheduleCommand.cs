@@ -9,7 +9,10 @@ internal static class DrillScheduleCommand
 {
     internal static Command Create(CliContext context)
     {
-        var id = new Argument<string>("ID") { Description = "Schedule name; an existing schedule with this name is replaced" };
+        var id = new Argument<string>("ID")
+        {
+            Description = "Name of the drill schedule. If a schedule with this name already exists, it is replaced.",
+        };
         var cadence = new Option<string?>("--cadence") { Description = "Drill frequency: daily, weekly, monthly or quarterly", HelpName = "WORD" };
         var next = new Option<string?>("--next")
         {
@@ -19,8 +22,16 @@ internal static class DrillScheduleCommand
         var last = new Option<string?>("--last") { Description = "Date of the last drill", HelpName = "TIME" };
         var owner = new Option<string?>("--owner") { Description = "Team responsible for the drill", HelpName = "NAME" };
         var title = new Option<string?>("--title") { Description = "Display name", HelpName = "TEXT" };
-        var providers = new Option<string?>("--provider", "-p") { Description = "Comma-separated connector types to notify", HelpName = "TYPE" };
-        var command = new Command("schedule", "Create or replace a rollback drill schedule") { id, cadence, next, last, owner, title, providers };
+        var providers = new Option<string?>("--provider", "-p")
+        {
+            Description = "Comma-separated types of notification connector to send drill reminders to, such as slack",
+            HelpName = "TYPE",
+        };
+        var command = new Command(
+            "schedule",
+            "Create or replace a rollback drill schedule\n"
+                + "In a rollback drill, a team practices rolling back a release. Cavra notifies the team when a "
+                + "drill is due.") { id, cadence, next, last, owner, title, providers };
         var stringFields = new[] { ("title", title), ("owner", owner), ("cadence", cadence), ("next_drill_at", next), ("last_drill_at", last) };
         return command.WithApiHandler(context, "operator", async call =>
         {

@@ -13,9 +13,13 @@ internal static class SaasCommands
 {
     internal static Command Create(CliContext context)
     {
-        var contract = new Command("contract", "Print the public API contract for the SaaS service");
+        var contract = new Command("contract", "Print the public API contract of a hosted (SaaS) Cavra service as JSON");
         contract.SetAction(_ => PrintContractJson(context, SaasContractBuilder.BuildContractDescription));
-        return new Command("saas", "Print SaaS contract requests and responses")
+        return new Command(
+            "saas",
+            "Print sample messages for the SaaS API\n"
+                + "These commands print JSON documents that follow the API contract of a hosted (SaaS) Cavra service. They do not connect "
+                + "to a server.")
         {
             contract,
             CreateAutomationCommand(context),
@@ -26,7 +30,10 @@ internal static class SaasCommands
     private static Command CreateHandoffCommand(CliContext context)
     {
         var fields = new ContractFieldBinder();
-        var command = new Command("worker-handoff", "Print the request and response for handing workers over to the SaaS service")
+        var command = new Command(
+            "worker-handoff",
+            "Print a sample API request and response for handing workers over to a hosted (SaaS) Cavra service\n"
+                + "Nothing is sent. Each option sets a field of the JSON request.")
         {
             fields.TenantArgument,
             fields.AddStringOption("--requested-by", "requested_by"),
@@ -49,7 +56,10 @@ internal static class SaasCommands
     private static Command CreateAutomationCommand(CliContext context)
     {
         var fields = new ContractFieldBinder();
-        var command = new Command("operating-automation", "Print the request and response for automating SaaS operations")
+        var command = new Command(
+            "operating-automation",
+            "Print a sample API request and response for automating the operation of a hosted (SaaS) Cavra service\n"
+                + "Nothing is sent. Each option sets a field of the JSON request.")
         {
             fields.TenantArgument,
             fields.AddStringOption("--requested-by", "requested_by"),

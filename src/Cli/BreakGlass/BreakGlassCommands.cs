@@ -13,8 +13,10 @@ internal static class BreakGlassCommands
     internal static Command Create(CliContext context) =>
         new(
             "break-glass",
-            "Manage emergency access for a ticket\nOne admin requests access and a second admin confirms it. While it is active, an admin's approval "
-                + "(cavra approve --role admin) replaces a missing quorum. An auditor reviews and closes it."
+            "Manage emergency access for a ticket\n"
+                + "Use emergency access when the required approvers are unavailable. One admin requests access, and a second admin confirms the "
+                + "request. While access is active, an admin can approve the ticket's steps in place of those approvers with `cavra approve --role "
+                + "admin`. Afterward, an auditor reviews and closes the request."
         )
         {
             CreateRequestCommand(context),
@@ -60,7 +62,10 @@ internal static class BreakGlassCommands
     {
         var id = CreateIdArgument();
         var notes = new Option<string>("--notes", "-n") { Description = "How the emergency access was used", Required = true, HelpName = "TEXT" };
-        var command = new Command("review", "Review and close a request, ending any active access (auditors only)") { id, notes };
+        var command = new Command(
+            "review",
+            "Review and close an emergency access request (auditors only)\n"
+                + "If the emergency access is still active, it ends immediately.") { id, notes };
         return command.WithApiHandler(context, "auditor", async call => PrintBreakGlassRequest(call, await call.Api.PostAsync(
             GetRequestPath(call.GetValue(id), "/review"), json => json.WriteString("notes", call.GetValue(notes)),
             RunStartCommand.CreateIdempotencyKey(), call.CancellationToken)));
@@ -68,7 +73,7 @@ internal static class BreakGlassCommands
 
     private static Command CreateListCommand(CliContext context)
     {
-        var command = new Command("list", "List break-glass requests, newest first");
+        var command = new Command("list", "List emergency access (break-glass) requests, newest first");
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var page = await call.Api.GetAsync(BasePath + "?limit=200", call.CancellationToken);

@@ -11,7 +11,7 @@ internal static class CompletionCommand
 {
     internal static Command Create(CliContext context)
     {
-        var shell = new Argument<string>("SHELL") { Description = "Shell to generate the script for" };
+        var shell = new Argument<string>("SHELL") { Description = "Shell to generate the script for: bash, zsh or fish" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
         var command = new Command("completion", "Generate shell completion scripts") { shell, CreateWordsCommand(context) };
         command.SetAction(parsed => context.Out.Write(LoadScript(parsed.GetRequiredValue(shell))));

@@ -49,18 +49,19 @@ internal static class ApiCommandExtensions
         var identity = new Option<string?>("--as")
         {
             Description =
-                "Development identity from dev.json: all_roles, viewer, operator, operator2, approver, approver2, operator_approver, admin, admin2, "
-                    + "auditor or other_tenant",
+                "Test user to act as on a local development instance, from its dev.json file: all_roles, viewer, operator, operator2, approver, "
+                    + "approver2, operator_approver, admin, admin2, auditor or other_tenant",
             HelpName = "NAME",
         };
         var address = new Option<string?>("--api")
         {
-            Description = "Server URL (default: CAVRA_API, or the local instance started by `up`)",
+            Description = "Server URL (default: the CAVRA_API environment variable, or the local instance started by `cavra up`)",
             HelpName = "URL",
         };
         var token = new Option<string?>("--token")
         {
-            Description = "Bearer token (default: CAVRA_TOKEN). Prefer the variable, because other users can see arguments in the process list.",
+            Description = "Bearer token (default: the CAVRA_TOKEN environment variable). Prefer the variable, because other users can see "
+                + "command-line arguments in the process list.",
             HelpName = "TOKEN",
         };
         command.Add(identity);

@@ -17,7 +17,7 @@ internal static class CredentialCommands
     private static readonly string[] Environments = ["dev", "staging", "prod"];
 
     internal static Command Create(CliContext context) =>
-        new("credential", "Manage credentials and list their leases")
+        new("credential", "Manage the credentials that runs use")
         {
             CreatePutCommand(context),
             CreateListCommand(context),
@@ -35,17 +35,22 @@ internal static class CredentialCommands
         var id = CreateIdArgument();
         var scope = new Option<string>("--scope")
         {
-            Description = "Environment to set the value for; other environments are unchanged",
+            Description = "Environment that this value applies to. The values for other environments are not changed.",
             Required = true,
             HelpName = "dev|staging|prod",
         };
         scope.AcceptOnlyFromAmong(Environments);
-        var capability = new Option<string?>("--capability") { Description = "Capability a worker needs to use this credential", HelpName = "NAME" };
+        var capability = new Option<string?>("--capability")
+        {
+            Description = "Allow only workers that have this capability (a label in the worker's configuration) to use the credential",
+            HelpName = "NAME",
+        };
         var vault = new VaultSourceOptions();
         var command = new Command(
             "put",
-            "Create or update a credential\nThe value is read from standard input unless it comes from Vault. Multiline values, such as key files, "
-                + "are saved unchanged. The trailing newline is removed from single-line values."
+            "Create or update a credential\n"
+                + "The secret value is read from standard input, unless you specify --vault-kv or --vault-database. Multiline values, such as key "
+                + "files, are saved unchanged. The trailing newline is removed from single-line values."
         )
         {
             id,
@@ -117,7 +122,8 @@ internal static class CredentialCommands
 
     private static Command CreateRekeyCommand(CliContext context) =>
         new Command("rekey",
-            "Re-encrypt all credentials with the newest key (see docs/guides/installation-key.md)").WithApiHandler(context, "admin", async call =>
+            "Re-encrypt all saved credentials with the server's newest encryption key (see "
+                + "docs/guides/installation-key.md)").WithApiHandler(context, "admin", async call =>
         {
             var result = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
             var failedCount = result.GetProperty("left").GetInt32();

@@ -11,7 +11,11 @@ internal static class CredentialLeasesCommand
     {
         var run = new Option<long?>("--run") { Description = "Filter by run", HelpName = "ID" };
         var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are not confirmed as revoked, including active leases" };
-        var command = new Command("leases", "List the latest 200 credential leases, or all that match --run or --gaps") { run, gaps };
+        var command = new Command(
+            "leases",
+            "List credential leases\n"
+                + "A lease is a worker's temporary access to a credential for one step. The command lists the latest 200 leases. If you specify "
+                + "--run or --gaps, it lists all matching leases.") { run, gaps };
         return command.WithApiHandler(context, "operator", async call =>
         {
             var filter = (call.GetValue(run) is { } id ? $"&session_id={id}" : "") + (call.GetValue(gaps) ? "&gaps=true" : "");

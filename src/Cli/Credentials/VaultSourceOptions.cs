@@ -14,13 +14,15 @@ internal sealed class VaultSourceOptions
 
     internal Option<string?> Database { get; } = new("--vault-database")
     {
-        Description = "Generate a username and password per lease with Vault's database engine, such as database/app-rw",
+        Description = "Role in Vault's database secrets engine, such as database/app-rw. Vault generates a temporary username and password each time "
+            + "a step uses the credential.",
         HelpName = "MOUNT/ROLE",
     };
 
     internal Option<string?> Mount { get; } = new("--vault-mount")
     {
-        Description = "Mount point within the --vault-kv or --vault-database path, such as team/shop for team/shop/db#password",
+        Description = "Mount path of the Vault secrets engine, if it contains a slash. For example, specify team/shop with `--vault-kv "
+            + "team/shop/db#password`.",
         HelpName = "MOUNT",
     };
 

@@ -21,7 +21,9 @@ internal static class EvidenceArchiveCommand
             Description = "Output file, which must not exist (default: a file in the current directory, named after the date range)",
             HelpName = "FILE",
         };
-        var command = new Command("archive", "Export signed evidence for a date range, with a signed manifest")
+        var command = new Command(
+            "archive",
+            "Export the signed audit evidence for all runs in a date range\nThe archive includes a signed manifest that lists its contents.")
         {
             since,
             until,

@@ -17,8 +17,10 @@ internal static class EvidenceControlCommand
     {
         var command = new Command(
             "control",
-            "Check an audit control against an evidence archive, offline\nExit codes: 0 passed, 1 exceptions or unreadable evidence, 2 usage error, "
-                + "3 untrusted signing key, 4 damaged or incomplete archive.");
+            "Check an evidence archive for compliance with an audit control\n"
+                + "Each subcommand checks one control, such as two-person approval, without connecting to a server.\n"
+                + "Exit codes: 0 (passed), 1 (violations were found, or the evidence is unreadable), 2 (usage error), 3 (signed with an untrusted "
+                + "key), 4 (damaged or incomplete archive).");
         foreach (var createControl in AuditControl.Factories) command.Add(CreateControlSubcommand(context, createControl));
         command.Add(HostLoginAuditCommands.CreateOfflineCommand(context));
         command.Add(VaultReadsControlCommand.Create(context));
@@ -28,7 +30,10 @@ internal static class EvidenceControlCommand
     private static Command CreateControlSubcommand(CliContext context, Func<string?, AuditControl> createControl)
     {
         var prototype = createControl(null);
-        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive, or the evidence bundle of one run" };
+        var file = new Argument<string>("ARCHIVE")
+        {
+            Description = "Evidence file to check, created by `cavra evidence archive` or, for a single run, by `cavra evidence get`",
+        };
         var environment = prototype.SupportsEnvironmentFilter ? EvidenceArchiveCommand.CreateEnvironmentOption() : null;
         var (proof, output) = (CreateProofOption(), ApiCommandExtensions.CreateOutputOption());
         var trust = new OfflineEvidenceVerifier(context);
@@ -46,7 +51,10 @@ internal static class EvidenceControlCommand
         return command;
     }
 
-    internal static Option<bool> CreateProofOption() => new("--proof") { Description = "Also list the checks that passed, with their evidence" };
+    internal static Option<bool> CreateProofOption() => new("--proof")
+    {
+        Description = "List the compliant items and their evidence too, not just the violations",
+    };
 
     /// <summary>Prints a control's results for a verified evidence file and returns the exit code.</summary>
     internal static int ReportControlResult(CliOutputPrinter printer, AuditControl control, EvidenceVerificationResult verification, bool withProof)

@@ -9,11 +9,12 @@ internal static class EvidenceVerifyCommand
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "Evidence bundle or archive" };
+        var file = new Argument<string>("FILE") { Description = "Evidence file created by `cavra evidence get` or `cavra evidence archive`" };
         var trust = new OfflineEvidenceVerifier(context);
         var command = new Command(
             "verify",
-            "Verify evidence offline\nExit codes: 0 intact, 1 tampered, unreadable or possibly incomplete, 2 usage error, 3 untrusted signing key."
+            "Verify evidence offline\nChecks that downloaded audit evidence has not been altered.\n"
+                + "Exit codes: 0 (intact), 1 (altered, unreadable or possibly incomplete), 2 (usage error), 3 (signed with an untrusted key)."
         )
         {
             file,

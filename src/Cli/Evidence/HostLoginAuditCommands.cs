@@ -13,16 +13,17 @@ namespace Cavra.Actors.Cli.Evidence;
 internal static class HostLoginAuditCommands
 {
     private const string LogArgumentDescription =
-        "System log files (plain or .gz) or directories, used in addition to logs collected by rb-host-logins runs";
+        "System log files (plain text or .gz), or directories of log files. They are checked in addition to the logs that the rb-host-logins runbook "
+            + "has collected.";
 
     /// <summary>Creates <c>cavra evidence control host-logins</c>, which checks an archive offline.</summary>
     internal static Command CreateOfflineCommand(CliContext context)
     {
-        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive" };
+        var file = new Argument<string>("ARCHIVE") { Description = "Evidence file to check, created by `cavra evidence archive`" };
         var trust = new OfflineEvidenceVerifier(context);
         var (logs, zone, proof) = (CreateLogFilesArgument(), CreateTimeZoneOption(), EvidenceControlCommand.CreateProofOption());
         var output = ApiCommandExtensions.CreateOutputOption();
-        var command = new Command("host-logins", "Did every host login come from a run?") { file, logs, zone, proof, output };
+        var command = new Command("host-logins", "Check that every login to your hosts was made by a Cavra run") { file, logs, zone, proof, output };
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
@@ -44,8 +45,9 @@ internal static class HostLoginAuditCommands
         var until = TimeArgumentParser.CreateOption(context, "--until", "Include logins before this time (default: now)");
         var command = new Command(
             "audit",
-            "List host logins that did not come from a run\nExit codes: 0 none found, 1 logins found or a log is unreadable, 2 usage "
-                + "error.") { logs, since, until, zone, proof };
+            "List logins to your hosts that were not made by a Cavra run\n"
+                + "Exit codes: 0 (no such logins), 1 (such logins were found, or a log is unreadable), 2 "
+                + "(usage error).") { logs, since, until, zone, proof };
         if (!ManagedCliLauncher.IsManagedProcess) return command.WithApiOptions(context).DelegateToManagedCli();
         return command.WithApiHandler(context, "auditor", async call =>
         {
@@ -71,7 +73,7 @@ internal static class HostLoginAuditCommands
 
     private static Option<string> CreateTimeZoneOption() => new("--zone")
     {
-        Description = "Time zone to assume for timestamps without one, such as Europe/Berlin",
+        Description = "Time zone for log timestamps that do not specify a zone, such as Europe/Berlin",
         HelpName = "ZONE",
         DefaultValueFactory = _ => "UTC",
     };

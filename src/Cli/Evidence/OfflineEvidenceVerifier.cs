@@ -17,14 +17,16 @@ internal sealed class OfflineEvidenceVerifier(CliContext context)
 
     private readonly Option<string[]> _keys = new("--key")
     {
-        Description = "Trusted public key in PEM format, from GET /api/v1/keys (repeatable; default: the keys in the data directory)",
+        Description = "Public key, in PEM format, to verify the signatures with (repeatable). The server publishes its keys at GET /api/v1/keys. By "
+            + "default, the keys in the local Cavra data directory are used.",
         HelpName = "PEM",
     };
 
     private readonly Option<string[]> _anchors = new("--anchor")
     {
         Description =
-            "File of signed checkpoints to verify against: anchors/anchor.log in the data directory, or a saved anchor.json (repeatable)",
+            "File of signed checkpoints of the audit history, used to detect events that were later removed or rewritten (repeatable). Specify "
+                + "anchors/anchor.log from the Cavra data directory, or an anchor.json file that you saved earlier.",
         HelpName = "FILE",
     };
 

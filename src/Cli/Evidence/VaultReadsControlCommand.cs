@@ -10,7 +10,7 @@ internal static class VaultReadsControlCommand
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive" };
+        var file = new Argument<string>("ARCHIVE") { Description = "Evidence file to check, created by `cavra evidence archive`" };
         var logs = new Argument<string[]>("LOG")
         {
             Description = "Vault audit log files (plain or gzip) or directories",
@@ -23,7 +23,9 @@ internal static class VaultReadsControlCommand
         };
         var (proof, output, trust) = (EvidenceControlCommand.CreateProofOption(), ApiCommandExtensions.CreateOutputOption(),
             new OfflineEvidenceVerifier(context));
-        var command = new Command("vault-reads", "Did every read of a Vault secret belong to a run?") { file, logs, paths, proof, output };
+        var command = new Command(
+            "vault-reads",
+            "Check that every read of a Vault secret was made by a Cavra run") { file, logs, paths, proof, output };
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>

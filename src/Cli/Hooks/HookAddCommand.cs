@@ -17,7 +17,8 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<string?> _file = new("--file", "-f")
     {
-        Description = "JSON file with the webhook's provider kind and rules, or - for standard input (see docs/guides/webhooks.md)",
+        Description = "JSON file that defines the webhook's alert provider and matching rules (see docs/guides/webhooks.md). Use - to read from "
+            + "standard input.",
         HelpName = "FILE",
     };
 
@@ -29,13 +30,13 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<string[]> _when = new("--when")
     {
-        Description = "Match only alerts with this field value (repeatable)",
+        Description = "Start a run only if a field of the alert has the given value. Specify the field as a JSON pointer (repeatable).",
         HelpName = "/labels/severity=critical",
     };
 
     private readonly Option<string?> _ticket = new("--ticket")
     {
-        Description = "Ticket ID template for the runs",
+        Description = "Template for the ticket ID of each run. To insert a field of the alert, put its JSON pointer in double braces.",
         HelpName = "INC-{{/labels/alertname}}",
     };
 
@@ -47,17 +48,21 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<string?> _profile = new("--profile")
     {
-        Description = "Environment profile (default: inferred from the runbook)",
+        Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or prod-critical. "
+            + "By default, the profile is inferred from the runbook.",
         HelpName = "PROFILE",
     };
 
     private readonly Option<string[]> _inputs = new("--input", "-i")
     {
-        Description = "Runbook input (repeatable)",
+        Description = "Runbook input in the form NAME=VALUE. The value can include fields of the alert in double braces (repeatable).",
         HelpName = "path={{/labels/mountpoint}}",
     };
 
-    private readonly Option<bool> _cancel = new("--cancel-on-resolved") { Description = "Cancel a waiting run when its alert is resolved" };
+    private readonly Option<bool> _cancel = new("--cancel-on-resolved")
+    {
+        Description = "Cancel a run that is still waiting if the alert that triggered it is resolved",
+    };
 
     private readonly Option<bool> _replace = new("--replace")
     {
@@ -69,7 +74,10 @@ internal sealed class HookAddCommand(CliContext context)
     private Command BuildCommand()
     {
         _kind.AcceptOnlyFromAmong("alertmanager", "grafana", "pagerduty", "opsgenie", "jira", "servicenow", "generic");
-        var command = new Command("add", "Add a webhook and print its URL and secret")
+        var command = new Command(
+            "add",
+            "Add a webhook and print its URL and secret\n"
+                + "The webhook starts a run when it receives a matching alert. Define it either with options or in a JSON file (--file).")
         {
             _name, _file, _kind, _when, _ticket, _runbook, _profile, _inputs, _cancel, _replace,
         };

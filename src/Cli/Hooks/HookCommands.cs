@@ -16,8 +16,10 @@ internal static class HookCommands
     {
         HookAddCommand.Create(context),
         CreateListCommand(context),
-        Resource.CreateShowCommand(context, "Show a webhook and its rules (-o json prints the format that hook add --file reads)", PrintHook),
-        Resource.CreateRemoveCommand(context, "admin", "Remove a webhook and its deliveries without stopping its runs"),
+        Resource.CreateShowCommand(context, "Show a webhook and its rules\n"
+            + "With -o json, the output is a definition that you can pass to `cavra hook add --file`.", PrintHook),
+        Resource.CreateRemoveCommand(context, "admin", "Remove a webhook and its delivery history\n"
+            + "Runs that the webhook has already started are not stopped."),
         CreateDeliveriesCommand(context),
         HookQueueCommands.CreateWaitingCommand(context),
         HookQueueCommands.CreateDropCommand(context),
@@ -52,7 +54,9 @@ internal static class HookCommands
     private static Command CreateDeliveriesCommand(CliContext context)
     {
         var name = Resource.CreateNameArgument();
-        return new Command("deliveries", "List a webhook's recent deliveries and their outcomes") { name }.WithApiHandler(context,
+        return new Command(
+            "deliveries",
+            "List the requests that a webhook received recently, and the outcome of each") { name }.WithApiHandler(context,
             "viewer", async call =>
         {
             var page = await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)) + "/deliveries?limit=50", call.CancellationToken);

@@ -13,7 +13,8 @@ internal static class HookSecretCommand
         var name = HookCommands.Resource.CreateNameArgument();
         var file = new Option<string?>("--from")
         {
-            Description = "File with a secret issued by the provider, such as PagerDuty, or - for standard input (default: generate a secret)",
+            Description = "File that contains a secret issued by the alert provider, such as PagerDuty. Use - to read from standard input. By "
+                + "default, Cavra generates the secret.",
             HelpName = "FILE",
         };
         var command = new Command("secret", "Replace a webhook's secret and invalidate the old one") { name, file };

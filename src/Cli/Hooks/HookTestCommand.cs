@@ -10,7 +10,11 @@ internal static class HookTestCommand
     internal static Command Create(CliContext context)
     {
         var file = new Argument<string>("FILE") { Description = "JSON payload from the provider, or - for standard input" };
-        var hook = new Option<string?>("--hook") { Description = "Webhook to test (optional if there is only one)", HelpName = "NAME" };
+        var hook = new Option<string?>("--hook")
+        {
+            Description = "Name of the webhook to test (optional if only one webhook exists)",
+            HelpName = "NAME",
+        };
         var command = new Command("test", "Test a payload against a webhook's rules without starting a run") { file, hook };
         return command.WithApiHandler(context, "viewer", async call =>
         {

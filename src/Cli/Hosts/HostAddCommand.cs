@@ -20,24 +20,25 @@ internal sealed class HostAddCommand
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "ID of the credential that holds the private key (see cavra credential put)",
+        Description = "ID of the saved credential that contains the SSH private key (see `cavra credential put`)",
         HelpName = "CREDENTIAL",
     };
 
     private readonly Option<bool> _certificate = new("--certificate")
     {
-        Description = "Log in with a short-lived certificate restricted to the approved script, instead of a saved key (see cavra host ca)",
+        Description = "Log in with short-lived SSH certificates instead of a saved key (see `cavra host ca`). Each certificate can run only the "
+            + "script that was approved for the step.",
     };
 
     private readonly Option<string?> _loginFrom = new("--login-from")
     {
-        Description = "Allowed source addresses for --certificate logins",
+        Description = "With --certificate, the IP addresses or CIDR ranges that logins may come from (default: any address)",
         HelpName = "ADDRESS[/BITS],...",
     };
 
     private readonly Option<string?> _method = new("--become-method")
     {
-        Description = "Privilege escalation method for steps that use `become` (default: sudo)",
+        Description = "Program to use for steps that run as another user with `become` (default: sudo)",
         HelpName = "sudo|doas",
     };
 
@@ -49,19 +50,23 @@ internal sealed class HostAddCommand
 
     private readonly Option<string[]> _hostKeys = new("--host-key")
     {
-        Description = "Trusted host key in known_hosts format (repeatable; see also cavra host scan)",
+        Description = "Public SSH host key to trust, in known_hosts format (repeatable). You can also fetch the keys later with `cavra host scan`.",
         HelpName = "'TYPE BASE64'",
     };
 
     private readonly Option<string[]> _labels = new("--label", "-l")
     {
-        Description = "Label to use in host selectors (repeatable)",
+        Description = "Label for selecting the host in runbooks and commands, such as role=web (repeatable)",
         HelpName = "KEY=VALUE",
     };
 
     private readonly Option<string?> _environment = HostCommands.CreateEnvironmentOption("Environment the host belongs to");
-    private readonly Option<string?> _jump = new("--jump") { Description = "Jump host from the inventory to connect through", HelpName = "HOST" };
-    private readonly Option<bool> _replace = new("--replace") { Description = "Replace an existing host with this name" };
+    private readonly Option<string?> _jump = new("--jump")
+    {
+        Description = "Name of another host in the inventory to use as a jump host (bastion)",
+        HelpName = "HOST",
+    };
+    private readonly Option<bool> _replace = new("--replace") { Description = "Replace the host if one with this name already exists" };
 
     internal static Command Create(CliContext context) => new HostAddCommand().BuildCommand(context);
 
@@ -69,7 +74,7 @@ internal sealed class HostAddCommand
     {
         _method.AcceptOnlyFromAmong("sudo", "doas");
         _environment.Required = true;
-        var command = new Command("add", "Add a host")
+        var command = new Command("add", "Add an SSH host to the inventory")
         {
             _name, _address, _port, _user, _key, _certificate, _loginFrom, _method, _password, _hostKeys, _labels, _environment, _jump, _replace,
         };

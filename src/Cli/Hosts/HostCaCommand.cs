@@ -16,10 +16,14 @@ internal static class HostCaCommand
 
     internal static Command Create(CliContext context)
     {
-        var command = new Command("ca", "Show the SSH certificate authority (CA) and the sshd settings to trust it\nThe CA is created on first use.")
+        var command = new Command(
+            "ca",
+            "Show Cavra's SSH certificate authority (CA) and the sshd settings that make a host trust it\nThe CA is created on first use.")
         {
-            CreateRotationSubcommand(context, "rotate", "Create a new SSH CA; the previous CA keeps signing until you retire it"),
-            CreateRotationSubcommand(context, "retire", "Remove the previous SSH CA after all hosts trust the new one"),
+            CreateRotationSubcommand(context, "rotate", "Create a new SSH certificate authority (CA)\n"
+                + "The previous CA continues to sign certificates until you run `cavra host ca retire`."),
+            CreateRotationSubcommand(context, "retire", "Remove the previous SSH certificate authority (CA)\n"
+                + "Run this command after `cavra host ca rotate`, once all hosts trust the new CA."),
         };
         return command.WithApiHandler(context, "admin", async call =>
         {

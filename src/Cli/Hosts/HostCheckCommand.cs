@@ -17,7 +17,7 @@ internal static class HostCheckCommand
         var runbook = new Option<string>("--for") { Description = "Runbook to check", Required = true, HelpName = "RUNBOOK" };
         var input = new Option<string[]>("--input", "-i")
         {
-            Description = "Runbook input, as in cavra run preview (repeatable)",
+            Description = "Value for a runbook input (repeatable)",
             AllowMultipleArgumentsPerToken = true,
             HelpName = "NAME=VALUE",
         };

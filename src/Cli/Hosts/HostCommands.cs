@@ -14,7 +14,7 @@ internal static class HostCommands
     {
         HostAddCommand.Create(context),
         CreateListCommand(context),
-        Resource.CreateShowCommand(context, "Show a host with its key fingerprints and recent steps", PrintHostWithHistoryAsync),
+        Resource.CreateShowCommand(context, "Show a host, its SSH key fingerprints and the steps that recently ran on it", PrintHostWithHistoryAsync),
         Resource.CreateRemoveCommand(context, "admin", "Remove a host from the inventory"),
         HostScanCommand.Create(context),
         HostCheckCommand.Create(context),
@@ -42,7 +42,11 @@ internal static class HostCommands
             HelpName = "KEY=VALUE",
         };
         var environment = CreateEnvironmentOption("Filter by environment");
-        var source = new Option<string?>("--source") { Description = "Filter by import source", HelpName = "NAME" };
+        var source = new Option<string?>("--source")
+        {
+            Description = "Show only hosts that were imported from this source, such as an inventory file",
+            HelpName = "NAME",
+        };
         var text = new Option<string?>("--text") { Description = "Filter by text in the name or address", HelpName = "TEXT" };
         var missing = new Option<bool>("--missing") { Description = "Show only hosts that are no longer in the source they were imported from" };
         var command = new Command("list", "List hosts") { labels, environment, source, text, missing };

@@ -23,7 +23,8 @@ internal sealed class HostImportCommand(CliContext context)
     private readonly Option<string?> _source = new("--source")
     {
         Description =
-            "Name of the import source (default: the file and its directory). Hosts that are no longer in the source are marked as missing.",
+            "Source name to record for the imported hosts (default: DIRECTORY/FILENAME of the file). When you import from the same source again, "
+                + "hosts that are no longer in the file are marked as missing.",
         HelpName = "NAME",
     };
 
@@ -44,11 +45,14 @@ internal sealed class HostImportCommand(CliContext context)
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "ID of the SSH key credential to use for hosts that have no key yet",
+        Description = "ID of the saved credential that contains the SSH private key for imported hosts that do not have a key yet",
         HelpName = "CREDENTIAL",
     };
 
-    private readonly Option<bool> _adopt = new("--adopt") { Description = "Take over hosts that were added manually or from another source" };
+    private readonly Option<bool> _adopt = new("--adopt")
+    {
+        Description = "If a host in the file was previously added manually or imported from another source, reassign it to this source",
+    };
 
     private readonly Option<bool> _allowMissing = new("--allow-missing")
     {
@@ -62,7 +66,7 @@ internal sealed class HostImportCommand(CliContext context)
     private Command BuildCommand()
     {
         _format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
-        var command = new Command("import", "Import hosts from a file (all or nothing)")
+        var command = new Command("import", "Import hosts from a file into the inventory\nIf any host cannot be imported, no changes are saved.")
         {
             _file, _format, _source, _environment, _map, _user, _key, _adopt, _allowMissing, _dryRun,
         };

@@ -12,12 +12,14 @@ internal sealed class DoCommand
 {
     private readonly Argument<string[]> _command = new("COMMAND")
     {
-        Description = "Command to run, after --. A single argument with spaces is run as a shell command, such as 'df -h | sort'.",
+        Description = "Command to run, preceded by `--`. If you pass a single quoted argument that contains spaces, such as 'df -h | sort', it "
+            + "runs in a shell.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = $"Ticket of the investigation (default: {InvestigationResolver.TicketVariableName}, or your only open investigation)",
+        Description = $"Ticket ID of the investigation. You can omit this option if {InvestigationResolver.TicketVariableName} is set or if you "
+            + "have only one open investigation.",
         HelpName = "ID",
     };
     private readonly Option<long?> _run = new("--run")
@@ -27,14 +29,15 @@ internal sealed class DoCommand
     };
     private readonly Option<string[]> _hosts = new("--hosts")
     {
-        Description = "Host name or selector, such as role=web (repeatable)",
+        Description = "Hosts to run the command on, given as a host name or a label selector such as role=web (repeatable)",
         HelpName = "HOSTS",
     };
     private readonly Option<string?> _become = new("--become") { Description = "User to run the command as, such as root", HelpName = "USER" };
     private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
     private readonly Option<string?> _rollback = new("--rollback")
     {
-        Description = "Rollback command, which runs on failure and is included in the runbook draft",
+        Description = "Command that undoes the change. It runs automatically if the main command fails, and is included in any runbook that you "
+            + "draft from the investigation.",
         HelpName = "COMMAND",
     };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the command has no rollback", HelpName = "TEXT" };
@@ -42,7 +45,7 @@ internal sealed class DoCommand
     private readonly Option<string?> _use = new("--use") { Description = "Run a saved runbook instead of a command", HelpName = "RUNBOOK" };
     private readonly Option<string[]> _input = new("--input", "-i")
     {
-        Description = "Input for the --use runbook (repeatable)",
+        Description = "Input value for the runbook that you specify with --use (repeatable)",
         HelpName = "NAME=VALUE",
     };
     private readonly Option<string?> _comment = new("--comment")
@@ -55,7 +58,11 @@ internal sealed class DoCommand
     internal static Command Create(CliContext context)
     {
         var instance = new DoCommand();
-        var command = new Command("do", "Run a command in an investigation\nExits with the command's exit code.")
+        var command = new Command(
+            "do",
+            "Run a command in an investigation\n"
+                + "An investigation is a record of the ad hoc commands that you run to troubleshoot a ticket. To open one, use `cavra investigate`. "
+                + "`cavra do` returns the exit code of the command that it runs.")
         {
             instance._command, instance._ticket, instance._run, instance._hosts, instance._become, instance._timeout, instance._rollback,
             instance._noRollback, instance._reason, instance._use,

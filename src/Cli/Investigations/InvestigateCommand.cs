@@ -37,7 +37,11 @@ internal static class InvestigateCommand
             Description = "Save the evidence for all commands in the investigation to a file",
             HelpName = "FILE",
         };
-        var command = new Command("investigate", "Open, join, view or close an investigation")
+        var command = new Command(
+            "investigate",
+            "Open, join, view or close an investigation\n"
+                + "An investigation is a record of the ad hoc commands that you run to troubleshoot a ticket. To run a command in an investigation, "
+                + "use `cavra do`.")
         {
             ticket, environment, profile, reason, page, close, evidence,
         };
@@ -76,7 +80,8 @@ internal static class InvestigateCommand
     {
         var profile = new Option<string?>("--profile", "-p")
         {
-            Description = "Environment profile to use instead of --environment",
+            Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or "
+                + "prod-critical. Use this option instead of --environment.",
             HelpName = "PROFILE",
         };
         profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");

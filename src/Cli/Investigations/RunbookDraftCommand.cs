@@ -8,13 +8,17 @@ internal static class RunbookDraftCommand
 {
     internal static Command Create(CliContext context)
     {
-        var ticket = new Argument<string>("TICKET") { Description = "Ticket of the investigation" };
+        var ticket = new Argument<string>("TICKET") { Description = "ID of the ticket that was investigated" };
         var file = new Option<string?>("--out")
         {
             Description = "Output file, which must not exist (default: standard output)",
             HelpName = "FILE.md",
         };
-        var command = new Command("draft", "Draft a Markdown runbook from an investigation's successful commands and comments") { ticket, file };
+        var command = new Command(
+            "draft",
+            "Draft a Markdown runbook from an investigation\n"
+                + "An investigation is a record of the ad hoc commands that you run to troubleshoot a ticket. The draft contains the commands that "
+                + "succeeded and the investigation's comments.") { ticket, file };
         return command.WithApiHandler(context, "operator", async call =>
         {
             var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, call.GetValue(ticket));

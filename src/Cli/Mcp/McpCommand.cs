@@ -7,7 +7,10 @@ namespace Cavra.Actors.Cli.Mcp;
 internal static class McpCommand
 {
     internal static Command Create(CliContext context) =>
-        new Command("mcp", "Run an MCP server for AI agents over stdio")
+        new Command(
+            "mcp",
+            "Run an MCP server for AI agents over stdio\n"
+                + "AI agents can use Cavra through this Model Context Protocol (MCP) server, which communicates over standard input and output.")
             .WithRawApiHandler(context, "operator", async call =>
             {
                 using var bridge = new McpStdioBridge(call.Api.Target, context);

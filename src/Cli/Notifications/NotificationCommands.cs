@@ -17,13 +17,19 @@ internal static class NotificationCommands
     {
         var state = new Option<string>("--state")
         {
-            Description = "Filter by state",
+            Description = "Notifications to list: dead (delivery failed permanently), pending (not delivered yet), delivered or all",
             DefaultValueFactory = _ => "dead",
             HelpName = "dead|pending|delivered|all",
         };
         state.AcceptOnlyFromAmong("dead", "pending", "delivered", "all");
-        var connector = new Option<string?>("--connector") { Description = "Filter by connector", HelpName = "NAME" };
-        var command = new Command("list", "List notifications, newest first (default: dead letters only)") { state, connector };
+        var connector = new Option<string?>("--connector")
+        {
+            Description = "Show only notifications for this connector (a configured destination, such as Slack)",
+            HelpName = "NAME",
+        };
+        var command = new Command(
+            "list",
+            "List notifications, newest first\nBy default, only notifications that could not be delivered are listed.") { state, connector };
         return command.WithApiHandler(context, "admin", async call =>
         {
             var providerFilter = call.GetValue(connector) is { } name ? $"&connector={Uri.EscapeDataString(name)}" : "";
@@ -45,7 +51,9 @@ internal static class NotificationCommands
     private static Command CreateResendCommand(CliContext context)
     {
         var id = new Argument<long>("ID") { Description = "Notification ID" };
-        var command = new Command("resend", "Resend a notification with the same ID, so that receivers can detect duplicates") { id };
+        var command = new Command(
+            "resend",
+            "Resend a notification\nThe notification keeps its original ID, so that receivers can detect duplicates.") { id };
         return command.WithApiHandler(context, "admin", async call =>
         {
             var number = call.GetValue(id).ToString(CultureInfo.InvariantCulture);

@@ -13,10 +13,14 @@ internal static class OnCallCheckCommand
         var file = new Argument<string>("FILE") { Description = "On-call schedule file" };
         var tenants = new Option<string[]>("--tenant")
         {
-            Description = "Name of an existing tenant (repeatable). Schedules for any other tenant are reported as errors.",
+            Description = "Tenant name that the file is allowed to use (repeatable). If you specify this option, schedules for any other tenant are "
+                + "reported as errors.",
             HelpName = "NAME",
         };
-        var command = new Command("check", "Validate an on-call file offline\nExit codes: 0 valid, 1 invalid, 2 usage error.") { file, tenants };
+        var command = new Command(
+            "check",
+            "Validate an on-call schedule file\nThis command does not connect to a server.\n"
+                + "Exit codes: 0 (valid), 1 (invalid), 2 (usage error).") { file, tenants };
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed => ValidateAndPrintSchedules(context, parsed.GetValue(file)!, parsed.GetValue(tenants) ?? []));
         return command;

@@ -43,7 +43,9 @@ internal static class PolicyCommands
     {
         var cases = new Argument<string>("CASES") { Description = "Test case file, such as policies/cases.yaml" };
         var file = new Option<string?>("--data") { Description = "Policy file to test (default: the built-in policy)", HelpName = "FILE" };
-        var command = new Command("test", "Run test cases against a policy\nExit codes: 0 all passed, 1 some failed, 2 usage error.")
+        var command = new Command(
+            "test",
+            "Run test cases against a policy\nExit codes: 0 (all tests passed), 1 (some tests failed), 2 (usage error).")
         {
             cases,
             file,

@@ -73,8 +73,8 @@ internal static class PolicyProposalCommands
                     ? proposal.GetText("data")
                     : UnifiedDiffFormatter.FormatDiff(proposal.GetText("former"), proposal.GetText("data")),
                 text),
-            builder.CreateDecisionCommand("accept", "Accept a proposal and activate its policy on all servers", "state"),
-            builder.CreateDecisionCommand("decline", "Decline a proposal, or withdraw your own", "state"),
+            builder.CreateDecisionCommand("accept", "Accept a proposed policy and activate it on all Cavra servers", "state"),
+            builder.CreateDecisionCommand("decline", "Decline a policy proposal, or withdraw one that you submitted", "state"),
         };
     }
 }

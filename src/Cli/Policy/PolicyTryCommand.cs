@@ -24,7 +24,9 @@ internal static class PolicyTryCommand
                 return default;
             },
         };
-        return new Command("try", "Simulate a policy against past runs and compare it with the active policy") { file, since }
+        return new Command(
+            "try",
+            "Evaluate past runs against a policy file, and show where its decisions differ from those of the active policy") { file, since }
             .WithApiHandler(context, "admin", async call =>
             {
                 var text = await PolicyCommands.ReadTextFileAsync(context, call.GetValue(file)!, call.CancellationToken);

@@ -21,7 +21,9 @@ internal static class RetentionCommands
     };
 
     private static Command CreateStatusCommand(CliContext context) =>
-        new Command("status", "Show retention rules and cleanup progress").WithApiHandler(context, "auditor", async call =>
+        new Command(
+            "status",
+            "Show the data retention rules and the progress of deleting expired data").WithApiHandler(context, "auditor", async call =>
         {
             var status = await call.Api.GetAsync(ApiPath, call.CancellationToken);
             if (call.Printer.TryPrintJson(status)) return ExitCodes.Ok;
@@ -48,7 +50,7 @@ internal static class RetentionCommands
         });
 
     private static Command CreatePlanCommand(CliContext context) =>
-        new Command("plan", "Preview what the next cleanup would remove").WithApiHandler(context, "auditor", async call =>
+        new Command("plan", "Preview the data that the next retention cleanup would delete").WithApiHandler(context, "auditor", async call =>
         {
             var plan = await call.Api.GetAsync(ApiPath + "/plan", call.CancellationToken);
             if (call.Printer.TryPrintJson(plan)) return ExitCodes.Ok;
@@ -62,7 +64,9 @@ internal static class RetentionCommands
         });
 
     private static Command CreateListHoldsCommand(CliContext context) =>
-        new Command("holds", "List legal holds").WithApiHandler(context, "auditor", async call =>
+        new Command(
+            "holds",
+            "List legal holds, which protect runs from being deleted by the retention rules").WithApiHandler(context, "auditor", async call =>
         {
             var holds = await PagedListReader.ReadAllPagesAsync(call, ApiPath + "/holds?limit=200");
             return call.Printer.PrintPage(
@@ -79,7 +83,10 @@ internal static class RetentionCommands
     {
         var (run, ticket) = CreateHoldTargetOptions();
         var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
-        return new Command("hold", "Place a legal hold on a run or on all runs for a ticket") { run, ticket, reason }
+        return new Command(
+            "hold",
+            "Place a legal hold on a run or on all runs for a ticket\n"
+                + "The retention rules do not delete a run while it is on hold. Specify either --run or --ticket.") { run, ticket, reason }
             .WithApiHandler(context, "admin", async call =>
             {
                 RequireExactlyOneTarget(call.GetValue(run), call.GetValue(ticket));
@@ -110,7 +117,8 @@ internal static class RetentionCommands
 
     private static (Option<int?> Run, Option<string?> Ticket) CreateHoldTargetOptions() => (
         new("--run") { Description = "Run ID", HelpName = "ID" },
-        new("--ticket", "-t") { Description = "Ticket ID; covers all its runs, including future ones", HelpName = "TICKET" });
+        new("--ticket", "-t") { Description = "Ticket ID. A hold on a ticket covers all runs for that ticket, including "
+            + "future runs.", HelpName = "TICKET" });
 
     private static void RequireExactlyOneTarget(int? sessionId, string? ticket)
     {

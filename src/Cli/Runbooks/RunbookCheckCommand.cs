@@ -26,10 +26,12 @@ internal static class RunbookCheckCommand
     {
         var files = new Argument<string[]>("FILE")
         {
-            Description = "Markdown files, or directories that contain a SKILL.md",
+            Description = "Markdown runbook files, or directories that contain a runbook in a file named SKILL.md",
             Arity = ArgumentArity.OneOrMore,
         };
-        var command = new Command("check", "List the commands, required values and manual steps in a Markdown runbook, offline")
+        var command = new Command(
+            "check",
+            "List the commands, required values and manual steps in a Markdown runbook\nThis command does not connect to a server.")
         {
             files,
         };

@@ -76,7 +76,7 @@ internal static class RunbookCommands
     private static Command CreateApplyCommand(CliContext context)
     {
         var files = CreateFilesArgument();
-        var command = new Command("apply", "Save runbooks, creating a new version of each one that changed") { files };
+        var command = new Command("apply", "Upload runbooks to the server, creating a new version of each runbook that has changed") { files };
         if (!ManagedCliLauncher.IsManagedProcess) return command.WithApiOptions(context).DelegateToManagedCli();
         return command.WithApiHandler(context, "admin", async call =>
         {
@@ -100,7 +100,7 @@ internal static class RunbookCommands
 
     internal static Argument<string[]> CreateFilesArgument() => new("FILE")
     {
-        Description = "YAML, JSON or Markdown files, or directories that contain a SKILL.md",
+        Description = "Runbook files (YAML, JSON or Markdown), or directories that contain a runbook in a file named SKILL.md",
         Arity = ArgumentArity.OneOrMore,
     };
 }

@@ -16,7 +16,8 @@ internal static partial class RunbookImportCommand
     {
         var file = new Argument<string>("FILE")
         {
-            Description = "Rundeck job (YAML or XML), Ansible playbook, list of ansible commands, or output of awx export",
+            Description = "File to convert: a Rundeck job (YAML or XML), an Ansible playbook, a list of `ansible` commands, or the output of "
+                + "`awx export`",
         };
         var id = new Option<string?>("--id") { Description = "Runbook ID (default: generated from the title)", HelpName = "rb-..." };
         var target = new Option<string?>("--out")
@@ -25,8 +26,9 @@ internal static partial class RunbookImportCommand
             HelpName = "FILE",
         };
         var command = new Command("import",
-            "Convert a Rundeck, Ansible or AWX file to a runbook, offline\nUnsupported parts are listed on standard error. Exit codes: 0 fully "
-                + "imported, 1 import failed, 2 usage error, 3 partially imported.") { file, id, target };
+            "Convert a Rundeck, Ansible or AWX file to a runbook\n"
+                + "This command does not connect to a server. Anything that cannot be converted is listed on standard error.\n"
+                + "Exit codes: 0 (fully imported), 1 (import failed), 2 (usage error), 3 (partially imported).") { file, id, target };
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
         {

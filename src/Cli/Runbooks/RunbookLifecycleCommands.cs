@@ -8,7 +8,8 @@ namespace Cavra.Actors.Cli.Runbooks;
 internal static class RunbookLifecycleCommands
 {
     internal static Command CreateRetireCommand(CliContext context) =>
-        CreateCommandWithReason(context, "retire", "Archive a runbook so that it is hidden and cannot be started (its runs are kept)");
+        CreateCommandWithReason(context, "retire", "Archive a runbook\n"
+            + "An archived runbook is hidden from the runbook list and cannot be started. Its past runs are kept.");
 
     internal static Command CreateRestoreCommand(CliContext context) => CreateCommandWithReason(context, "restore", "Restore an archived runbook");
 
@@ -27,7 +28,7 @@ internal static class RunbookLifecycleCommands
         var id = CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
         {
-            Description = "Reason, shown to anyone who tries to start the runbook",
+            Description = "Reason for the change. While a runbook is archived, anyone who tries to start it sees the reason why it was archived.",
             HelpName = "TEXT",
         };
         return new Command(verb, description) { id, reason }.WithApiHandler(context, "admin", async call =>

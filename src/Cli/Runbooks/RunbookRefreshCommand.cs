@@ -15,7 +15,9 @@ internal static class RunbookRefreshCommand
     {
         var ids = new Argument<string[]>("RUNBOOK") { Description = "IDs of the runbooks to update", Arity = ArgumentArity.OneOrMore };
         var command = new Command("refresh",
-            "Refresh reused steps\nSaves each runbook again with the latest version of every runbook that it includes with `use`.") { ids };
+            "Update the steps that a runbook reuses from other runbooks\n"
+                + "A runbook can include other runbooks with the `use` keyword. This command saves the runbook again so that it includes their "
+                + "latest versions.") { ids };
         return command.WithApiHandler(context, "admin", async call =>
         {
             foreach (var id in call.GetValue(ids))

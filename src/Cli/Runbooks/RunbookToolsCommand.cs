@@ -20,7 +20,10 @@ internal static class RunbookToolsCommand
             Description = "Environment variable that holds a bearer token for the MCP server",
             HelpName = "VARIABLE",
         };
-        var command = new Command("tools", "List an MCP server's tools and their definitions for use in runbook steps")
+        var command = new Command(
+            "tools",
+            "List the tools of a Model Context Protocol (MCP) server\n"
+                + "Prints the definition of each tool, so that you can call the tool from a runbook step.")
         {
             address,
             token,

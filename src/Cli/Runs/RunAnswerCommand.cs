@@ -13,7 +13,7 @@ internal static class RunAnswerCommand
         var id = RunCommands.CreateIdArgument();
         var answer = new Option<string?>("--answer", "-a")
         {
-            Description = "Answer to submit (optional if there is only one choice)",
+            Description = "Answer to submit (optional if the question has only one possible answer)",
             HelpName = "TEXT",
         };
         var step = new Option<int?>("--step", "-s") { Description = "Step number (default: the step that is waiting for an answer)", HelpName = "N" };
@@ -22,10 +22,21 @@ internal static class RunAnswerCommand
             Description = "Submit the answer only if the question with this ID is still open",
             HelpName = "ID",
         };
-        var value = new Option<string[]>("--value") { Description = "Value requested by the question (repeatable)", HelpName = "NAME=VALUE" };
-        var couldNot = new Option<string?>("--could-not") { Description = "Mark the step as failed, with this reason", HelpName = "TEXT" };
+        var value = new Option<string[]>("--value")
+        {
+            Description = "Name and value of a field that the question asks you to fill in (repeatable)",
+            HelpName = "NAME=VALUE",
+        };
+        var couldNot = new Option<string?>("--could-not")
+        {
+            Description = "Report that you could not complete the step, and explain why. The step is marked as failed.",
+            HelpName = "TEXT",
+        };
         var notes = new Option<string?>("--notes") { Description = "Comment to record with the answer", HelpName = "TEXT" };
-        var command = new Command("answer", "Answer the question in a manual step") { id, answer, step, question, value, couldNot, notes };
+        var command = new Command(
+            "answer",
+            "Answer the question in a manual step\n"
+                + "A manual step waits until a person performs a task or answers a question.") { id, answer, step, question, value, couldNot, notes };
         return command.WithApiHandler(context, "operator", async call =>
         {
             var values = (call.GetValue(value) ?? []).Select(ParseNameValuePair).ToList();

@@ -17,7 +17,7 @@ internal static class RunCommentCommand
         };
         var withdraw = new Option<string?>("--withdraw")
         {
-            Description = "Withdraw one of your comments and remove its text",
+            Description = "ID of one of your own comments to withdraw. The text of the comment is removed.",
             HelpName = "COMMENT",
         };
         var command = new Command("comment", "Comment on a run or list its comments") { id, text, withdraw };

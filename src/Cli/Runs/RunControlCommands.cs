@@ -9,12 +9,16 @@ internal static class RunControlCommands
     internal static Command CreatePauseCommand(CliContext context)
     {
         var afterHost = new Option<bool>("--after-host") { Description = "In a rolling update, finish all steps on the current host before pausing" };
-        var now = new Option<bool>("--now") { Description = "Also stop the running command, without rolling back" };
+        var now = new Option<bool>("--now")
+        {
+            Description = "Stop the running command immediately instead of letting it finish. Its changes are not rolled back.",
+        };
         return CreateControlCommand(
             context,
             "pause",
-            "Pause a run\nA waiting run pauses immediately. Otherwise, the current step finishes on the hosts where it has already started. To continue, use "
-                + "cavra run directive ID resume.",
+            "Pause a run\n"
+                + "If no step is running, the run pauses immediately. Otherwise, the current step first finishes on the hosts where it has already "
+                + "started. To resume the run, use `cavra run directive ID resume`.",
             [afterHost, now],
             call => json =>
             {
@@ -30,8 +34,9 @@ internal static class RunControlCommands
     {
         var directive = new Argument<string>("DIRECTIVE")
         {
-            Description = "Action to take: retry (rerun the failed or rejected step and any rolled-back steps, but never a rollback), resume "
-                + "(continue with the next step), rollback (roll back the steps that ran, even after a failed rollback) or cancel",
+            Description = "Action to take: retry, resume, rollback or cancel. `retry` runs the failed or rejected step again, along with any steps "
+                + "that were rolled back; it does not repeat a failed rollback. `resume` continues with the next step. `rollback` rolls back the "
+                + "steps that ran, even if an earlier rollback failed. `cancel` ends the run.",
         };
         directive.AcceptOnlyFromAmong("retry", "resume", "rollback", "cancel");
         return CreateControlCommand(context, "directive", "Resume, retry, roll back or cancel a paused run", [directive], call =>

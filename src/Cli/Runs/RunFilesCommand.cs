@@ -24,7 +24,7 @@ internal static class RunFilesCommand
             HelpName = "FOLDER",
         };
         var host = new Option<string?>("--host") { Description = "Filter by host", HelpName = "NAME" };
-        var command = new Command("files", "List or download a run's artifacts") { id, names, destination, host };
+        var command = new Command("files", "List or download a run's artifacts (the files that its steps saved)") { id, names, destination, host };
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var list = await PagedListReader.ReadAllPagesAsync(call, RunCommands.GetSessionPath(call.GetValue(id), "/files?limit=200"));

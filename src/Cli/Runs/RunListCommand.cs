@@ -20,8 +20,9 @@ internal static class RunListCommand
             (new("--worker") { Description = "Filter by worker", HelpName = "ID" }, "worker_id"),
             (new("--requested-by") { Description = "Filter by the user or account that started the run", HelpName = "SUBJECT" }, "requested_by"),
             (new("--host") { Description = "Show only runs that acted on this host in the last 30 days", HelpName = "NAME" }, "host"),
-            (new("--since") { Description = "Show only runs created after this time (RFC 3339)", HelpName = "TIME" }, "since"),
-            (new("--cursor") { Description = "Cursor for the next page of results", HelpName = "CURSOR" }, "cursor"),
+            (new("--since") { Description = "Show only runs created after this RFC 3339 timestamp, such as "
+                + "2026-11-01T08:00:00Z", HelpName = "TIME" }, "since"),
+            (new("--cursor") { Description = "Cursor from the previous page, used to fetch the next page", HelpName = "CURSOR" }, "cursor"),
         };
         var limit = new Option<int>("--limit", "-n")
         {

@@ -29,7 +29,8 @@ internal static class RunOutputCommand
         var host = new Option<string?>("--host") { Description = "Show only the output from this host", HelpName = "NAME" };
         var command = new Command(
             "output",
-            "Print a step's output, with secrets redacted\nControl characters are escaped on a terminal, but not in a file or pipe."
+            "Print a step's output, with secrets redacted\n"
+                + "Control characters are escaped when the output goes to a terminal, but not when it is redirected to a file or pipe."
         )
         {
             id,

@@ -18,7 +18,11 @@ internal static class RunShowCommand
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.CreateIdArgument();
-        var atEvent = new Option<long?>("--at") { Description = "Show the state of the run as of this event ID", HelpName = "EVENT" };
+        var atEvent = new Option<long?>("--at")
+        {
+            Description = "Show the run as it was at an earlier point, given as the ID of an event in the run's history",
+            HelpName = "EVENT",
+        };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
         var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus };
         return command.WithApiHandler(context, "viewer", async call =>

@@ -12,12 +12,16 @@ internal static class RunStartCommand
         var request = new SessionRequestOptions();
         var key = new Option<string?>("--idempotency-key")
         {
-            Description = "Idempotency key. Repeating a request with the same key returns the existing run.",
+            Description = "Unique key that makes the command safe to retry. If you repeat the command with the same key, Cavra returns the existing "
+                + "run instead of starting another.",
             HelpName = "KEY",
         };
-        var watch = new Option<bool>("--watch", "-w") { Description = "Watch the run until it finishes (Ctrl-C stops watching, not the run)" };
+        var watch = new Option<bool>("--watch", "-w")
+        {
+            Description = "Watch the run until it finishes. If you press Ctrl-C, the run continues in the background.",
+        };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
-        var command = new Command("start", "Start a run");
+        var command = new Command("start", "Start a run of a runbook");
         request.AddToCommand(command);
         command.Add(key);
         command.Add(watch);

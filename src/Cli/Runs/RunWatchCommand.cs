@@ -15,7 +15,8 @@ internal static class RunWatchCommand
         var since = new Option<long>("--since") { Description = "Show only events after this event ID", HelpName = "EVENT" };
         var command = new Command(
             "watch",
-            "Watch a run until it finishes\nCtrl-C stops watching, not the run. With -o json, prints one event per line."
+            "Watch a run until it finishes\n"
+                + "If you press Ctrl-C, the run continues in the background. With -o json, the command prints one event per line."
         )
         {
             id,
@@ -27,7 +28,11 @@ internal static class RunWatchCommand
     }
 
     internal static Option<bool> CreateExitStatusOption() =>
-        new("--exit-status") { Description = "Exit with the run's status, and stop watching if the run pauses. " + ExitCodes.HelpText };
+        new("--exit-status")
+        {
+            Description = "Set the exit code according to the state of the run. If the command is watching the run, it also exits when the "
+                + "run pauses. " + ExitCodes.HelpText,
+        };
 
     internal static async Task<int> WatchSessionAsync(ApiCommandContext call, long sessionId, bool useExitStatus, long since = 0)
     {

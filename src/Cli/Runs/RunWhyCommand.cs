@@ -10,7 +10,10 @@ internal static class RunWhyCommand
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.CreateIdArgument();
-        var command = new Command("why", "Explain why a run is blocked (queue position, workers, locks or approvals)")
+        var command = new Command(
+            "why",
+            "Explain why a run is not progressing\n"
+                + "Shows what the run is waiting for, such as its turn in the queue, a worker, a lock or an approval.")
         {
             id,
         };

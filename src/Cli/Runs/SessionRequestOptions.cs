@@ -13,38 +13,42 @@ internal sealed class SessionRequestOptions
 
     private readonly Argument<string?> _runbook = new("RUNBOOK")
     {
-        Description = "Runbook ID (default: the runbook that matches the ticket)",
+        Description = "Runbook ID. If you omit it, Cavra selects the runbook that matches the ticket.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = "Ticket ID, such as INC-1 (optional in dev-flex, which generates an ADHOC-... ID)",
+        Description = "ID of the ticket that the run is for, such as INC-1. With the dev-flex profile, you can omit this option, and Cavra generates "
+            + "an ID that starts with ADHOC-.",
         HelpName = "ID",
     };
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Environment profile (default: dev-flex, or inferred from the runbook that matches the ticket)",
+        Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or prod-critical. "
+            + "The default is dev-flex. If you omit RUNBOOK, the profile is inferred from the runbook that Cavra selects.",
         HelpName = "PROFILE",
     };
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
-        Description = "Approval mode; 'once' covers all steps with a single approval (default: set by the policy)",
+        Description = "When the run stops for approval: per_step (before each step), per_phase (before the pre-checks, the main steps and the "
+            + "post-checks), critical_only (before steps that are critical or not approved automatically), final_only (before critical steps and at "
+            + "the end) or once (a single approval for all steps). By default, the policy sets the mode.",
         HelpName = "MODE",
     };
 
     private readonly Option<string?> _emergency = new("--emergency")
     {
-        Description = "Start an emergency change with this reason (on-call engineers only). Skips approval, sends notifications "
-            + "and requires a later review.",
+        Description = "Treat the run as an emergency change, for the given reason (on-call engineers only). An emergency change skips approval, "
+            + "triggers notifications and must be reviewed afterward.",
         HelpName = "REASON",
     };
 
     private readonly Option<string[]> _input = new("--input", "-i")
     {
-        Description = "Runbook input (repeatable, including for list items). Numbers, true and false are sent as JSON values. Use NAME=@PATH for a "
-            + "file and NAME:=JSON for any JSON value.",
+        Description = "Value for a runbook input. Repeat the option for each input, or for each item of a list. Numbers, true and false are sent as "
+            + "JSON values instead of strings. Use NAME=@PATH to read the value from a file, or NAME:=JSON to pass any JSON value.",
         AllowMultipleArgumentsPerToken = true,
         HelpName = "NAME=VALUE",
     };

@@ -13,21 +13,27 @@ internal sealed class ScheduleAddCommand
 
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = "Ticket ID for the runs (default: SCHEDULE-NAME)",
+        Description = "Ticket ID for the runs (default: SCHEDULE- followed by the name of the schedule)",
         HelpName = "ID",
     };
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Environment profile (default: the strictest profile, if the runbook has only one environment)",
+        Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or prod-critical. "
+            + "If the runbook supports only one environment, the default is the strictest profile for that environment.",
         HelpName = "PROFILE",
     };
 
-    private readonly Option<string?> _mode = new("--mode", "-m") { Description = "Approval mode (default: set by the policy)", HelpName = "MODE" };
+    private readonly Option<string?> _mode = new("--mode", "-m")
+    {
+        Description = "When each run stops for approval, such as per_step (before each step) or per_phase (before the pre-checks, the main steps and "
+            + "the post-checks). By default, the policy sets the mode.",
+        HelpName = "MODE",
+    };
 
     private readonly Option<string[]> _inputs = new("--input", "-i")
     {
-        Description = "Runbook input, as in cavra run start (repeatable)",
+        Description = "Value for a runbook input (repeatable)",
         HelpName = "NAME=VALUE",
     };
 
@@ -35,25 +41,29 @@ internal sealed class ScheduleAddCommand
 
     private readonly Option<string?> _catchUp = new("--catch-up")
     {
-        Description = "How to handle runs missed while the server was down",
+        Description = "How to handle runs that were missed while the server was down: `skip` (the default) discards them, and `once` starts a single "
+            + "catch-up run",
         HelpName = "skip|once",
     };
 
     private readonly Option<string?> _lateness = new("--max-lateness")
     {
-        Description = "Maximum delay for a missed run with --catch-up once (default: 1d)",
+        Description = "With `--catch-up once`, how long after its scheduled time a missed run can still start (default: 1d)",
         HelpName = "2h",
     };
 
     private readonly Option<bool> _readOnly = new("--only-reads") { Description = "Run only the read-only steps, to check that the runbook still works" };
-    private readonly Option<bool> _replace = new("--replace") { Description = "Replace an existing schedule with this name" };
+    private readonly Option<bool> _replace = new("--replace") { Description = "Replace the schedule if one with this name already exists" };
 
     internal static Command Create(CliContext context) => new ScheduleAddCommand().BuildCommand(context);
 
     private Command BuildCommand(CliContext context)
     {
         _catchUp.AcceptOnlyFromAmong("skip", "once");
-        var command = new Command("add", "Add a schedule") { _name, _runbook, _ticket, _profile, _mode, _inputs, _reason };
+        var command = new Command(
+            "add",
+            "Add a schedule that starts a runbook automatically\n"
+                + "To set the run times, specify either --cron or --every.") { _name, _runbook, _ticket, _profile, _mode, _inputs, _reason };
         _timing.AddToCommand(command);
         foreach (var option in (Option[])[_readOnly, _catchUp, _lateness, _replace]) command.Add(option);
         return command.WithApiHandler(context, "operator", AddScheduleAsync);

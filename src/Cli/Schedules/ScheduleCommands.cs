@@ -17,8 +17,10 @@ internal static class ScheduleCommands
         CreateNextCommand(context),
         CreateRunNowCommand(context),
         CreatePauseOrResumeCommand(context, "pause", "Pause a schedule", needsReason: true),
-        CreatePauseOrResumeCommand(context, "resume", "Resume a schedule at its next run time", needsReason: false),
-        Resource.CreateRemoveCommand(context, "operator", "Remove a schedule and its history without stopping its runs"),
+        CreatePauseOrResumeCommand(context, "resume", "Resume a paused schedule\n"
+            + "The next run starts at the next scheduled time.", needsReason: false),
+        Resource.CreateRemoveCommand(context, "operator", "Remove a schedule and its history\n"
+            + "Runs that the schedule has already started are not stopped."),
     };
 
     /// <summary>Prints a schedule and its next run times, or the raw response for JSON output.</summary>
@@ -85,7 +87,9 @@ internal static class ScheduleCommands
     private static Command CreateRunNowCommand(CliContext context)
     {
         var name = Resource.CreateNameArgument();
-        var command = new Command("run", "Run a schedule now with you as the requester, even if the schedule is paused") { name };
+        var command = new Command(
+            "run",
+            "Start a schedule's runbook now, even if the schedule is paused\nYou are recorded as the person who requested the run.") { name };
         return command.WithApiHandler(context, "operator", async call =>
         {
             var run = await call.Api.PostAsync(

@@ -14,11 +14,16 @@ internal sealed class ScheduleTimingOptions
 
     private readonly Option<string?> _days = new("--cron-days")
     {
-        Description = "Whether a date must match both the day-of-month and day-of-week fields, or either one (as in crontab)",
+        Description = "How to combine the day-of-month and day-of-week fields of --cron. With `either` (the default), a date must match at least one "
+            + "field, as in crontab. With `both`, it must match both fields.",
         HelpName = "either|both",
     };
 
-    private readonly Option<string?> _every = new("--every") { Description = "Interval between runs, instead of --cron", HelpName = "15m" };
+    private readonly Option<string?> _every = new("--every")
+    {
+        Description = "Fixed interval between runs. Use this option instead of --cron.",
+        HelpName = "15m",
+    };
     private readonly Option<string?> _zone = new("--zone")
     {
         Description = "Time zone for --cron and --quiet (default: UTC)",
@@ -27,7 +32,7 @@ internal sealed class ScheduleTimingOptions
 
     private readonly Option<string[]> _quiet = new("--quiet")
     {
-        Description = "Blackout period, such as sat-sun, 'mon-fri 09:00-17:00' or 2026-12-24..2027-01-02 (repeatable)",
+        Description = "Period during which no runs start, such as sat-sun, 'mon-fri 09:00-17:00' or 2026-12-24..2027-01-02 (repeatable)",
         HelpName = "PERIOD",
     };
 

@@ -10,7 +10,7 @@ internal sealed class SourceAddCommand(CliContext context)
     private const int MaxSignersFileBytes = 64 * 1024;
 
     private readonly Argument<string> _name = SourceCommands.Resource.CreateNameArgument();
-    private readonly Option<string> _url = new("--git") { Description = "Repository URL (HTTPS or SSH)", Required = true, HelpName = "URL" };
+    private readonly Option<string> _url = new("--git") { Description = "HTTPS or SSH URL of the repository", Required = true, HelpName = "URL" };
     private readonly Option<string?> _branch = new("--ref") { Description = "Branch or tag to sync (default: main)", HelpName = "NAME" };
 
     private readonly Option<string?> _path = new("--path")
@@ -23,7 +23,8 @@ internal sealed class SourceAddCommand(CliContext context)
 
     private readonly Option<string?> _credential = new("--credential")
     {
-        Description = "ID of the credential for the repository: a token, user:token or SSH key (see cavra credential put)",
+        Description = "ID of the saved credential to access the repository with (see `cavra credential put`). The credential can contain a token, a "
+            + "user:token pair or an SSH key.",
         HelpName = "CREDENTIAL",
     };
 
@@ -59,23 +60,23 @@ internal sealed class SourceAddCommand(CliContext context)
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "ID of the SSH key credential to use for hosts that have no key yet",
+        Description = "ID of the saved credential that contains the SSH private key for imported hosts that do not have a key yet",
         HelpName = "CREDENTIAL",
     };
 
     private readonly Option<string?> _policy = new("--policy")
     {
-        Description = "Path of a policy file in the repository; an admin must accept each change",
+        Description = "Path of a policy file in the repository. Each change to the file takes effect only after an admin accepts it.",
         HelpName = "PATH",
     };
 
-    private readonly Option<bool> _replace = new("--replace") { Description = "Replace an existing repository with this name" };
+    private readonly Option<bool> _replace = new("--replace") { Description = "Replace the source if one with this name already exists" };
 
     internal static Command Create(CliContext context) => new SourceAddCommand(context).BuildCommand();
 
     private Command BuildCommand()
     {
-        var command = new Command("add", "Add a repository and sync its runbooks")
+        var command = new Command("add", "Add a Git repository as a runbook source and sync its runbooks")
         {
             _name, _url, _branch, _path, _every, _credential, _hostKeys, _signers, _inventory, _environment, _user, _key, _policy, _replace,
         };

@@ -15,9 +15,10 @@ internal static class SourceCommands
     {
         SourceAddCommand.Create(context),
         CreateListCommand(context),
-        Resource.CreateShowCommand(context, "Show a repository's sync status and last error", PrintRepositoryStatus),
+        Resource.CreateShowCommand(context, "Show the sync status and last error of a runbook source (a Git repository)", PrintRepositoryStatus),
         CreateSyncCommand(context),
-        Resource.CreateRemoveCommand(context, "admin", "Stop syncing a repository and keep its runbooks"),
+        Resource.CreateRemoveCommand(context, "admin", "Stop syncing runbooks from a source (a Git repository)\n"
+            + "Runbooks that have already been synced are kept."),
     };
 
     /// <summary>Syncs a repository now and prints its status. Returns a failure exit code if the sync reported a problem.</summary>
@@ -31,13 +32,13 @@ internal static class SourceCommands
     private static Command CreateSyncCommand(CliContext context)
     {
         var name = Resource.CreateNameArgument();
-        return new Command("look", "Sync a repository now") { name }.WithApiHandler(
+        return new Command("look", "Sync runbooks from a source (a Git repository) now, without waiting for the next poll") { name }.WithApiHandler(
             context, "operator", call => SyncAndPrintStatusAsync(call, call.GetValue(name)));
     }
 
     private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
         context,
-        "List repositories",
+        "List the Git repositories that runbooks are synced from",
         $"no repositories; add one with: {CliExecutable.Name} source add NAME --git URL --path runbooks",
         new JsonTableColumn("SOURCE", "name"),
         new JsonTableColumn("REPOSITORY", "url"),

@@ -13,13 +13,19 @@ internal static class DevCommands
 
     private static Command CreateTokenCommand(CliContext context)
     {
-        var subject = new Option<string>("--sub") { Description = "Token subject", Required = true, HelpName = "NAME" };
+        var subject = new Option<string>("--sub")
+        {
+            Description = "Name of the user or account that the token identifies (the `sub` claim)",
+            Required = true,
+            HelpName = "NAME",
+        };
         var tenant = new Option<string>("--tenant") { Description = "Tenant ID", DefaultValueFactory = _ => "demo", HelpName = "TENANT" };
         var roles = CreateRepeatableOption("--role", "Role: viewer, operator, approver, admin or auditor (repeatable)");
-        var groups = CreateRepeatableOption("--group", "Group used in approval quorums, such as sre or dba (repeatable)");
+        var groups = CreateRepeatableOption("--group", "Approver group that the user belongs to, such as sre or dba (repeatable)");
         var owner = new Option<string?>("--owner")
         {
-            Description = "Owner of the service account (the account's approvals are attributed to its owner)",
+            Description = "If the token is for a service account, the person who owns the account. Approvals made with the token are attributed to "
+                + "this person.",
             HelpName = "NAME",
         };
         var expires = CreateDurationOption("--expires-in", "Token lifetime; a negative value creates an expired token", "1h");
@@ -27,7 +33,7 @@ internal static class DevCommands
         var audience = new Option<string?>("--aud") { Description = "Audience (default: the instance's audience)", HelpName = "AUD" };
         var issuerName = new Option<string?>("--iss") { Description = "Issuer (default: the instance's issuer)", HelpName = "ISS" };
         var keyId = new Option<string?>("--kid") { Description = "Key ID in the token header (default: the signing key's ID)", HelpName = "KID" };
-        var command = new Command("token", "Print a token signed with the development key")
+        var command = new Command("token", "Print an access token (JWT) for a local development instance, signed with the instance's key")
         {
             subject,
             tenant,

@@ -20,7 +20,8 @@ internal static class WorkerCheckCliCommand
         };
         var access = new Option<string?>("--host-access")
         {
-            Description = "Option to pass to the worker process when you use --check",
+            Description = "With --check, the level of access that steps would have to this machine: none, read (read-only access) or services (also "
+                + "start and stop system services)",
             HelpName = "none|read|services",
         };
         access.AcceptOnlyFromAmong("none", "read", "services");

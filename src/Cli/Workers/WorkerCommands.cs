@@ -19,7 +19,7 @@ internal static class WorkerCommands
             CreateWorkerActionCommand(
                 context,
                 "unregister",
-                "Unregister a worker and free its name\nStop the worker first, or it will register again.",
+                "Unregister a worker so that its ID can be reused\nStop the worker first, or it will register again.",
                 requiresReason: false
             ),
             WorkerEnrollCommand.Create(context),
@@ -36,7 +36,7 @@ internal static class WorkerCommands
     {
         var state = new Option<string?>("--state")
         {
-            Description = "Filter by state: idle, assigned, executing (busy), errored, offline or draining",
+            Description = "Filter by state: idle, assigned, executing (running a step), errored, offline or draining",
             HelpName = "STATE",
         };
         var environment = new Option<string?>("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" };
@@ -64,7 +64,7 @@ internal static class WorkerCommands
     private static Command CreateShowCommand(CliContext context)
     {
         var id = CreateIdArgument();
-        var command = new Command("show", "Show a worker") { id };
+        var command = new Command("show", "Show the details of a worker") { id };
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var worker = await call.Api.GetAsync(GetWorkerPath(call.GetValue(id)), call.CancellationToken);

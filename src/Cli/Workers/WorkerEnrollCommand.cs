@@ -29,11 +29,14 @@ internal static class WorkerEnrollCommand
         };
         var tenant = new Option<string?>("--tenant")
         {
-            Description = "Tenant the worker serves (default: the tenant of CAVRA_TOKEN, or demo)",
+            Description = "Tenant that the worker serves (default: the tenant of the token in CAVRA_TOKEN, or `demo` if there is none)",
             HelpName = "TENANT",
         };
         var force = new Option<bool>("--force") { Description = "Overwrite existing files" };
-        var command = new Command("enroll", "Create a worker key and certificate with the development CA") { name, folder, tenant, force };
+        var command = new Command(
+            "enroll",
+            "Create a private key and certificate for a worker\n"
+                + "The certificate is signed by the certificate authority (CA) of the local development instance.") { name, folder, tenant, force };
         command.SetAction(parsed =>
         {
             var workerId = parsed.GetRequiredValue(name);

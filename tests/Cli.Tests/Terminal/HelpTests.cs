@@ -29,6 +29,6 @@ public sealed class HelpTests
 
         parent.Out.ShouldContain("Verify evidence offline");
         parent.Out.ShouldNotContain("Exit codes:");
-        own.Out.ShouldContain("Exit codes: 0 intact");
+        own.Out.ShouldContain("Exit codes: 0 (intact)");
     }
 }

@@ -15,16 +15,19 @@ internal static class ClusterCommand
 
     private static Command CreateUpCommand(CliContext context)
     {
-        var silos = CreateCountOption("--silos", "Number of silos (servers that hold run state)");
+        var silos = CreateCountOption("--silos", "Number of silos");
         var apis = CreateCountOption("--apis", "Number of API hosts");
         var workers = CreateCountOption("--workers", "Number of local workers");
         var engines = CreateCountOption(
-            "--engines", "Number of additional workers to run as server processes with the worker role", min: 0, defaultValue: 0);
+            "--engines", "Number of additional workers that run inside a Cavra server process instead of as standalone "
+                + "worker processes", min: 0, defaultValue: 0);
         var transport = CreateTransportOption();
         var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
         var command = new Command(
             "up",
-            "Start a local cluster of silos, API hosts, workers and PostgreSQL (Ctrl-C to stop)"
+            "Start a Cavra cluster on this machine\n"
+                + "The cluster consists of silos (servers that manage run state), API hosts (servers that serve the API), workers (processes that "
+                + "run steps) and PostgreSQL. Press Ctrl-C to stop it."
         )
         {
             silos,
@@ -77,7 +80,8 @@ internal static class ClusterCommand
 
     private static Option<string> CreateTransportOption() => new Option<string>("--transport")
     {
-        Description = "How local workers connect: directly to the silos, or by WebSocket to the API hosts",
+        Description = "How local workers connect to the cluster: `orleans` connects directly to the silos, and `websocket` connects through "
+            + "the API hosts",
         DefaultValueFactory = _ => "orleans",
     }.AcceptOnlyFromAmong("orleans", "websocket");
 

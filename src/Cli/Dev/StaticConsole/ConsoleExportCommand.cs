@@ -10,11 +10,11 @@ internal static class ConsoleExportCommand
     {
         var folder = new Option<string>("--static")
         {
-            Description = "Output directory; must be new, empty or contain an earlier export",
+            Description = "Output directory. If the directory already exists, it must be empty or contain an earlier export.",
             Required = true,
             HelpName = "DIR",
         };
-        var command = new Command("console", "Export a static demo of the console with sample data") { folder };
+        var command = new Command("console", "Export a static demo of the web console with sample data") { folder };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var target = Path.GetFullPath(parsed.GetValue(folder)!, context.CurrentDirectory);
