@@ -24,7 +24,9 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
     private const int NonceLength = WorkerRequestValidator.NonceLength;
     private const int MaxNumber = WorkerRequestValidator.MaxNumber;
     private static readonly ListShape UpdatesShape = new(
-        "Status updates for leases: fetching, leased, renewed, revoked, revocation_asked, failed or unproven", new AnyValueShape(""), 0, MaxUpdates);
+        "The status updates. Each item identifies a lease in 'lease_id' and gives its new status in 'news': fetching, leased, renewed, revoked, "
+            + "revocation_asked, failed or unproven",
+        new AnyValueShape(""), 0, MaxUpdates);
 
     /// <summary>
     /// Returns the credentials for a step attempt, including their secret values. This is the only place where a secret value leaves the
@@ -74,9 +76,10 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
             "login", "The host to log in to: the target host or one of its jump hosts", InventoryHost.MaxNameLength, required: true) ?? "",
         body.ReadString("nonce", "A random value of 32 hex digits, used in the markers that delimit the script's output", NonceLength, required: true)
             ?? "",
-        body.ReadString("public_key", "The worker's public key for this login: ecdsa-sha2-nistp256 BASE64", MaxIdLength, required: true) ?? "",
+        body.ReadString("public_key", "The worker's public key for this login, in the format 'ecdsa-sha2-nistp256 BASE64'",
+            MaxIdLength, required: true) ?? "",
         (body.Flag("keeps", "Whether the SSH session collects the step's artifacts instead of running its command"), body.Flag("previews",
-            "Whether the SSH session runs the step's preview instead of its command")) switch
+            "Whether the SSH session runs the step's preview (dry run) instead of its command")) switch
         {
             (true, _) => CertifiedCall.Files,
             (_, true) => CertifiedCall.Preview,
@@ -111,10 +114,10 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
     public static CredentialRun ReadStepAttempt(JsonBody body) => new()
     {
         SessionId = new SessionId(body.ReadSessionId("session_id") ?? 0),
-        AssignmentId = new AssignmentId(body.ReadName("assignment_id", "The assignment ID", MaxIdLength, required: true) ?? "-"),
-        StepNumber = body.ReadInt32("step_number", "The step number", 1, MaxNumber, required: true) ?? 1,
-        Attempt = body.ReadInt32("attempt", "The attempt number", 1, MaxNumber, required: true) ?? 1,
-        IsRollback = body.Flag("is_rollback", "True for rollbacks") ?? false,
+        AssignmentId = new AssignmentId(body.ReadName("assignment_id", "The assignment ID that the server sent with the run", MaxIdLength, required: true) ?? "-"),
+        StepNumber = body.ReadInt32("step_number", "The step's number in the run", 1, MaxNumber, required: true) ?? 1,
+        Attempt = body.ReadInt32("attempt", "The attempt number of the step, starting at 1", 1, MaxNumber, required: true) ?? 1,
+        IsRollback = body.Flag("is_rollback", "Whether the request is for the step's rollback") ?? false,
     };
 
     /// <summary>Reads a step attempt and the status updates for its leases.</summary>

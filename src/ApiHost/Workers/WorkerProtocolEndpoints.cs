@@ -153,7 +153,8 @@ internal sealed class WorkerProtocolEndpoints(
                 QueryParameters =
                 [
                     new("size", "The total file size in bytes", true, QueryParameterDoc.IntegerSchema),
-                    new("offset", "The offset of this chunk: the 'stored' value from the previous response", false, QueryParameterDoc.IntegerSchema),
+                    new("offset", "The byte offset of this chunk. Use the 'stored' value from the previous response",
+                        false, QueryParameterDoc.IntegerSchema),
                 ],
                 ResponseExample = """{"stored":1048576,"whole":false}""",
                 ErrorCodes = [ApiError.WorkerMismatch, ApiError.NotFound, ApiError.FileTooLarge, ApiError.FilesFull, ApiError.DigestMismatch],
@@ -171,7 +172,7 @@ internal sealed class WorkerProtocolEndpoints(
                 QueryParameters =
                 [
                     new("channel",
-                        "The channel ID from the previous response. Omit it to open a new channel, which replaces the worker's existing one"),
+                        "The channel ID from the previous response. Omit it to open a new channel, which replaces the worker's current channel"),
                     new("since", "The 'next' value from the previous response. Sending it acknowledges the messages in that response", false,
                         QueryParameterDoc.IntegerSchema),
                     new("wait", "Seconds to wait for a message, from 0 to 60. The server may respond sooner", false, QueryParameterDoc.IntegerSchema),
@@ -206,7 +207,7 @@ internal sealed class WorkerProtocolEndpoints(
         group.MapDelete(
             "/{worker_id}",
             registrations.UnregisterWorkerAsync,
-            new RouteDoc("Unregister")
+            new RouteDoc("Unregister the worker")
             {
                 ResponseType = typeof(WorkerView),
                 ErrorCodes = [ApiError.WorkerMismatch, ApiError.WorkerHasSessions, ApiError.WorkerNotRegistered],

@@ -18,14 +18,16 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
     private const int MaxHeldSessions = WorkerRequestValidator.MaxConcurrency;
 
     private static readonly DictionaryShape LabelShape = new(
-        "Free-form labels. 'max_waiting' is the number of additional runs that the worker can hold while they wait for a person. Setting 'resumes' to "
-            + "true means that the worker resumes those runs after a restart",
+        "Key-value pairs that describe the worker. Some keys have a special meaning. Set 'max_waiting' to the number of extra runs that can stay "
+            + "assigned to the worker while they wait for a person, such as an approver. Set 'resumes' to 'true' if the worker resumes those "
+            + "waiting runs after it restarts",
         new TextShape("", MaxNameLength, AllowEmpty: true),
         MaxItems,
         new TextShape("", MaxNameLength));
 
     private static readonly ListShape HeldSessionsShape = new(
-        "The runs that are assigned to the worker. 'waits' is true if a run's command is queued because the worker has reached 'max_concurrency'",
+        "The runs that are assigned to the worker. Each item has a 'session_id' (the run ID) and an 'assignment_id'. Set 'waits' to true in an "
+            + "item if the run's command is queued because the worker has reached its concurrency limit",
         new ObjectShape(
             "",
             new("session_id", new IntegerShape("The run ID", 1, long.MaxValue), true),
@@ -83,12 +85,12 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
         {
             WorkerId = "",
             Capabilities = [.. body.ReadNameList("capabilities",
-                "The capabilities that the worker offers to steps", MaxItems, MaxNameLength, required: true) ?? []],
-            NetworkSegment = body.ReadName("network_segment", "The network segment", MaxNameLength, required: true) ?? "",
+                "The features that the worker supports, such as 'shell'. Runbooks can require them", MaxItems, MaxNameLength, required: true) ?? []],
+            NetworkSegment = body.ReadName("network_segment", "The name of the network segment that the worker is in", MaxNameLength, required: true) ?? "",
             Environments = [.. body.ReadEnumList<TargetEnvironment>(
-                "environments", "The environments that the worker serves", 3, MaxNameLength, "each item", required: true)],
+                "environments", "The environments whose runs the worker accepts", 3, MaxNameLength, "each item", required: true)],
             MaxConcurrency = body.ReadInt32("max_concurrency", "Maximum number of concurrent runs (default: 1)", 1, MaxConcurrency) ?? 1,
-            Version = body.ReadName("version", "The worker version", MaxNameLength),
+            Version = body.ReadName("version", "The version of the worker software", MaxNameLength),
             Labels = ReadLabels(body),
             Sandbox = [.. body.ReadNameList("sandbox", "The sandbox profiles that this machine supports", MaxItems, MaxNameLength) ?? []],
         },
@@ -99,8 +101,8 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
         new()
         {
             WorkerId = "",
-            State = body.OneOf<WorkerState>("state", "The state that the worker reports"),
-            CurrentLoad = body.ReadInt32("current_load", "Current run count", 0, MaxConcurrency * 10, required: true) ?? 0,
+            State = body.OneOf<WorkerState>("state", "The worker's current state"),
+            CurrentLoad = body.ReadInt32("current_load", "The number of runs that the worker is handling", 0, MaxConcurrency * 10, required: true) ?? 0,
             Sessions = ReadHeldSessions(body),
         },
         ReadWorkerId(body));
@@ -132,7 +134,8 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static string? ReadWorkerId(JsonBody body) => body.ReadName("worker_id", "Must match the name in the client certificate", MaxNameLength);
+    private static string? ReadWorkerId(JsonBody body) =>
+        body.ReadName("worker_id", "The worker's name. If you set it, it must match the name in the client certificate", MaxNameLength);
 
     private static ImmutableSortedDictionary<string, string> ReadLabels(JsonBody body)
     {

@@ -22,14 +22,80 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     private static readonly string[] Common = ["type", "message_id", "idempotency_key", "traceparent"];
     private static readonly string[] OfSession = ["session_id", "assignment_id", "session_idempotency_key"];
 
+    /// <summary>The opening paragraph of each section, by the last literal segment of the route or by frame type.</summary>
+    private static readonly Dictionary<string, string> Purposes = new(StringComparer.Ordinal)
+    {
+        ["register"] =
+            "A worker calls this endpoint to register with the server, or to update its registration. The server identifies the worker by the "
+            + "name in its client certificate.",
+        ["heartbeat"] = "A worker calls this endpoint at regular intervals to report that it is still online and which runs it is working on.",
+        ["complete-step"] =
+            "A worker can call this endpoint to report the result of a step over HTTP, instead of sending a `session.result` message over its "
+            + "open connection to the server.",
+        ["credentials"] =
+            "A worker calls this endpoint to get the credentials that its current step needs. Each credential is leased, which means that it "
+            + "is issued for a limited time. The server issues the credentials only once for each attempt of a step.",
+        ["notes"] =
+            "The credentials for a step are leased, which means that they are issued for a limited time. A worker calls this endpoint to "
+            + "report changes to those leases, such as a renewal or a revocation.",
+        ["certificates"] =
+            "A worker calls this endpoint to get short-lived SSH certificates so that its current step can log in to a host. The certificates "
+            + "allow only the approved script to run.",
+        ["kept-files"] =
+            "A worker calls this endpoint to upload an artifact (a file that a step produced) in chunks of up to 1 MiB. In the path, `{id}` "
+            + "is the run ID and `{sha256}` is the SHA-256 digest of the whole file. Send an empty request body to start the upload, and then "
+            + "send each chunk as a request body. After all bytes are stored, send another empty body to complete the upload.",
+        ["frames"] =
+            "A worker that cannot use a WebSocket calls this endpoint to exchange JSON messages (frames) with the server by long polling. A "
+            + "series of these requests forms one logical connection, called a channel. Send outgoing messages as a JSON array in the request "
+            + "body.",
+        ["session.assign"] =
+            "The server sends this message to assign a run to a worker. It contains the run's plan, which is the list of steps to run. The "
+            + "worker replies with `session.ack`.",
+        ["session.ack"] = "The worker sends this message to accept or decline a run that the server assigned to it with `session.assign`.",
+        ["session.preflight"] = "After it accepts a run, the worker checks whether it can run the steps, and reports the results in this message.",
+        ["session.command"] = "The server sends this message to tell the worker to run one step, or to roll one back.",
+        ["step.started"] = "The worker sends this message just before it starts the process for a step. The fields identify the step.",
+        ["step.output"] =
+            "The worker sends this message to stream a chunk of up to 32 KiB of a running step's output, or to report the step's progress on "
+            + "its hosts.",
+        ["output.ack"] =
+            "The server sends this message to confirm that it has stored the output that the worker sent in `step.output` messages. The "
+            + "worker does not need to resend that output.",
+        ["session.result"] = "The worker sends this message to report the result of a step after all of the step's processes have exited.",
+        ["session.cancel"] = "The server sends this message to tell the worker to stop a running step, or to stop working on a run altogether.",
+        ["ack"] =
+            "The server or the worker sends this message to acknowledge a message that it received. The `message_id` field identifies the "
+            + "message that is being acknowledged.",
+    };
+
+    /// <summary>The explanation of each example response, by the last literal segment of the route.</summary>
+    private static readonly Dictionary<string, string> Responses = new(StringComparer.Ordinal)
+    {
+        ["register"] =
+            "The response tells the worker how often to send heartbeats (`heartbeat_interval_s`), how long it can go without one before it is "
+            + "marked offline (`offline_after_s`), and the path of the WebSocket to open (`channel`). `lease_ms` is how long the worker may "
+            + "start new commands after it sends a heartbeat that the server answers with `may_start: true`.",
+        ["heartbeat"] =
+            "In the response, `revoked` lists the runs that are no longer assigned to the worker, which the worker must stop. `may_start` "
+            + "indicates whether the worker may start new commands.",
+        ["complete-step"] = "In the response, `duplicate` is true if the server had already received this result.",
+        ["credentials"] =
+            "The response contains one lease for each credential. `ttl_s` is the lease's lifetime in seconds, and `value` is the "
+            + "Base64-encoded secret.",
+        ["notes"] = "The response is the same even if a lease has already ended, so you can safely retry the request.",
+        ["certificates"] = "The response contains the certificates in OpenSSH format.",
+        ["kept-files"] = "In the response, `stored` is the number of bytes stored so far, and `whole` is true when the upload is complete.",
+        ["frames"] = "The response contains the server's messages in `frames`, and the `channel` and `next` values to use in your next request.",
+    };
+
     [Fact]
     public void ProtocolPage_SaysWhatTheCodeSays()
     {
         var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, Page));
         page = Put(page, "requests", Requests());
-        page = Put(page, "common", Table(Rows(FrameSchemaProvider.GetDocumentedSchema(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), [])));
-        var described = new HashSet<string>(StringComparer.Ordinal);
-        page = Put(page, "frames", string.Join('\n', FrameKind.All.Select(kind => Frame(kind, described))));
+        page = Put(page, "common", Table(Rows(FrameSchemaProvider.GetDocumentedSchema(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), true)));
+        page = Put(page, "frames", string.Join('\n', FrameKind.All.Select(Frame)));
         page = Put(page, "codes", Lines(
             "Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.IsRetryable ? "yes" : "no")} | {c.Description}")));
         page = Put(page, "ends", Lines(
@@ -56,49 +122,61 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             var request = $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} /{endpoint.RoutePattern.RawText!.Trim('/')}";
             text.Append($"| `{request}` | {doc.Summary} |\n");
             if (doc.Body is null && doc.QueryParameters.IsEmpty) continue;
-            details.Append($"\n### `{request}`\n\nExample response: `{doc.ResponseExample}`\n\n");
-            details.Append(doc.Body is null ? "Query parameters:\n\n" : "Request fields:\n\n");
-            if (doc.Body?.Name == "StepResult") details.Append("This request has the same fields as the `session.result` frame.\n");
-            else details.Append(Table(doc.Body?.Schema is { } schema
-                ? Rows(schema(), "", _ => true, null)
-                : doc.QueryParameters.Select(
-                    f => (Name(f.Name, f.Required), SchemaDescriptionFormatter.DescribeSchema(JsonNode.Parse(f.Schema)!), f.Description))));
+            var key = request.Split('/').Last(segment => !segment.StartsWith('{'));
+            details.Append($"\n### `{request}`\n\n{Purposes[key]}\n\n");
+            details.Append(doc.Body?.Name == "StepResult"
+                ? "The request body has the same fields as the [`session.result` message](#sessionresult-from-the-worker).\n"
+                : RequestFields(doc));
+            details.Append($"\n{Responses[key]} For example:\n\n`{doc.ResponseExample}`\n");
         }
 
         return text.Append(details).ToString();
     }
 
-    private static string Frame(FrameKind kind, HashSet<string> described)
+    private static string Frame(FrameKind kind)
     {
         var schema = FrameSchemaProvider.GetDocumentedSchema(kind);
         var way = kind is { IsSentByWorker: true, IsSentToWorker: true } ? "in both directions" : kind.IsSentByWorker ? "from the worker" : "to the worker";
         string[] shared = kind.Type.IsAssignableTo(typeof(SessionFrame)) ? [.. Common, .. OfSession] : Common;
-        return $"### `{kind.Name}`, {way}\n\n{Table(Rows(schema, "", n => !shared.Contains(n), described))}";
+        var table = Table(Rows(schema, "", n => !shared.Contains(n), true));
+        return $"### `{kind.Name}`, {way}\n\n{Purposes[kind.Name]}\n\n"
+            + $"The message has the following fields in addition to the [common fields](#frames). {Legend(table)}\n\n{table}";
     }
 
     private static string Name(string name, bool isRequired) => isRequired ? $"**`{name}`**" : $"`{name}`";
 
-    /// <summary>A table of the members that need words, and the names of those that do not. Types and limits are for the schema to say.</summary>
-    private static string Table(IEnumerable<(string Name, string Value, string Meaning)> members)
+    private static string RequestFields(RouteDoc doc)
     {
-        var rows = members.Select(m => (m.Name, Words: Choice().Match(m.Value), m.Meaning)).ToList();
-        var plain = rows.Where(r => !r.Words.Success && r.Meaning.Split(' ').Length < 4 || r.Meaning == "As in the command.").ToList();
-        var table = rows.Except(plain).Select(r => $"{r.Name} | {(r.Words.Success ? $"{r.Words.Value}. " : "")}{r.Meaning}").ToList();
-        var text = table.Count == 0 ? "" : $"| Field | Description |\n|---|---|\n{string.Concat(table.Select(r => $"| {r} |\n"))}";
-        return text
-            + (plain.Count == 0
-                ? ""
-                : $"{(table.Count == 0 ? "This message contains the fields " : "\nOther fields: ")}"
-                    + $"{string.Join(", ", plain.Select(r => r.Name))}.\n");
+        var table = Table(doc.Body?.Schema is { } schema
+            ? Rows(schema(), "", _ => true, false)
+            : doc.QueryParameters.Select(
+                f => (Name(f.Name, f.Required), SchemaDescriptionFormatter.DescribeSchema(JsonNode.Parse(f.Schema)!), f.Description)));
+        var introduction = doc.Body is null ? "The request takes the following query parameters." : "The request body has the following fields.";
+        return $"{introduction} {Legend(table)}\n\n{table}";
     }
+
+    /// <summary>Explains the notation that a table uses, so that each section can be read on its own.</summary>
+    private static string Legend(string table) =>
+        (table.Contains("**`", StringComparison.Ordinal) ? "Names in **bold** are required." : "All of them are optional.")
+        + (table.Contains("[].", StringComparison.Ordinal) ? " A name such as `list[].field` refers to a field of each item in a list." : "");
+
+    /// <summary>A table with a description of every member. Types and limits are left to the schema.</summary>
+    private static string Table(IEnumerable<(string Name, string Value, string Meaning)> members) =>
+        "| Field | Description |\n|---|---|\n"
+        + string.Concat(members.Select(m => $"| {m.Name} | {m.Meaning.TrimEnd('.')}.{AllowedValues(m.Value)} |\n"));
+
+    private static string AllowedValues(string value) =>
+        Choice().Match(value) is { Success: true } choice
+            ? $" Allowed values: {string.Join(", ", choice.Value.Split([", ", " or "], StringSplitOptions.None).Select(word => $"`{word}`"))}."
+            : "";
 
     private static string Lines(string head, IEnumerable<string> rows) =>
         $"| {head} |\n|---|---|---|\n" + string.Concat(rows.Select(r => $"| {r} |\n"));
 
-    /// <summary>A row for each member; objects inside are described once, and the plan's steps by their schema.</summary>
-    /// <param name="described">What is described already; null to leave all objects out.</param>
+    /// <summary>A row for each member. The plan's steps are described by their schema instead.</summary>
+    /// <param name="includesNested">Whether to add rows for the members of nested objects.</param>
     private static IEnumerable<(string Name, string Value, string Meaning)> Rows(
-        JsonNode schema, string path, Func<string, bool> isWanted, HashSet<string>? described)
+        JsonNode schema, string path, Func<string, bool> isWanted, bool includesNested)
     {
         var required = schema["required"]?.AsArray().Select(r => (string)r!).ToList() ?? [];
         foreach (var (name, member) in schema["properties"]!.AsObject())
@@ -107,10 +185,10 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             var meaning = (string?)member!["description"];
             meaning.ShouldNotBeNullOrEmpty($"{schema["title"]} {path}{name}");
             yield return (Name(path + name, required.Contains(name)), SchemaDescriptionFormatter.DescribeSchema(member), meaning!);
-            if (described is null || name == "runbook_steps") continue;
+            if (!includesNested || name == "runbook_steps") continue;
             var inner = member["items"] is { } item ? (item, $"{path}{name}[].") : (member, $"{path}{name}.");
-            if (inner.Item1["properties"] is null || !described.Add(inner.Item1.ToJsonString())) continue;
-            foreach (var row in Rows(inner.Item1, inner.Item2, _ => true, described)) yield return row;
+            if (inner.Item1["properties"] is null) continue;
+            foreach (var row in Rows(inner.Item1, inner.Item2, _ => true, true)) yield return row;
         }
     }
 

@@ -23,6 +23,9 @@ public sealed partial class OptionsPageTests
             `CAVRA_APPROVALS__SLA__PROD=10m` is equivalent to `{"Approvals": {"Sla": {"Prod": "10m"}}}`. Environment variables take precedence.
             Write durations as `90s`, `10m` or `1h30m`.
 
+            Some options refer to Orleans, the framework that Cavra uses for clustering. A *silo* is a server process that executes runs, and a
+            *grain* is an object in a silo, such as a single run.
+
             | Option | Default | Allowed values | Description |
             |---|---|---|---|
 
@@ -51,7 +54,8 @@ public sealed partial class OptionsPageTests
             ## Worker options
 
             Configure a worker with the following environment variables or command-line arguments. Arguments take precedence over environment
-            variables. Default paths are in the data directory.
+            variables. Default paths are relative to the data directory, and `NAME` stands for the worker's name. A *silo* is a server process
+            in a Cavra cluster.
 
             | Option | Argument | Default | Allowed values | Description |
             |---|---|---|---|---|
@@ -65,7 +69,8 @@ public sealed partial class OptionsPageTests
 
             ## Connector fields
 
-            These fields configure the entries of the `Connectors` section (see [notifications](../guides/notifications.md)). If a field's name
+            A connector sends [notifications](../guides/notifications.md) to an external service, such as Slack or Jira. Use the following fields
+            to define each connector in the `Connectors` section of the configuration file. If a field's name
             ends in `_env`, set it to the name of the environment variable that contains the value. To read the value from a one-line file
             instead, replace `_env` with `_file`.
 

@@ -37,7 +37,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
               returns the original response.
             - List endpoints accept `limit` (1 to 200, default 50) and `cursor`, and return `items` and `next_cursor`.
             - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change.
-            - The server accepts and returns the `traceparent` header.
+            - For distributed tracing, the server accepts and returns the W3C `traceparent` header.
 
             ## Roles
 
@@ -49,13 +49,14 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             | `viewer` | Read-only access |
             | `operator` | Start and control runs |
             | `approver` | Approve steps, except in your own runs |
-            | `admin` | Manage runbooks, workers, credentials, feature flags and break-glass access |
+            | `admin` | Manage runbooks, workers, credentials, feature flags and emergency (break-glass) access |
             | `auditor` | Read the audit log and evidence |
 
             ## Requests
 
             The following table lists each endpoint and the roles that can call it. "Any" means any role. "People only" means that service
-            accounts and AI agents cannot call the endpoint.
+            accounts and AI agents cannot call the endpoint. "During break-glass" means that the role applies only while emergency access
+            is active.
 
             | Request | Description | Roles |
             |---|---|---|
@@ -72,6 +73,8 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             Send the token in the `Authorization` header. Browsers cannot set that header, so they offer the subprotocols `cavra.v1` and
             `bearer.TOKEN` instead, and the server selects `cavra.v1`.
+
+            When the server closes the WebSocket, it sends one of the following close codes and reasons:
 
             | Close code | Reason |
             |---|---|
@@ -92,12 +95,12 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             - When `reset` is true, reload all the data that your client displays. The first event in a new stream is always a reset.
             - A change without an `id` means that several objects of that type changed.
             - The stream can report a change that you have already seen.
-            - To resume on any server, send the last event's `id` as `Last-Event-ID`.
+            - To resume after a disconnect, send the last event's `id` in the `Last-Event-ID` header. You can reconnect to any server.
             - The stream closes when the token expires.
 
 
             """);
-        page.Append($"Change types: {string.Join(", ", ChangeTypes.All.Select(t => $"`{t}`"))}.\n");
+        page.Append($"The `type` of a change is one of the following: {string.Join(", ", ChangeTypes.All.Select(t => $"`{t}`"))}.\n");
         page.Append("""
 
             ## Errors
@@ -109,7 +112,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             """);
         foreach (var status in ApiError.All.GroupBy(code => code.Status).OrderBy(s => s.Key))
         {
-            page.Append($"\n| {status.Key} | Title |\n|---|---|\n");
+            page.Append($"\n| Error code (HTTP {status.Key}) | Title |\n|---|---|\n");
             foreach (var code in status.OrderBy(c => c.Value, StringComparer.Ordinal)) page.Append($"| `{code}` | {code.Title} |\n");
         }
 

@@ -9,6 +9,76 @@ namespace Cavra.Actors.Grains.Sessions;
 /// <summary>docs/reference/events.md is made from the records that are written.</summary>
 public sealed class EventsPageTests
 {
+    /// <summary>Descriptions of the fields that have no summary, by field name or by event type and field name.</summary>
+    private static readonly Dictionary<string, string> Descriptions = new(StringComparer.Ordinal)
+    {
+        ["ack_by"] = "The time by which the worker must acknowledge the assignment.",
+        ["approval"] =
+            "The approval that the retry needs: `as_planned` (the same as for the first attempt), `human` (a person must approve) or `none`.",
+        ["approval_id"] = "The ID of the approval request.",
+        ["approval.expired/reason"] = "`sla` if the request timed out and a new request replaces it, or `voided` if the approval is no longer needed.",
+        ["approved"] = "True for an approval, false for a rejection.",
+        ["assignment_id"] = "The ID of the run's assignment to the worker.",
+        ["attempt"] = "The attempt number of the step, starting at 1.",
+        ["attempts"] = "The attempt number of each step that the approval covers.",
+        ["automatic"] = "True if Cavra made the decision automatically.",
+        ["by"] = "The approver who voted.",
+        ["checks"] = "The results of the checks that the worker ran to determine whether it could run the steps.",
+        ["credential_id"] = "The ID of the leased credential.",
+        ["credential_ids"] = "The IDs of the credentials that were leased for the step.",
+        ["data"] = "The output text, with secrets redacted.",
+        ["decided_at"] = "When the decision was made.",
+        ["decided_by"] = "Who made the decision.",
+        ["detail"] = "A human-readable explanation.",
+        ["digest"] = "The digest (hash) that identifies the exact content to be approved.",
+        ["directive"] = "The action that the operator requested.",
+        ["environment"] = "The environment that the run is in.",
+        ["environment_profile"] = "The set of safety rules that applies to the run, such as `prod-standard`.",
+        ["escalated_from"] = "The ID of the expired approval request that this request replaces, if any.",
+        ["execution_ms"] = "How long the command ran, in milliseconds.",
+        ["execution.rollback.completed/reason"] = "Why the rollback failed, or null if it succeeded.",
+        ["execution.step.failed/reason"] = "Why the step did not succeed, such as `exit_code` or `timeout`.",
+        ["exit_code"] = "The command's exit code, if there is one.",
+        ["expires_at"] = "When the approval request expires.",
+        ["fenced"] = "True if the run was taken away from the worker. The server rejects any results that the worker sends for the run later.",
+        ["gate"] = "The zero-based index of this approval among the run's planned approvals, or -1 for the approval of a retry.",
+        ["hosts"] = "The hosts whose state changed, each with its new state.",
+        ["idempotency_key"] = "The idempotency key of the request that started the run, if any.",
+        ["is_rollback"] = "True if the event applies to the step's rollback instead of the step itself.",
+        ["lease_id"] = "The ID of the lease.",
+        ["next_try_at"] = "When the new attempt starts, if it is delayed.",
+        ["notes"] = "The approver's comment.",
+        ["outcome"] = "The result: `succeeded`, `failed`, `unknown` or `not_run`.",
+        ["plan_digest"] = "The digest (hash) of the run's plan, which is the list of steps to run.",
+        ["quorum"] = "The approvers that are required, such as `1 of sre and 1 of dba`.",
+        ["requested_by"] = "The user or service account that requested the run.",
+        ["role"] = "The role in which the approver voted.",
+        ["rules"] = "The policy rules that applied, each with its ID and reason.",
+        ["runbook_digest"] = "The digest (hash) of the runbook version.",
+        ["runbook_id"] = "The ID of the runbook.",
+        ["runbook_version"] = "The version of the runbook.",
+        ["sandbox_profile"] = "The sandbox profile that the steps run under.",
+        ["session.assignment_failed/attempt"] = "The number of times that the run has been assigned to a worker, including this time.",
+        ["session.assignment_failed/reason"] =
+            "`no_ack` (the worker did not respond in time), `refused` (it declined the run), `assignment_error` (its checks failed or timed "
+            + "out) or `worker_lost`.",
+        ["step_count"] = "The number of steps in the run.",
+        ["step_numbers"] = "The numbers of the steps that the approval request covers.",
+        ["successor"] = "The ID of the approval request that replaces this one, if any.",
+        ["then"] = "What the run does after the rollback: `fail` or `pause`.",
+        ["ticket_id"] = "The ticket that the run is for.",
+        ["title"] = "The title of the run.",
+        ["transport_channel"] = "How the server communicates with the worker: `websocket`, `grain` (an Orleans connection) or `in_process`.",
+        ["truncated"] = "True if some output was dropped because it exceeded the size limit.",
+        ["ttl_s"] = "The lifetime of the lease, in seconds.",
+        ["use_workers"] = "Whether worker orchestration was turned on when the run was created.",
+        ["valid_until"] = "When the certificate expires.",
+        ["validation_mode"] = "The approval mode, which determines which steps need approval.",
+        ["values"] = "The names and values that were inserted.",
+        ["verdict"] = "The policy's decision: `allow`, `require_approval` or `deny`.",
+        ["worker_id"] = "The ID of the worker.",
+    };
+
     [Fact]
     public void EventsPage_SaysWhatIsWritten()
     {
@@ -44,9 +114,15 @@ public sealed class EventsPageTests
             page.Append($"## {name}\n\n{summaries.Of(type)}\n\n");
             var fields = Fields(type).ToList();
             if (fields.Count == 0) continue;
-            page.Append($"Payload fields: {string.Join(", ", fields.Select(f => $"`{Name(f)}`"))}.\n\n");
-            foreach (var field in fields.Where(f => f.Name != "Detail" && summaries.Of(f).Length > 0 && !shared.Contains((Name(f), summaries.Of(f)))))
-                page.Append($"- `{Name(field)}`: {summaries.Of(field)}\n");
+            page.Append(fields.Count == 1 ? "The event's payload has one field:\n\n" : "The event's payload has the following fields:\n\n");
+            foreach (var field in fields)
+            {
+                var text = summaries.Of(field) is { Length: > 0 } summary
+                    ? summary
+                    : Descriptions.GetValueOrDefault($"{name}/{Name(field)}") ?? Descriptions.GetValueOrDefault(Name(field));
+                page.Append(text is null ? $"- `{Name(field)}`\n" : $"- `{Name(field)}`: {text}\n");
+            }
+
             page.Append('\n');
         }
 

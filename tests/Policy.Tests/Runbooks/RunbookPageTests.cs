@@ -19,12 +19,15 @@ public sealed class RunbookPageTests
 
             ## Top-level fields
 
-            These fields appear at the top level of a runbook file. Required fields are **bold**.
+            These fields appear at the top level of a runbook file. Required fields are **bold**. A name such as `match.service` refers to a
+            nested field, which is required only if it is bold and you set its parent. Step settings that appear here, such as `hosts`, `targets`
+            and `rollout`, are defaults for the runbook's steps.
 
 
             """);
         Table(page, RunbookSchemaDefinition.Runbook);
-        page.Append("\n## Step fields\n\nThese fields define a step in a runbook. Required fields are **bold**.\n\n");
+        page.Append("\n## Step fields\n\nThese fields define a step in a runbook. Required fields are **bold**. A name such as `rollback.command` "
+            + "refers to a nested field, which is required only if it is bold and you set its parent.\n\n");
         Table(page, RunbookSchemaDefinition.Step);
         page.Append("\n## Input fields\n\nThese fields define an input: a value supplied when a run starts. Required fields are **bold**.\n\n");
         Table(page, RunbookSchemaDefinition.Input);
@@ -42,7 +45,11 @@ public sealed class RunbookPageTests
     private static void Row(StringBuilder page, string path, FieldShape field)
     {
         var name = field.Required ? $"**`{path}{field.Name}`**" : $"`{path}{field.Name}`";
-        page.Append(CultureInfo.InvariantCulture, $"| {name} | {Kind(field.Shape)} | {field.Shape.Description.Replace("|", "\\|", StringComparison.Ordinal)} |\n");
+        // The description of a command is worded as a validation error.
+        var description = field.Name == "command"
+            ? "The command to run, as a list of arguments. To run a script instead, provide a string and set `shell: true`."
+            : field.Shape.Description.Replace("|", "\\|", StringComparison.Ordinal);
+        page.Append(CultureInfo.InvariantCulture, $"| {name} | {Kind(field.Shape)} | {description} |\n");
         foreach (var inner in Inner(field.Shape))
             Row(page, $"{path}{field.Name}.", inner);
     }
@@ -60,14 +67,14 @@ public sealed class RunbookPageTests
     private static string Kind(ValueShape shape) => shape switch
     {
         ChoiceShape choice => string.Join(", ", choice.Choices.Select(c => $"`{c}`")),
-        IntegerShape range => string.Create(CultureInfo.InvariantCulture, $"{range.Min} to {range.Max}"),
-        NumberShape range => string.Create(CultureInfo.InvariantCulture, $"{range.Min} to {range.Max}"),
+        IntegerShape range => string.Create(CultureInfo.InvariantCulture, $"integer from {range.Min} to {range.Max}"),
+        NumberShape range => string.Create(CultureInfo.InvariantCulture, $"number from {range.Min} to {range.Max}"),
         CountOrPercentShape => "number or percentage",
         BooleanShape => "boolean",
-        DurationShape duration => $"{DurationFormat.Format(duration.Min)} to {DurationFormat.Format(duration.Max)}",
-        ListShape list => string.Create(CultureInfo.InvariantCulture, $"list (max {list.MaxItems})"),
+        DurationShape duration => $"duration from {DurationFormat.Format(duration.Min)} to {DurationFormat.Format(duration.Max)}",
+        ListShape list => string.Create(CultureInfo.InvariantCulture, $"list (up to {list.MaxItems} items)"),
         ObjectShape => "mapping",
-        DictionaryShape table => string.Create(CultureInfo.InvariantCulture, $"mapping (max {table.MaxEntries})"),
+        DictionaryShape table => string.Create(CultureInfo.InvariantCulture, $"mapping (up to {table.MaxEntries} entries)"),
         UnionShape either => string.Join(" or ", either.Options.Select(Kind).Distinct()),
         _ => "string",
     };

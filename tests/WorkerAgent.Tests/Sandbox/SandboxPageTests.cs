@@ -20,9 +20,9 @@ public sealed class SandboxPageTests
         ),
         (
             SandboxControlNames.Seccomp,
-            "A system call filter. Its deny list blocks mounts, namespaces, ptrace, bpf, keys, io_uring, kernel modules, "
+            "A system call filter. In deny list mode, it blocks mounts, namespaces, ptrace, bpf, keyrings, io_uring, kernel modules, "
                 + "file handles, TIOCSTI, setuid modes, and socket families other than unix, inet and netlink. "
-                + "Its allow list also blocks every unlisted system call"
+                + "In allow list mode, it also blocks every system call that is not explicitly allowed"
         ),
         (
             SandboxControlNames.ReadOnlyRoot,
@@ -38,10 +38,11 @@ public sealed class SandboxPageTests
             "Per-process limits on open files, file size, processes and locked memory. Core dumps are disabled"
         ),
         (SandboxControlNames.CleanEnvironment, "The step receives only PATH, HOME, LANG, TERM, its credential variables, stdin, stdout and stderr"),
-        (SandboxControlNames.NoEgress, "No network access. Steps cannot use `network`"),
+        (SandboxControlNames.NoEgress, "No network access. Steps cannot use the `network` field"),
         (
             SandboxControlNames.EgressByList,
-            $"Network access only through a proxy for each host and port in `network`, with up to {EgressProxy.MaxConnections} connections"
+            $"Network access only to the hosts and ports in the step's `network` field, "
+                + $"through a proxy that allows up to {EgressProxy.MaxConnections} connections"
         ),
         (
             SandboxControlNames.Cgroup,
@@ -49,7 +50,7 @@ public sealed class SandboxPageTests
         ),
         (
             SandboxControlNames.Mac,
-            $"AppArmor profile `{AppArmorProfileManager.StepProfileName}`. If it is [loaded](../guides/workers.md#requirements), it applies in all profiles"
+            $"AppArmor profile `{AppArmorProfileManager.StepProfileName}`. If it is [loaded](../guides/workers.md#requirements), every step uses it"
         ),
     ];
 
@@ -75,13 +76,15 @@ public sealed class SandboxPageTests
 
             Every step runs in its own bubblewrap sandbox. Each environment profile requires a set of security controls. If the worker's
             machine lacks one of them, the worker refuses the step with the code `sandbox.CONTROL` instead of running it with weaker isolation.
-            The only exception is `CAVRA_SANDBOX__MAC=available`, which allows a kernel without AppArmor.
+            The only exception is AppArmor: set `CAVRA_SANDBOX__MAC=available` to run steps on a kernel that does not support it.
 
             To see which controls a machine supports, run `/usr/lib/cavra/Cavra.Actors.WorkerAgent --check-sandbox`.
 
             ## Profiles
 
             The following table shows the security controls and resource limits that each environment profile applies to a step's sandbox.
+            An environment profile is the set of safety rules for a run, such as `prod-critical` for the most sensitive production runs. An
+            empty cell means that the profile does not require the control.
 
 
             """
@@ -117,6 +120,8 @@ public sealed class SandboxPageTests
 
             The worker repeats the probes in the background. If a probe is too slow to respond, the worker retries it within seconds.
 
+            The following table lists each probe, the threat that it covers, and the security control that it verifies.
+
             | Threat | Control | Probe | Test |
             |---|---|---|---|
 
@@ -138,7 +143,7 @@ public sealed class SandboxPageTests
             error appears in the step's log.
 
             Loopback, link-local, cloud metadata and multicast addresses are blocked unless their network is listed in
-            `CAVRA_SANDBOX__NETWORK_ALLOW`. `./cavra up` allows the local machine's loopback addresses.
+            `CAVRA_SANDBOX__NETWORK_ALLOW`. A development instance started with `./cavra up` allows loopback addresses.
 
             ## Writable paths
 

@@ -53,7 +53,7 @@ export function DrillNotifications() {
           </Empty>
         ) : (
           <Empty icon="assurance" title="No drills recorded yet">
-            <p>Rollback drill notifications, acknowledgements and audit worker activity appear here, newest first.</p>
+            <p>A drill is a rehearsal of a rollback. This page lists drill notifications, who acknowledged them, and related audit reports.</p>
           </Empty>
         ))}
       {page && page.items.length > 0 && <Rows rows={page.items} />}

@@ -4,8 +4,8 @@ namespace Cavra.Actors.Sessions;
 /// An artifact: a file that a step produced and that is stored with the run. Events contain its digest, which also identifies the stored
 /// content.
 /// </summary>
-/// <param name="Name">The path in the step's folder, without a leading slash.</param>
-/// <param name="Size">Size in bytes.</param>
+/// <param name="Name">The file's path in the step's working directory, without a leading slash.</param>
+/// <param name="Size">The file size in bytes.</param>
 /// <param name="Sha256">The SHA-256 digest of the content, in lowercase hex.</param>
 [GenerateSerializer, Alias("cavra.kept-file"), Immutable]
 public sealed partial record KeptFile(string Name, long Size, string Sha256)

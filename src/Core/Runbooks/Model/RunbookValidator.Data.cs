@@ -93,11 +93,11 @@ internal sealed partial class RunbookValidator
     /// <summary>Validates <c>keep</c>. Only a step that runs a command, on the worker or on a host, can produce artifacts.</summary>
     private void ValidateArtifacts(string path, RunbookStep step)
     {
-        var kind = step.Ask is not null ? "that uses ask"
-            : StepConnectorRegistry.FindByName(step.Connector) is { SupportsArtifacts: false } ? "with the connector " + step.Connector
+        var kind = step.Ask is not null ? "a manual step"
+            : StepConnectorRegistry.FindByName(step.Connector) is { SupportsArtifacts: false } ? $"a step that uses the '{step.Connector}' connector"
             : null;
         if (!step.Keep.IsEmpty && kind is not null)
-            AddError(path + ".keep", $"A step {kind} does not produce artifacts. Use 'keep' on a step that runs a command.");
+            AddError(path + ".keep", $"You cannot use 'keep' on {kind}, because only steps that run a command can save files as artifacts.");
     }
 
     /// <summary>

@@ -20,7 +20,7 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
         "For Ansible steps, the path of the folder that contains the playbooks, relative to the runbook file. The folder is saved with the runbook.",
         new ObjectShape("A stored folder.",
             new FieldShape("path", PathShape, true),
-            new FieldShape("size", new IntegerShape("The archive size in bytes.", 0, InputFile.MaxBytes), true),
+            new FieldShape("size", new IntegerShape("The size of the folder's saved archive, in bytes.", 0, InputFile.MaxBytes), true),
             new FieldShape("sha256", new TextShape(
                 "The SHA-256 digest of the archive.", 64, "^[0-9a-f]{64}$", "a SHA-256 digest in lowercase hex"), true)),
         PathShape);

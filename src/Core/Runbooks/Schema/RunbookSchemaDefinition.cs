@@ -136,7 +136,7 @@ internal static class RunbookSchemaDefinition
         new FieldShape(
             "match",
             new ObjectShape(
-                "The tickets that this runbook matches.",
+                "The criteria that Cavra uses to select this runbook for a ticket.",
                 new FieldShape("ticket_prefix", new TextShape("The prefix of the ticket ID.", 64)),
                 new FieldShape("service", new TextShape("The ticket's service.", 128))
             )
@@ -152,7 +152,7 @@ internal static class RunbookSchemaDefinition
             new FieldShape("capabilities", new ListShape(
                 "The capabilities that the worker must have.", new TextShape("A capability.", 64), 0, 32, Unique: true)),
             new FieldShape("network_segment", new TextShape("The network segment that the worker must be in, or 'any'.", 128)),
-            new FieldShape("max_latency_ms", new IntegerShape("The maximum latency in milliseconds.", 1, 600_000)))),
+            new FieldShape("max_latency_ms", new IntegerShape("The maximum round-trip time to the worker, in milliseconds.", 1, 600_000)))),
         .. StepFieldDefinitions.All.Where(f => f.IsShared).Select(f => f.Schema),
         new FieldShape("prechecks", new ListShape("Checks that run before the main steps.", Step, 0, MaxSteps)),
         new FieldShape("steps", new ListShape("The main steps.", Step, 1, MaxSteps), true),

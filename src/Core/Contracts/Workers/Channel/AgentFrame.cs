@@ -21,13 +21,13 @@ namespace Cavra.Actors.Workers.Channel;
 [JsonDerivedType(typeof(StepResultFrame), "session.result")]
 public abstract record AgentFrame
 {
-    /// <summary>An ID that is unique per sender. The receiver acknowledges it.</summary>
+    /// <summary>A message ID that is unique for the sender. The receiver includes this ID in its acknowledgement.</summary>
     [Id(0)] public string? MessageId { get; init; }
 
-    /// <summary>A key that is identical in every repeat of the same operation.</summary>
+    /// <summary>A key that stays the same when an operation is retried, so that the receiver can detect duplicates.</summary>
     [Id(1)] public string? IdempotencyKey { get; init; }
 
-    /// <summary>W3C trace context.</summary>
+    /// <summary>The W3C trace context, for distributed tracing.</summary>
     [Id(2)] public string? Traceparent { get; init; }
 }
 
@@ -38,7 +38,7 @@ public abstract record SessionFrame : AgentFrame
     /// <summary>The run ID.</summary>
     [Id(0)] public required SessionId SessionId { get; init; }
 
-    /// <summary>The fencing token.</summary>
+    /// <summary>The ID of the run's assignment to this worker. The server rejects messages that have the ID of an earlier assignment.</summary>
     [Id(1)] public required AssignmentId AssignmentId { get; init; }
 
     /// <summary>
@@ -67,7 +67,7 @@ public sealed record AssignFrame : SessionFrame
     /// <summary>The runbook's requirements for the worker.</summary>
     [Id(4)] public required WorkerRequirements WorkerRequirements { get; init; }
 
-    /// <summary>The complete plan. Empty if the steps for <see cref="PlanDigest"/> were already sent on this channel.</summary>
+    /// <summary>The steps to run. Empty if the server already sent the steps of the same plan on this connection.</summary>
     [Id(5)] public ImmutableArray<PlannedStep> RunbookSteps { get; init; } = [];
 
     /// <summary>The IDs of all credentials that the plan uses. Their values are leased separately for each step attempt.</summary>
@@ -79,10 +79,10 @@ public sealed record AssignFrame : SessionFrame
     /// <summary>Milliseconds to wait for <c>session.ack</c> before the run is assigned to another worker.</summary>
     [Id(8)] public int AckWithinMs { get; init; } = 5000;
 
-    /// <summary>The digest of the plan, which lets a worker cache the plan's steps.</summary>
+    /// <summary>The digest (hash) of the plan. A worker can use it as the key for caching the plan's steps.</summary>
     [Id(9)] public string? PlanDigest { get; init; }
 
-    /// <summary>The runbook ID. The ID, version and runbook digest are part of every step digest, which the worker recomputes.</summary>
+    /// <summary>The runbook ID. The worker needs the runbook's ID, version and digest to verify the digest of each step.</summary>
     [Id(10)] public string? RunbookId { get; init; }
 
     /// <summary>The runbook's version.</summary>
@@ -91,7 +91,7 @@ public sealed record AssignFrame : SessionFrame
     /// <summary>The digest of the runbook version.</summary>
     [Id(12)] public string? RunbookDigest { get; init; }
 
-    /// <summary>The approval mode, which determines the commands that need an approval token. Null if the server does not report it.</summary>
+    /// <summary>The approval mode, which determines which commands need approval. Null if the server does not report the mode.</summary>
     [Id(13)] public ValidationMode? ValidationMode { get; init; }
 }
 
@@ -111,13 +111,15 @@ public sealed record CommandFrame : SessionFrame
     /// <summary>The timeout, the working directory, and whether the command runs in a shell.</summary>
     [Id(3)] public required StepArgs Args { get; init; }
 
-    /// <summary>Binds the step's approval to this exact attempt. Null if no approval was required.</summary>
+    /// <summary>A token that proves that this attempt of the step was approved. Null if no approval was required.</summary>
     [Id(4)] public string? ApprovalToken { get; init; }
 
     /// <summary>The step's rollback. Null if it has none.</summary>
     [Id(5)] public CommandRollback? Rollback { get; init; }
 
-    /// <summary>The digest of everything that was approved. A worker that can compute it rejects the command if the digests differ.</summary>
+    /// <summary>
+    /// The digest (hash) of the step as it was approved. A worker that computes the digest itself rejects the command if the two digests differ.
+    /// </summary>
     [Id(6)] public required string Digest { get; init; }
 
     /// <summary>Seconds until the worker kills the process tree.</summary>
@@ -131,8 +133,8 @@ public sealed record CommandFrame : SessionFrame
     public ImmutableArray<string> Hosts { get; init; }
 
     /// <summary>
-    /// The outputs of earlier steps that the command template uses. The worker substitutes them itself and compares the result. Omitted if
-    /// there are none.
+    /// The outputs of earlier steps that the command uses. The worker inserts them into the step's command template and checks that the result
+    /// matches <c>command</c>. Omitted if there are none.
     /// </summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Values { get; init; }
@@ -142,8 +144,9 @@ public sealed record CommandFrame : SessionFrame
     public ImmutableArray<HostValues> HostValues { get; init; }
 
     /// <summary>
-    /// Asks the worker to pause: start no more hosts, and do not start the command if it has not started yet. Running hosts continue. Sent only
-    /// to workers with `pause-between-hosts`, as a repeat of the current command.
+    /// If true, the worker must pause the step: it lets the command finish on hosts where it is already running, but does not start it anywhere
+    /// else. To request a pause, the server resends the current command with this field set. Only workers with the <c>pause-between-hosts</c>
+    /// capability receive it.
     /// </summary>
     [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Hold { get; init; }
@@ -166,12 +169,15 @@ public sealed record CancelFrame : SessionFrame
     [Id(0)] public required string Reason { get; init; }
 
     /// <summary>
-    /// If null, the assignment ends and the worker deletes its data. If set, the worker stops only that step and reports its result. It keeps
-    /// the assignment and work folder, because a rollback follows.
+    /// The step to stop. The worker stops only that step and reports its result, and keeps the run's working directory for the rollback that
+    /// follows. If null, the worker stops working on the run and deletes the run's data.
     /// </summary>
     [Id(1)] public int? StepNumber { get; init; }
 
-    /// <summary>The run continues and may return to this worker, so the worker keeps its work folder for one day.</summary>
+    /// <summary>
+    /// If true, the worker keeps the run's working directory for one day, because the run is not finished and may be assigned to this worker
+    /// again.
+    /// </summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepFiles { get; init; }
 }
@@ -183,10 +189,10 @@ public sealed record AckFrame : AgentFrame
     /// <summary>A stable error code, such as <c>stale_assignment</c>, if the frame was rejected. Null if it was accepted.</summary>
     [Id(0)] public string? Code { get; init; }
 
-    /// <summary>With <c>malformed_frame</c>: the JSON path of the invalid value.</summary>
+    /// <summary>If <c>code</c> is <c>malformed_frame</c>, the JSON path of the invalid value.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Path { get; init; }
 
-    /// <summary>With <c>malformed_frame</c>: a description of a valid value. It never repeats the value that was sent.</summary>
+    /// <summary>If <c>code</c> is <c>malformed_frame</c>, a description of the expected value. It never includes the value that was sent.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Expected { get; init; }
 }
 
@@ -197,13 +203,15 @@ public sealed record OutputAckFrame : AgentFrame
     /// <summary>The run ID.</summary>
     [Id(0)] public required SessionId SessionId { get; init; }
 
-    /// <summary>The step number.</summary>
+    /// <summary>The number of the step that produced the output.</summary>
     [Id(1)] public required int StepNumber { get; init; }
 
-    /// <summary>All output up to this sequence number has been stored.</summary>
+    /// <summary>The sequence number of the last stored chunk. All earlier chunks have also been stored.</summary>
     [Id(2)] public required long StreamSeq { get; init; }
 
-    /// <summary>The attempt that the output belongs to, because each attempt numbers its output from 1. Null means the current attempt.</summary>
+    /// <summary>
+    /// The attempt of the step that produced the output. Sequence numbers restart at 1 for each attempt. Null means the current attempt.
+    /// </summary>
     [Id(3)] public int? Attempt { get; init; }
 
     /// <summary>Whether the output belongs to the rollback.</summary>
@@ -214,7 +222,7 @@ public sealed record OutputAckFrame : AgentFrame
 [GenerateSerializer, Alias("cavra.assignment-ack-frame"), Immutable]
 public sealed record AssignmentAckFrame : SessionFrame
 {
-    /// <summary>If false, the worker declines the run and it is assigned to another worker.</summary>
+    /// <summary>Whether the worker accepts the run. If false, the server assigns the run to another worker.</summary>
     [Id(0)] public required bool Accepted { get; init; }
 
     /// <summary>The reason for declining, such as <c>draining</c>, <c>full</c> or <c>unknown_plan</c>.</summary>
@@ -228,7 +236,7 @@ public sealed record PreflightFrame : SessionFrame
     /// <summary>Whether the worker can run the plan. If false, the worker gives up the assignment.</summary>
     [Id(0)] public required bool Ok { get; init; }
 
-    /// <summary>The preflight checks.</summary>
+    /// <summary>The results of the individual checks.</summary>
     [Id(1)] public ImmutableArray<PreflightCheck> Checks { get; init; } = [];
 }
 
@@ -243,13 +251,13 @@ public sealed record PreflightCheck(string Name, bool Ok, string? Detail);
 [GenerateSerializer, Alias("cavra.step-started-frame"), Immutable]
 public sealed record StepStartedFrame : SessionFrame
 {
-    /// <summary>The step number from the <c>session.command</c> frame.</summary>
+    /// <summary>The step number, copied from the <c>session.command</c> message that started the step.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>The attempt number from the <c>session.command</c> frame.</summary>
+    /// <summary>The attempt number, copied from the <c>session.command</c> message.</summary>
     [Id(1)] public int Attempt { get; init; } = 1;
 
-    /// <summary>The rollback flag from the <c>session.command</c> frame.</summary>
+    /// <summary>Whether the command is the step's rollback, copied from the <c>session.command</c> message.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 }
 
@@ -257,28 +265,31 @@ public sealed record StepStartedFrame : SessionFrame
 [GenerateSerializer, Alias("cavra.step-output-frame"), Immutable]
 public sealed record StepOutputFrame : SessionFrame
 {
-    /// <summary>The step number from the <c>session.command</c> frame.</summary>
+    /// <summary>The step number, copied from the <c>session.command</c> message that started the step.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>The attempt number from the <c>session.command</c> frame.</summary>
+    /// <summary>The attempt number, copied from the <c>session.command</c> message.</summary>
     [Id(1)] public int Attempt { get; init; } = 1;
 
-    /// <summary>The rollback flag from the <c>session.command</c> frame.</summary>
+    /// <summary>Whether the command is the step's rollback, copied from the <c>session.command</c> message.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 
-    /// <summary>The sequence number. It starts at 1 for each attempt and is shared by all chunk types.</summary>
+    /// <summary>The chunk's sequence number, starting at 1 for each attempt. All chunk types share one sequence.</summary>
     [Id(3)] public required long StreamSeq { get; init; }
 
-    /// <summary>The source of the chunk. <c>status</c> is a message from the worker itself.</summary>
+    /// <summary>
+    /// The type of the chunk. A <c>status</c> chunk is a message from the worker itself, and a <c>hosts</c> chunk reports progress on the step's
+    /// hosts.
+    /// </summary>
     [Id(4)] public required string ChunkType { get; init; }
 
-    /// <summary>Redacted text.</summary>
+    /// <summary>The output text, with secrets redacted.</summary>
     [Id(5)] public required string Data { get; init; }
 
     /// <summary>The host that produced the output, for a step that runs on hosts.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Host { get; init; }
 
-    /// <summary>With chunk type <c>hosts</c>: the hosts whose status has changed since the last report.</summary>
+    /// <summary>If <c>chunk_type</c> is <c>hosts</c>, the hosts whose status has changed since the last report.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
 }
@@ -287,13 +298,13 @@ public sealed record StepOutputFrame : SessionFrame
 [GenerateSerializer, Alias("cavra.step-result-frame"), Immutable]
 public sealed record StepResultFrame : SessionFrame
 {
-    /// <summary>The step number from the <c>session.command</c> frame.</summary>
+    /// <summary>The step number, copied from the <c>session.command</c> message that started the step.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>The attempt number from the <c>session.command</c> frame.</summary>
+    /// <summary>The attempt number, copied from the <c>session.command</c> message.</summary>
     [Id(1)] public required int Attempt { get; init; }
 
-    /// <summary>The rollback flag from the <c>session.command</c> frame.</summary>
+    /// <summary>Whether the command is the step's rollback, copied from the <c>session.command</c> message.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 
     /// <summary>The outcome of the step.</summary>
@@ -317,7 +328,7 @@ public sealed record StepResultFrame : SessionFrame
     /// <summary>The credentials that were leased for this attempt.</summary>
     [Id(9)] public ImmutableArray<string> CredentialIds { get; init; } = [];
 
-    /// <summary>The blast radius from the plan.</summary>
+    /// <summary>The step's potential impact, as declared in the plan.</summary>
     [Id(10)] public BlastRadius? BlastRadius { get; init; }
 
     /// <summary>The reason for the failure, if the step failed.</summary>
@@ -329,7 +340,9 @@ public sealed record StepResultFrame : SessionFrame
     /// <summary>Whether output beyond the size limit was dropped.</summary>
     [Id(13)] public bool Truncated { get; init; }
 
-    /// <summary>The last <c>stream_seq</c> sent for the step; the result is applied once output up to it is stored.</summary>
+    /// <summary>
+    /// The sequence number of the step's last output chunk. The server applies the result only after it has stored all output up to that chunk.
+    /// </summary>
     [Id(14)] public long LastStreamSeq { get; init; }
 
     /// <summary>The number of redactions in the output, by rule. Null if there were none.</summary>
@@ -344,12 +357,15 @@ public sealed record StepResultFrame : SessionFrame
     /// <summary>The step's artifacts that were uploaded completely. Omitted if there are none.</summary>
     [Id(18), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptFile> KeptFiles { get; init; }
 
-    /// <summary>With <c>unknown</c>: the worker restarted and has verified that no process of the step is left on its machine.</summary>
+    /// <summary>
+    /// Used when <c>status</c> is <c>unknown</c>. True if the worker restarted and confirmed that none of the step's processes are still running
+    /// on its machine.
+    /// </summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ProcessesStopped { get; init; }
 }
 
 /// <summary>The number of times that a rule masked output. It shows that a secret was printed without revealing the secret.</summary>
-/// <param name="Rule">The rule ID, or <c>value:ID</c> for a credential's value.</param>
-/// <param name="Count">At least 1.</param>
+/// <param name="Rule">The ID of the redaction rule, or <c>value:ID</c> if the value of a credential was redacted.</param>
+/// <param name="Count">The number of redactions that the rule made.</param>
 [GenerateSerializer, Alias("cavra.redaction-hit"), Immutable]
 public sealed record RedactionHit(string Rule, long Count);

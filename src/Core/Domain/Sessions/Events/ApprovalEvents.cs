@@ -15,12 +15,12 @@ internal abstract record GateEvent : MovingEvent
     public required string Quorum { get; init; }
 }
 
-/// <summary>Approval was requested for one or more steps.</summary>
+/// <summary>Recorded when a run requests approval for one or more steps.</summary>
 internal sealed record ApprovalRequested : GateEvent
 {
     public override string Type => EventTypes.ApprovalRequested;
 
-    /// <summary>Zero-based index of the approval gate in the plan, or -1 for the approval of a retry.</summary>
+    /// <summary>The zero-based index of this approval among the run's planned approvals, or -1 for the approval of a retry.</summary>
     public required int Gate { get; init; }
 
     /// <summary>The attempt number of each step that the approval covers.</summary>
@@ -29,18 +29,18 @@ internal sealed record ApprovalRequested : GateEvent
     public ApprovalId? EscalatedFrom { get; init; }
     public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>True if locks on targets that the run has only read are released while the approval is pending.</summary>
+    /// <summary>True if, while it waits for approval, the run releases its locks on resources that it has read but not changed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool GivesTargetsBack { get; init; }
 }
 
-/// <summary>Approvers were notified.</summary>
+/// <summary>Recorded when approvers are notified of an approval request.</summary>
 internal sealed record ApprovalNotified : GateEvent
 {
     public override string Type => EventTypes.ApprovalNotified;
 }
 
-/// <summary>An approver voted to approve or reject.</summary>
+/// <summary>Recorded when an approver votes to approve or reject an approval request.</summary>
 internal sealed record ApprovalVoted : GateEvent
 {
     public override string Type => EventTypes.ApprovalVote;
@@ -66,16 +66,16 @@ internal sealed record ApprovalVoted : GateEvent
     /// <summary>The voter's roles and groups.</summary>
     public ImmutableArray<string> Held { get => Vote.Held; init => Vote = Vote with { Held = value }; }
 
-    /// <summary>The owner of the service account that cast the vote.</summary>
+    /// <summary>If a service account cast the vote, the owner of that account.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Owner { get => Vote.Owner; init => Vote = Vote with { Owner = value }; }
 
-    /// <summary>The break-glass request under which an admin voted.</summary>
+    /// <summary>If an admin voted by using emergency (break-glass) access, the ID of the request for that access.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get => Vote.BreakGlass; init => Vote = Vote with { BreakGlass = value }; }
 }
 
-/// <summary>The request was approved or rejected, either by approvers or automatically.</summary>
+/// <summary>Recorded when an approval request is approved or rejected, either by approvers or automatically.</summary>
 internal sealed record ApprovalResolved : GateEvent
 {
     public override string Type => EventTypes.ApprovalResolved;
@@ -87,12 +87,14 @@ internal sealed record ApprovalResolved : GateEvent
     public string? DecidedBy { get; init; }
     public required DateTimeOffset DecidedAt { get; init; }
 
-    /// <summary>The break-glass request that allowed an admin's vote to replace the quorum.</summary>
+    /// <summary>
+    /// If an admin used emergency (break-glass) access to decide in place of the required approvers, the ID of the request for that access.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
 }
 
-/// <summary>The approval ended without a decision. The reason is <c>sla</c> (it timed out and a new approval replaces it) or <c>voided</c>.</summary>
+/// <summary>Recorded when an approval request ends without being approved or rejected.</summary>
 internal sealed record ApprovalExpired : GateEvent
 {
     public override string Type => EventTypes.ApprovalExpired;
@@ -101,8 +103,8 @@ internal sealed record ApprovalExpired : GateEvent
 }
 
 /// <summary>
-/// The policy was evaluated for a command just before dispatch. This event is the durable record of the command. If the verdict is <c>allow</c> or
-/// the step was approved, the command is sent to the run's worker.
+/// Recorded when Cavra checks a command against the policy, just before running it. If the policy allows the command, or the step was
+/// approved, the server sends the command to the run's worker. This event is also the permanent record of that command.
 /// </summary>
 internal sealed record PolicyDecided : MovingEvent
 {
@@ -110,10 +112,10 @@ internal sealed record PolicyDecided : MovingEvent
     public required Verdict Verdict { get; init; }
     public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>Digest of the policy that was evaluated.</summary>
+    /// <summary>The digest (hash) of the policy that was evaluated.</summary>
     public required string Revision { get; init; }
 
-    /// <summary>Digest of the step that will run.</summary>
+    /// <summary>The digest (hash) of the step that will run.</summary>
     public required string Digest { get; init; }
     public required int Attempt { get; init; }
 
@@ -124,20 +126,21 @@ internal sealed record PolicyDecided : MovingEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<ApprovalId>? Approvals { get; init; }
 
-    /// <summary>The assignment that receives the command, or null if the command is denied.</summary>
+    /// <summary>The ID of the run's assignment to the worker that receives the command, or null if the command is denied.</summary>
     public AssignmentId? AssignmentId { get; init; }
 
     /// <summary>
-    /// With an assignment, the targets that the command acts on. Without one, all targets that the run must lock before it is assigned.
+    /// The resources that the command acts on. If the run has no worker yet, this field lists all resources that the run must lock before it is
+    /// assigned to one.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? Targets { get; init; }
 
-    /// <summary>The time until which the run keeps its worker slot while it waits for target locks.</summary>
+    /// <summary>If the run is waiting to lock resources, the time until which its worker stays reserved for it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? WaitUntil { get; init; }
 
-    /// <summary>Deadline for the command's result.</summary>
+    /// <summary>The time by which the worker must report the command's result.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ResultBy { get; init; }
 }

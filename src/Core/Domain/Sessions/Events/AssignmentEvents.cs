@@ -6,19 +6,19 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>The run was assigned to a worker, which must acknowledge it by <c>ack_by</c>.</summary>
+/// <summary>Recorded when a run is assigned to a worker.</summary>
 internal sealed record SessionAssigned : ReasonedEvent
 {
     public override string Type => EventTypes.SessionAssigned;
     public required WorkerId WorkerId { get; init; }
     public required AssignmentId AssignmentId { get; init; }
 
-    /// <summary>Fencing token that increases with each assignment of the run.</summary>
+    /// <summary>A counter that increases each time the run is assigned to a worker. It distinguishes this assignment from earlier ones.</summary>
     public required int Attempt { get; init; }
     public required TransportChannel TransportChannel { get; init; }
     public required DateTimeOffset AckBy { get; init; }
 
-    /// <summary>True if the worker can stop a step between hosts.</summary>
+    /// <summary>True if the worker can pause a step that runs on several hosts before it starts on the next host.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsBetweenHosts { get; init; }
 }
@@ -40,7 +40,7 @@ internal enum AssignmentFailure
     WorkerLost,
 }
 
-/// <summary>An assignment failed. The run is queued again, or the next event ends it.</summary>
+/// <summary>Recorded when an attempt to assign a run to a worker fails. The run then either returns to the queue or ends.</summary>
 internal sealed record SessionAssignmentFailed : MovingEvent
 {
     public override string Type => EventTypes.SessionAssignmentFailed;
@@ -49,21 +49,21 @@ internal sealed record SessionAssignmentFailed : MovingEvent
     public required int Attempt { get; init; }
     public required AssignmentFailure Reason { get; init; }
 
-    /// <summary>Number of assignment attempts so far.</summary>
+    /// <summary>The number of attempts to assign the run so far.</summary>
     public required int RetryCount { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<PreflightCheck>? Checks { get; init; }
 
-    /// <summary>When the next attempt starts, or null after the last attempt.</summary>
+    /// <summary>When the next attempt starts, or null if no attempts remain.</summary>
     public DateTimeOffset? NextTryAt { get; init; }
 
-    /// <summary>When the run times out in the queue, or null after the last attempt.</summary>
+    /// <summary>When the run will time out if it is still waiting for a worker, or null if no attempts remain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? GiveUpAt { get; init; }
 }
 
-/// <summary>The worker was lost. If <c>fenced</c> is true, its assignment has ended and its later results for this run are rejected.</summary>
+/// <summary>Recorded when a run loses its worker, for example because the worker disconnected or restarted.</summary>
 internal sealed record WorkerLost : SessionEvent
 {
     /// <summary>The reason recorded when the worker was shut down.</summary>
@@ -79,9 +79,9 @@ internal sealed record WorkerLost : SessionEvent
     public required AssignmentId AssignmentId { get; init; }
 
     /// <summary>
-    /// <c>lost</c>, <c>unresponsive</c> (the result timed out) or <c>restarted</c> (the step's outcome is unknown). While the run is waiting for a
-    /// person, it can also be <c>stopped</c> (the worker was shut down) or <c>released</c> (another run needed the slot, or the worker no longer had
-    /// this run).
+    /// Why the run lost its worker: <c>lost</c> (contact with the worker was lost), <c>unresponsive</c> (the worker did not report a result in
+    /// time) or <c>restarted</c> (the worker restarted, so the step's outcome is unknown). If the run was waiting for a person, the reason can
+    /// also be <c>stopped</c> (the worker was shut down) or <c>released</c> (another run needed the worker, or the worker had dropped this run).
     /// </summary>
     public required string Reason { get; init; }
     public required bool Fenced { get; init; }
@@ -98,7 +98,9 @@ internal sealed record WorkerLost : SessionEvent
     internal bool IsPlannedRelease() => Reason is StoppedReason or ReleasedReason;
 }
 
-/// <summary>A lost worker reconnected and reported the outcome of its step.</summary>
+/// <summary>
+/// Recorded when a worker that had lost contact with the server reconnects and reports the outcome of the step that it was running.
+/// </summary>
 internal sealed record WorkerRecovered : SessionEvent
 {
     public override string Type => EventTypes.WorkerRecovered;
@@ -117,7 +119,7 @@ internal sealed record WorkerRecovered : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>The outcome on each host. Present only if the run has not continued in the meantime.</summary>
+    /// <summary>The outcome on each host. Present only if the run has not advanced since contact with the worker was lost.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
 

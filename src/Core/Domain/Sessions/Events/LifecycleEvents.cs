@@ -4,18 +4,21 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>The run was created. This first event contains the run's immutable properties. The plan is stored separately, by digest.</summary>
+/// <summary>
+/// Recorded when a run is created. This is always a run's first event, and it contains the properties that never change. The run's steps are
+/// stored separately.
+/// </summary>
 internal sealed record SessionCreated : SessionEvent
 {
     public override string Type => EventTypes.SessionCreated;
     public required string TicketId { get; init; }
     public required string RequestedBy { get; init; }
 
-    /// <summary>The owner of the service account that requested the run.</summary>
+    /// <summary>If a service account requested the run, the owner of that account.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? RequestedByOwner { get; init; }
 
-    /// <summary>The break-glass request that allowed the run to start.</summary>
+    /// <summary>If the run was started with emergency (break-glass) access, the ID of the request for that access.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
 
@@ -31,7 +34,7 @@ internal sealed record SessionCreated : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunFacts? Facts { get; init; }
 
-    /// <summary>The investigation or paused run that this run belongs to. Absent for a standalone run.</summary>
+    /// <summary>If the run was started from an investigation or from a paused run, the ID of that investigation or run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionId? ParentId { get; init; }
     public string? IdempotencyKey { get; init; }
@@ -52,30 +55,39 @@ internal sealed record SessionCreated : SessionEvent
     public string? Traceparent { get; init; }
 }
 
-/// <summary>The run is waiting for a worker. If it needs the worker for a rollback, its state does not change.</summary>
+/// <summary>
+/// Recorded when a run starts waiting for a worker. If the run needs the worker for a rollback, the run's state stays the same instead of
+/// changing to <c>queued</c>.
+/// </summary>
 internal sealed record SessionQueued : ReasonedEvent
 {
     public override string Type => EventTypes.SessionQueued;
 
-    /// <summary>When the run times out in the queue.</summary>
+    /// <summary>When the run will time out if it is still waiting for a worker.</summary>
     public required DateTimeOffset GiveUpAt { get; init; }
 }
 
-/// <summary>The run is paused and waiting for an operator. The reason is null if an operator paused it or a manual step needs an answer.</summary>
+/// <summary>
+/// Recorded when a run pauses to wait for an operator. The <c>reason</c> field is null if an operator paused the run, or if the run is
+/// waiting for someone to complete a manual step.
+/// </summary>
 internal sealed record SessionPaused : ReasonedEvent
 {
     public override string Type => EventTypes.SessionPaused;
 
-    /// <summary>True if the run is waiting for a manual rollback. The rollback continues after someone answers.</summary>
+    /// <summary>True if the run is waiting for someone to roll back a step manually. The rollback continues after that person responds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>Set when a rollback was withheld. It starts if the lost worker confirms by this time that the step has stopped.</summary>
+    /// <summary>
+    /// Set if Cavra postponed a rollback because it lost contact with the worker and the step might still be running. If the worker confirms by
+    /// this time that the step has stopped, the rollback starts.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? RollbackIfStoppedBy { get; init; }
 }
 
-/// <summary>A paused run was resumed.</summary>
+/// <summary>Recorded when a paused run resumes.</summary>
 internal sealed record SessionResumed : ReasonedEvent
 {
     public override string Type => EventTypes.SessionResumed;
@@ -85,8 +97,8 @@ internal sealed record SessionResumed : ReasonedEvent
 }
 
 /// <summary>
-/// An operator requested a retry, rollback, cancel or resume. Also recorded for a <c>pause</c> that takes effect after the running step, and for a
-/// manual <c>rollback</c> that must stop the running step first.
+/// Recorded when an operator asks to retry, roll back, cancel or resume a run. This includes a rollback that must first stop the running
+/// step. The event is also recorded when an operator requests a pause that takes effect after the running step.
 /// </summary>
 internal sealed record SessionDirective : SessionEvent
 {
@@ -96,19 +108,22 @@ internal sealed record SessionDirective : SessionEvent
     /// <summary>The reason that the operator gave.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>The step number, if only one step is rolled back.</summary>
+    /// <summary>The number of the step to roll back, if the operator chose a single step.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? RollbackStep { get; init; }
 
-    /// <summary>Deadline for stopping the running step.</summary>
+    /// <summary>The deadline for stopping the running step.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? StopBy { get; init; }
 
-    /// <summary>True if the action takes effect after the running step. A pause with a deadline stops that step.</summary>
+    /// <summary>
+    /// True if the action takes effect after the running step finishes. If the action is a pause and <c>stop_by</c> is set, the step is stopped
+    /// instead of being allowed to finish.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterStep { get; init; }
 
-    /// <summary>In a rolling update, true if the hosts in progress finish all of their steps first.</summary>
+    /// <summary>Used in rolling updates. True if the hosts that are being updated finish all of their steps before the action takes effect.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterHost { get; init; }
 }
@@ -116,24 +131,27 @@ internal sealed record SessionDirective : SessionEvent
 /// <summary>Base type of the events that end a run.</summary>
 internal abstract record EndingEvent : ReasonedEvent
 {
-    /// <summary>Credential leases whose revocation was not confirmed when the run ended. The lease ledger records when they end.</summary>
+    /// <summary>
+    /// The leases (temporary grants of credentials) that had not been confirmed as revoked when the run ended. Cavra continues to track these
+    /// leases and records when they end.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? OpenLeases { get; init; }
 }
 
-/// <summary>The run completed.</summary>
+/// <summary>Recorded when a run completes successfully.</summary>
 internal sealed record SessionCompleted : EndingEvent
 {
     public override string Type => EventTypes.SessionCompleted;
 }
 
-/// <summary>The run failed.</summary>
+/// <summary>Recorded when a run ends in failure.</summary>
 internal sealed record SessionFailed : EndingEvent
 {
     public override string Type => EventTypes.SessionFailed;
 }
 
-/// <summary>The run was cancelled by an operator or a backout.</summary>
+/// <summary>Recorded when a run is cancelled, either by an operator or because an admin turned off worker orchestration (a backout).</summary>
 internal sealed record SessionCancelled : EndingEvent
 {
     public override string Type => EventTypes.SessionCancelled;

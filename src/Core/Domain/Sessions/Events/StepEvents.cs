@@ -5,23 +5,27 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>Values from earlier steps were substituted into the step. They are part of the command that is approved and run.</summary>
+/// <summary>
+/// Recorded when output values from earlier steps are inserted into a step's command. The resulting command is the one that is approved and
+/// run.
+/// </summary>
 internal sealed record StepFilled : SessionEvent
 {
     public override string Type => EventTypes.StepFilled;
 
     /// <summary>
-    /// The attempt that uses these values. If they replace earlier values, the attempt number changes and earlier approvals no longer apply.
+    /// The attempt of the step that uses these values. If the values replace earlier ones, the attempt number changes and earlier approvals no
+    /// longer apply.
     /// </summary>
     public required int Attempt { get; init; }
     public required ImmutableArray<NamedValue> Values { get; init; }
 
-    /// <summary>True if OPA must evaluate the step before it can proceed.</summary>
+    /// <summary>True if Open Policy Agent (OPA) must evaluate the step before it can proceed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AwaitsOpinion { get; init; }
 }
 
-/// <summary>The step was skipped because its condition is false.</summary>
+/// <summary>Recorded when a step is skipped because its <c>when</c> condition is false.</summary>
 internal sealed record StepSkipped : SessionEvent
 {
     public override string Type => EventTypes.StepSkipped;
@@ -30,14 +34,14 @@ internal sealed record StepSkipped : SessionEvent
     public required string Detail { get; init; }
 }
 
-/// <summary>The worker started the step.</summary>
+/// <summary>Recorded when the worker starts running a step.</summary>
 internal sealed record StepStarted : SessionEvent
 {
     public override string Type => EventTypes.StepStarted;
     public required int Attempt { get; init; }
 }
 
-/// <summary>A chunk of a step's output.</summary>
+/// <summary>Recorded for each chunk of output that a step produces.</summary>
 internal sealed record StepOutput : SessionEvent
 {
     public override string Type => EventTypes.StepOutput;
@@ -45,7 +49,7 @@ internal sealed record StepOutput : SessionEvent
     /// <summary>Sequence number of the chunk within the attempt, starting at 1 with no gaps.</summary>
     public required long StreamSeq { get; init; }
 
-    /// <summary><c>stdout</c>, <c>stderr</c> or <c>status</c>.</summary>
+    /// <summary>The source of the output: <c>stdout</c>, <c>stderr</c> or <c>status</c> (a message from the worker itself).</summary>
     public required string ChunkType { get; init; }
     public required string Data { get; init; }
     public required int Attempt { get; init; }
@@ -61,12 +65,14 @@ internal sealed record StepOutput : SessionEvent
     public string? Host { get; init; }
 }
 
-/// <summary>The state of one or more of the step's hosts changed. These events share a sequence with output chunks to preserve their order.</summary>
+/// <summary>Recorded when a step's state changes on one or more of the hosts that it runs on.</summary>
 internal sealed record StepHosts : SessionEvent
 {
     public override string Type => EventTypes.StepHosts;
 
-    /// <summary>Position in the sequence of output chunks.</summary>
+    /// <summary>
+    /// The event's sequence number. These events and the step's output chunks are numbered in one sequence, which preserves their order.
+    /// </summary>
     public required long StreamSeq { get; init; }
     public required int Attempt { get; init; }
 
@@ -89,7 +95,7 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Truncated { get; init; }
 
-    /// <summary>The redactions applied to the output, by rule.</summary>
+    /// <summary>The number of secrets that each redaction rule masked in the output.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<RedactionHit>? Redactions { get; init; }
 
@@ -101,18 +107,18 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Outputs { get; init; }
 
-    /// <summary>Artifacts that are stored with the run.</summary>
+    /// <summary>The files that the step saved as artifacts of the run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
 }
 
-/// <summary>The step succeeded.</summary>
+/// <summary>Recorded when a step succeeds.</summary>
 internal sealed record StepCompleted : RunEnded
 {
     public override string Type => EventTypes.StepCompleted;
 }
 
-/// <summary>The step failed, did not run, or its outcome is unknown.</summary>
+/// <summary>Recorded when a step fails, cannot be run, or ends with an unknown outcome.</summary>
 internal sealed record StepFailed : RunEnded
 {
     public override string Type => EventTypes.StepFailed;
@@ -133,7 +139,7 @@ internal enum RetryGate
     None,
 }
 
-/// <summary>The step will be retried as a new attempt.</summary>
+/// <summary>Recorded when a step is about to be retried.</summary>
 internal sealed record StepRetrying : SessionEvent
 {
     public override string Type => EventTypes.StepRetrying;
@@ -171,20 +177,21 @@ internal abstract record LeaseEvent : SessionEvent
     public bool IsRollback { get; init; }
 }
 
-/// <summary>The worker leased a credential for a step.</summary>
+/// <summary>Recorded when a worker leases a credential for a step. A lease grants access to the credential for a limited time.</summary>
 internal sealed record CredentialLeased : LeaseEvent
 {
     public override string Type => EventTypes.CredentialLeased;
 }
 
-/// <summary>A credential lease was confirmed to have ended.</summary>
+/// <summary>Recorded when Cavra confirms that a step's temporary access to a credential (its lease) has ended.</summary>
 internal sealed record CredentialRevoked : LeaseEvent
 {
     public override string Type => EventTypes.CredentialRevoked;
 }
 
 /// <summary>
-/// An SSH certificate was issued for the run's worker to log in to a host. sshd logs its serial number and fingerprint with the login.
+/// Recorded when an SSH certificate is issued so that the run's worker can log in to a host. You can match this event to a login in the
+/// host's sshd log by the serial number and fingerprint.
 /// </summary>
 internal sealed record CertificateIssued : SessionEvent
 {
@@ -229,7 +236,10 @@ internal enum AfterRollback
     Pause,
 }
 
-/// <summary>A step's rollback started. The first of these events changes the run's state and lists all steps to roll back.</summary>
+/// <summary>
+/// Recorded when the rollback of a step starts. If several steps are rolled back, the first of these events changes the run's state and lists
+/// all of the steps.
+/// </summary>
 internal sealed record RollbackStarted : ReasonedEvent
 {
     public override string Type => EventTypes.RollbackStarted;
@@ -239,12 +249,12 @@ internal sealed record RollbackStarted : ReasonedEvent
     public required ImmutableArray<int> StepNumbers { get; init; }
     public required AfterRollback Then { get; init; }
 
-    /// <summary>The reason for the pause that follows the rollback.</summary>
+    /// <summary>If the run will pause after the rollback, the reason for the pause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionReason? Cause { get; init; }
 }
 
-/// <summary>A step's rollback finished.</summary>
+/// <summary>Recorded when the rollback of a step finishes, whether or not it succeeded.</summary>
 internal sealed record RollbackCompleted : RunEnded
 {
     public override string Type => EventTypes.RollbackCompleted;
