@@ -5,11 +5,11 @@ using Cavra.Actors.Runbooks.Model;
 
 IScenario[] all = [new ThreeStepRuns(), new SandboxedSteps(), new LiveEvents(), new Memory(), new RedactedOutput()];
 
-// Needs root and takes minutes: runs when named.
+// Requires root and takes minutes, so it runs only when requested by name.
 IScenario[] fleets = [new Fleet()];
 IScenario[] peers = [new Peers()];
 
-// These take minutes, one needs a C compiler too: they run when named.
+// These scenarios take minutes and one needs a C compiler, so they run only when requested by name.
 IScenario[] clusters =
 [
     new ClusterRuns(), new SiloFailover(), new StreamFailover(), new RestartWithLiveSessions(), new Years(), new Trials(), new Client(), new AtRest(),
@@ -75,7 +75,7 @@ root.SetAction(
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
-                // What the others measured in ten minutes is not thrown away for one of them.
+                // Continue, so that one failed scenario does not discard the results of the others.
                 failed++;
                 await Console.Error.WriteLineAsync($"bench: {scenario.Name} failed: {e.Message}");
             }
@@ -97,5 +97,5 @@ fleet.SetAction(
 );
 root.Add(fleet);
 
-// Two seconds, the default, are too few to take an installation down: its processes would live on.
+// The default of two seconds is too short to stop an installation and would leave its processes running.
 return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });

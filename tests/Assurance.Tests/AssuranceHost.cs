@@ -9,9 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>
-/// The grains of release assurance on the real database, with a clock that the test moves and connectors that note what they are told.
-/// </summary>
+/// <summary>Runs the release assurance grains against the real database, with a fake clock and a notifier that records events.</summary>
 internal sealed class AssuranceHost : StoredSilo
 {
     public static readonly TenantId Tenant = new("demo");
@@ -29,7 +27,7 @@ internal sealed class AssuranceHost : StoredSilo
 
     public IAuditWorker Worker => Grains.GetGrain<IAuditWorker>(Tenant.Value);
 
-    /// <summary>Rows of a kind, newest first.</summary>
+    /// <summary>Returns the evidence rows of the given kind, newest first.</summary>
     public async Task<ImmutableArray<JsonNode>> Rows(string kind)
     {
         var page = await Stores.AssuranceReader.ListEvidenceAsync(
@@ -37,14 +35,18 @@ internal sealed class AssuranceHost : StoredSilo
         return [.. page.Rows.Select(r => JsonNode.Parse(r)!)];
     }
 
-    /// <summary>Waits until there are so many rows of a kind, and the reminders that led to them are set for their next time.</summary>
+    /// <summary>
+    /// Waits until at least <paramref name="count"/> rows of the given kind exist and the reminders that produced them have been
+    /// rescheduled.
+    /// </summary>
     public async Task<ImmutableArray<JsonNode>> Rows(string kind, int count)
     {
         ImmutableArray<JsonNode> rows = [];
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero) { DescribeState = () => $"Found {rows.Length}." };
         await poller.UntilAsync(async () =>
         {
-            // The clock goes on while we wait, as clocks do: a poll that began before a leap sets its next one a minute after it.
+            // Keep advancing the clock while waiting: a reminder poll that started before a time jump schedules the next poll a minute
+            // after the jump.
             Time.Advance(TimeSpan.FromSeconds(1));
             rows = await Rows(kind);
             return rows.Length >= count && await Reminders.ReadDue(Time.GetUtcNow(), 1) is [];

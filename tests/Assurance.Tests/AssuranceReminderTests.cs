@@ -2,7 +2,7 @@ using static Cavra.Actors.Assurance.AssuranceHost;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>What release assurance does by itself, when its reminders tick.</summary>
+/// <summary>Tests the work that release assurance does automatically when its reminders fire.</summary>
 public class AssuranceReminderTests
 {
     private static readonly DeliveryOrder ToAll = new([], 0, TimeSpan.FromSeconds(5));

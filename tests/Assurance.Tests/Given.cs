@@ -2,7 +2,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>States that tests begin with.</summary>
+/// <summary>Builds test data for the release assurance tests.</summary>
 internal static class Given
 {
     public static readonly DateTimeOffset Now = new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero);
@@ -11,7 +11,7 @@ internal static class Given
 
     public static readonly DeliveryOrder ToAll = new([], 2, TimeSpan.FromSeconds(10));
 
-    /// <summary>A delivery to some providers, each of which took it or not.</summary>
+    /// <summary>Creates a delivery with the given result for each provider.</summary>
     public static ConnectorDelivery Delivery(DateTimeOffset at, params (string Provider, bool Success)[] results) =>
         ConnectorDelivery.FromResults(
             "event",
@@ -31,7 +31,9 @@ internal static class Given
             ]
         );
 
-    /// <summary>An audit delivery that failed some times at one provider, the last time then.</summary>
+    /// <summary>
+    /// Creates an audit delivery that failed <paramref name="failures"/> times for one provider, most recently at <paramref name="last"/>.
+    /// </summary>
     public static AuditDeliveryState Failed(string id, string provider, int failures, DateTimeOffset last)
     {
         var state = new AuditDeliveryState(id, "audit-" + id, []);

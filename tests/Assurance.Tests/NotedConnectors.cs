@@ -2,12 +2,11 @@ using System.Collections.Concurrent;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Connectors that note what they are told, and take it or not.</summary>
+/// <summary>A notifier that records events and reports a configurable delivery result.</summary>
 internal sealed class NotedConnectors(TimeProvider time) : IAssuranceNotifier
 {
     public ConcurrentQueue<(string Provider, AssuranceEvent Event)> Told { get; } = new();
 
-    /// <summary>Whether providers take what they are told.</summary>
     public bool Answers { get; set; } = true;
 
     public ImmutableArray<string> Providers { get; } = ["slack"];

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Assurance;
 
 /// <summary>
-/// Worker health in virtual time. A situation is minutes since the last run and plan (- for none, negative for the future), the run's status, and
-/// failing deliveries.
+/// Tests worker health in virtual time. Each case gives the minutes since the last run and the last plan (<c>-</c> for none, negative for
+/// the future), the run's status and the number of failing deliveries.
 /// </summary>
 public sealed class WorkerHealthTests
 {
@@ -15,7 +15,7 @@ public sealed class WorkerHealthTests
 
     public static TheoryData<string, string, string, int, int, string, string> Situations { get; } = new()
     {
-        // run, plan, status, failing, of them to be tried again by the plan; level, categories in order
+        // Columns: run age, plan age, run status, failing deliveries, those the plan retries, expected level, expected categories in order.
         { "-", "-", "", 0, 0, "critical", $"{Missed} {Stale}" },
         { "-", "0", "", 0, 0, "critical", Missed },
         { "-", "120", "", 0, 0, "critical", Missed },

@@ -65,7 +65,7 @@ public sealed class WorkerRunTests
         live.ShouldNotBe(dry);
         Id(Given.Command(dry: false), failed).ShouldNotBe(live);
 
-        // A live run that has carried out its decisions is still the same run, however they ended.
+        // A live run keeps its ID after its retries finish, whether they succeed or fail.
         var begun = accepted.MarkRetryStarted("slack", 1, Given.Now)!;
         Id(Given.Command(dry: false), begun.ApplyDelivery(Given.Delivery(Given.Now, ("slack", true)), "r"), 5).ShouldBe(live);
         Id(Given.Command(dry: false), begun.ApplyDelivery(Given.Delivery(Given.Now, ("slack", false)), "r"), 5).ShouldBe(live);

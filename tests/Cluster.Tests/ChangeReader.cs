@@ -7,7 +7,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>Subscribes to a tenant's change stream. Unlike an API host, it never reads the database, so a lost message stays lost.</summary>
+/// <summary>
+/// Subscribes to a tenant's change stream. Unlike an API server, it never reads the database, so it does not recover lost messages.
+/// </summary>
 internal sealed class ChangeReader
 {
     private readonly ConcurrentQueue<string> _received = new();
@@ -34,7 +36,7 @@ internal sealed class ChangeReader
         return reader;
     }
 
-    /// <summary>Reports a change on a server, as its storage does after a commit.</summary>
+    /// <summary>Publishes a change from a server, as the server's storage does after a commit.</summary>
     public static void Publish(IServiceProvider server, TenantId tenant, string id) =>
         server.GetRequiredService<SiloStorage>().Changes.AddChange(tenant, new(ChangeTypes.Session, id, DateTimeOffset.UtcNow));
 

@@ -5,7 +5,7 @@ using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>Who belongs to a cluster: whoever has a certificate of its CA, whatever name stands in it.</summary>
+/// <summary>Verifies that any certificate signed by the cluster's CA is trusted, regardless of its subject name.</summary>
 public sealed class ClusterCertificatesTests : IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;

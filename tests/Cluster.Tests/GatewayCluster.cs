@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>A TestingHost cluster with mutual TLS and a worker CA, and the means to connect the worker's real grain client to it.</summary>
+/// <summary>A TestingHost cluster with mutual TLS and a worker CA, with helpers that connect the worker's real grain client to it.</summary>
 public sealed class GatewayCluster : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-gateway-").FullName;
@@ -63,7 +63,7 @@ public sealed class GatewayCluster : IAsyncLifetime
         return new(worker, [.. gateways], silos[0].ClusterId, _opened[^1]) { ConfigureServices = JoinInMemoryNetwork };
     }
 
-    /// <summary>Signs a worker's key again, and reloads its files without waiting for their timer.</summary>
+    /// <summary>Issues a new certificate for a worker's key and reloads the worker's files without waiting for the reload timer.</summary>
     internal void Renew(GrainClientOptions options, string tenant)
     {
         var (certificate, key) = _workerFiles[options.Worker];
@@ -72,7 +72,7 @@ public sealed class GatewayCluster : IAsyncLifetime
         options.Certificates.CheckForRenewal();
     }
 
-    /// <summary>Replaces the CA file of the silos, and reloads it without waiting for their timer.</summary>
+    /// <summary>Replaces the silos' worker CA file and reloads it without waiting for the reload timer.</summary>
     internal void ReplaceWorkerAuthority(WorkerCertificateAuthority replacement)
     {
         File.WriteAllText(_trustedFile, replacement.CertificatePem);

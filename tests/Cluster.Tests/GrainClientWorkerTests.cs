@@ -13,7 +13,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>The worker's real Orleans client against the production silo configuration on TestingHost.</summary>
+/// <summary>Tests the worker's real Orleans client against the production silo configuration on TestingHost.</summary>
 public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixture<GatewayCluster>
 {
     private static readonly AgentRegistration Registration = new()
@@ -97,7 +97,7 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         foreach (var name in names) await Cluster.Worker(name).GetWorkerViewAsync();
         IAgentWorker GetWorker(string name) => connection.Grains.GetGrain<IAgentWorker>(name);
 
-        // Another silo learns the worker's id in the background if it is too busy to answer the first announcement.
+        // A silo that is too busy to handle the first announcement learns the worker's ID in the background.
         await WholeCluster.Poller.UntilAsync(async () =>
         {
             var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).GetWorkerViewAsync())));

@@ -23,7 +23,7 @@ internal sealed class GrainCluster : IAsyncDisposable
 
     public IClusterClient Client => Host.Client;
 
-    /// <summary>The services of the client, which stands in for an API host.</summary>
+    /// <summary>The services of the cluster client, which plays the role of an API server.</summary>
     public IServiceProvider ClientServices => Host.Client.ServiceProvider;
 
     /// <summary>The services of each running silo.</summary>
@@ -63,7 +63,7 @@ internal sealed class GrainCluster : IAsyncDisposable
             ["DATABASE"] = database,
             ["CLUSTER:ROLE"] = role,
             ["CLUSTER:DEAD_AFTER"] = "3s",
-            // Robot workers send no heartbeats and answer no pings.
+            // The fake workers send no heartbeats and do not respond to pings.
             ["WORKERS:OFFLINE_AFTER"] = "1d",
             ["WORKERS:PING"] = "1h",
         };
@@ -74,7 +74,7 @@ internal sealed class GrainCluster : IAsyncDisposable
         var storage = CavraSiloExtensions.OpenStorage(configuration, dataDirectory, role, TimeProvider.System, NullLoggerFactory.Instance);
         services.AddCavraSilo(configuration, dataDirectory, storage);
         services.Configure<ClientMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(30));
-        // Tests run the recovery sweep themselves, so that they know what activates a grain.
+        // Tests run the recovery sweep themselves, so that they control when a grain is activated.
         foreach (var recovery in services.Where(s => !s.IsKeyedService && s.ImplementationType == typeof(StartupRecoveryService)).ToList())
             services.Remove(recovery);
         if (role == "silo" && setup.Clock is { } clock) UseClock(services, clock);
@@ -93,7 +93,7 @@ internal sealed class GrainCluster : IAsyncDisposable
     }
 }
 
-/// <summary>What a test changes in the production configuration.</summary>
+/// <summary>A test's overrides of the production cluster configuration.</summary>
 internal sealed record ClusterSetup
 {
     /// <summary>Settings by configuration key, such as <c>WORKERS:PING</c>.</summary>

@@ -82,6 +82,6 @@ public sealed class GrainLifecycleTests(SharedCluster shared) : IClassFixture<Sh
         }
     }
 
-    // The next test's runs must go to its own worker.
+    // Drain the worker so that the next test's sessions are assigned to that test's own worker.
     private Task<WorkerReply> RetireAsync(RobotWorker worker) => _cluster.Worker(worker.Id.Value).DrainAsync(Operator, "test ended");
 }

@@ -12,7 +12,7 @@ public sealed class HeldPortsTests
     {
         using var ports = new SiloPortReservation(new ClusterSettings { Address = IPAddress.Loopback });
 
-        // The system gives no port to those who ask for any that it would refuse to those who do not share.
+        // If an exclusive bind to a port fails, the OS also does not assign that port to a socket that requests any free port.
         foreach (var port in new[] { ports.SiloPort, ports.GatewayPort })
             Should.Throw<SocketException>(() => Bind(port, ProtocolType.Unspecified)).SocketErrorCode.ShouldBe(SocketError.AddressAlreadyInUse);
         using (var silo = Bind(ports.SiloPort, ProtocolType.Tcp)) silo.Listen();
@@ -20,7 +20,7 @@ public sealed class HeldPortsTests
         Bind(ports.GatewayPort, ProtocolType.Unspecified).Dispose();
     }
 
-    // .NET shares ports only of sockets that are said to be TCP's.
+    // .NET enables address reuse only for sockets created with the TCP protocol type.
     private static Socket Bind(int port, ProtocolType protocol)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, protocol);

@@ -8,7 +8,10 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>Deadlines of deactivated grains, driven by Orleans' reminder service. The tests read the database, so they activate no grain.</summary>
+/// <summary>
+/// Tests that Orleans reminders enforce the deadlines of deactivated grains. The tests read the database directly, so that they do not
+/// activate any grain.
+/// </summary>
 public sealed class ReminderTests
 {
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(20);

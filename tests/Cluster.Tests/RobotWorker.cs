@@ -8,8 +8,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Cluster;
 
 /// <summary>
-/// A worker without processes: says yes, counts what it starts, and reports each step in one batch. Sends again what was refused as unavailable, and
-/// never starts a command twice, as a real worker.
+/// A fake worker that starts no processes. It accepts every assignment, records each command and reports each step in one batch. Like a
+/// real worker, it resends frames that were rejected as unavailable and never runs a command twice.
 /// </summary>
 internal sealed class RobotWorker : IAgentChannel
 {
@@ -26,7 +26,7 @@ internal sealed class RobotWorker : IAgentChannel
 
     public WorkerId Id { get; }
 
-    /// <summary>Each command that was carried out; a key twice would be a step that ran twice.</summary>
+    /// <summary>The idempotency key of each command that was executed. A duplicate key would mean that a step ran twice.</summary>
     public ConcurrentQueue<string> Ran { get; } = new();
 
     public Task Send(SessionFrame frame)
@@ -37,7 +37,7 @@ internal sealed class RobotWorker : IAgentChannel
 
     public Task Close(string reason) => Task.CompletedTask;
 
-    /// <summary>The frames that accept an assignment or report a successful command.</summary>
+    /// <summary>Returns the frames that accept an assignment or report a successful command.</summary>
     public static SessionFrame[] CreateReplies(SessionFrame frame) => frame switch
     {
         AssignFrame assign => [Yes(assign), Ready(assign)],
@@ -49,7 +49,7 @@ internal sealed class RobotWorker : IAgentChannel
     {
         await foreach (var frame in _down.Reader.ReadAllAsync())
         {
-            // Sessions do not wait for each other.
+            // Do not await, so that one session does not block another.
             if (frame is AssignFrame assign) _ = Tell(assign.SessionId, Yes(assign), Ready(assign));
             else if (frame is CommandFrame command) _ = Run(command);
         }
@@ -72,7 +72,7 @@ internal sealed class RobotWorker : IAgentChannel
             }
             catch (Exception)
             {
-                // The host is down for a moment.
+                // The server is temporarily down. Retry.
             }
 
             await Task.Yield();

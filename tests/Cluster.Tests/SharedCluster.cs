@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Cluster;
 
-/// <summary>One cluster for the tests of a class that kill no silo and do not move the clock.</summary>
+/// <summary>A cluster shared by the tests of one class. These tests must not kill a silo or move the clock.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     internal WholeCluster Cluster { get; private set; } = null!;

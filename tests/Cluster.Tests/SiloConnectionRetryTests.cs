@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>How long an API host looks for a silo when it starts.</summary>
+/// <summary>Tests how long an API server retries connecting to a silo at startup.</summary>
 public sealed class SiloConnectionRetryTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>Event streams while a silo is killed or a grain does not respond.</summary>
+/// <summary>Tests event streams when a silo is killed or a grain does not respond.</summary>
 public sealed class StreamFailureTests
 {
     [Fact]

@@ -9,10 +9,10 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>Event streams and grain storage in a healthy cluster.</summary>
+/// <summary>Tests event streams and grain storage in a healthy cluster.</summary>
 public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
-    // ADO.NET grain storage would store each pair under the same number.
+    // ADO.NET grain storage would parse these keys as hexadecimal and store each pair under the same number.
     private static readonly string[] HexadecimalTenants = ["0cafe", "cafe", "042", "42"];
     private readonly WholeCluster _cluster = shared.Cluster;
 

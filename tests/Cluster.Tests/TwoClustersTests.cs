@@ -6,7 +6,8 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 namespace Cavra.Actors.Cluster;
 
 /// <summary>
-/// A session activated twice, in clusters that do not know of each other: membership is no help here, the event table is the fence.
+/// Activates one session in two clusters that are unaware of each other. Cluster membership cannot prevent this, so the event table must
+/// act as the fence.
 /// </summary>
 public class TwoClustersTests
 {
@@ -29,7 +30,7 @@ public class TwoClustersTests
                 )
         ).Refusal.ShouldBeNull();
         await cluster.UntilAsync(1, SessionState.WaitingForApproval);
-        // Both hold the session in memory now, as of the same event.
+        // Both clusters now hold the session in memory at the same event.
         (await stranger.Session(1).GetViewAsync())!.State.ShouldBe(SessionState.WaitingForApproval);
 
         (await Vote(cluster, "anna")).Refusal.ShouldBeNull();
@@ -44,7 +45,10 @@ public class TwoClustersTests
         cluster.Robots.Single().Ran.Count.ShouldBe(3);
     }
 
-    /// <summary>As every client does it: who meets a session that the other cluster has just written asks again.</summary>
+    /// <summary>
+    /// Votes, and retries while the reply is <c>unavailable</c>, as every client does. That reply means the other cluster has just written
+    /// to the session.
+    /// </summary>
     private static async Task<SessionReply> Vote(WholeCluster at, string who)
     {
         var vote = new DecideStep

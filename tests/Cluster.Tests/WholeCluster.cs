@@ -15,7 +15,9 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>A <see cref="GrainCluster"/> on its own PostgreSQL database, with robot workers and an inbox for the events of followed runs.</summary>
+/// <summary>
+/// A <see cref="GrainCluster"/> on its own PostgreSQL database, with fake workers and an inbox for the events of followed sessions.
+/// </summary>
 internal sealed class WholeCluster : IAsyncDisposable
 {
     public const string Inbox = "test";
@@ -25,7 +27,7 @@ internal sealed class WholeCluster : IAsyncDisposable
     private readonly DirectoryInfo _data;
     private readonly bool _ownsDatabase;
     private readonly List<RobotWorker> _robots = [];
-    // A reference does not keep its object.
+    // An Orleans object reference does not keep its target alive.
     private readonly List<IAgentChannel> _channels = [];
 
     private WholeCluster(TestDatabase database, DirectoryInfo data, bool ownsDatabase, GrainCluster servers) =>
@@ -44,8 +46,11 @@ internal sealed class WholeCluster : IAsyncDisposable
     public static async Task<WholeCluster> StartAsync(ClusterSetup? setup = null) =>
         await StartAsync(await TestDatabase.CreateAsync(), Directory.CreateTempSubdirectory("cavra-cluster-"), ownsDatabase: true, setup ?? new());
 
-    /// <summary>A second cluster that knows nothing of this one, on the same database: whatever membership should prevent, this is it.</summary>
-    // The workers have no channel to a stranger, which must not take them for lost while a test looks at something else.
+    /// <summary>
+    /// Starts a second cluster on the same database that is unaware of this one. This is the split brain that cluster membership should
+    /// prevent.
+    /// </summary>
+    // Workers have no channel to the second cluster. A long failover grace period stops it from treating them as lost during a test.
     public Task<WholeCluster> StartStrangerAsync() =>
         StartAsync(Database, _data, ownsDatabase: false, new() { Settings = { ["WORKERS:FAILOVER_GRACE"] = "1h" } });
 
@@ -64,10 +69,10 @@ internal sealed class WholeCluster : IAsyncDisposable
         (await Session(number).ExecuteCommandAsync(command)).Refusal.ShouldBeNull();
     }
 
-    /// <summary>Makes a run publish to <see cref="Inbox"/>, or renews that.</summary>
+    /// <summary>Makes a session publish its events to <see cref="Inbox"/>, or renews that subscription.</summary>
     public Task FollowAsync(long number) => WaitedOut(() => Grains.GetGrain<IRunPublisher>(number).FollowAsync(new(Inbox, 1)));
 
-    /// <summary>Waits until a run's stored events after the given one have all arrived in <see cref="Inbox"/>.</summary>
+    /// <summary>Waits until all of a session's stored events after the given one have arrived in <see cref="Inbox"/>.</summary>
     public async Task WaitForStreamedEventsAsync(long number, long afterEventId)
     {
         var expected = (await EventsAsync(number)).Select(e => e.EventId).Where(id => id > afterEventId).ToList();
@@ -76,7 +81,7 @@ internal sealed class WholeCluster : IAsyncDisposable
         await Poller.UntilAsync(() => !expected.Except(streamed).Any());
     }
 
-    /// <summary>Waits until a run's n-th approval is stored. It activates no grain.</summary>
+    /// <summary>Waits until a session's nth approval is stored, without activating any grain.</summary>
     public async Task<Approval> WaitForApprovalAsync(long number, int ordinal)
     {
         Approval? approval = null;
@@ -110,7 +115,7 @@ internal sealed class WholeCluster : IAsyncDisposable
         await WaitedOut(() => Grains.GetGrain<IRecovery>("all").RunSweepAsync());
     }
 
-    /// <summary>Follows a run until it is in one of the given states.</summary>
+    /// <summary>Follows a session until it is in one of the given states.</summary>
     public async Task<SessionView> UntilAsync(long number, params SessionState[] wanted)
     {
         SessionView? view = null;
@@ -166,7 +171,7 @@ internal sealed class WholeCluster : IAsyncDisposable
         reply.Refusal.ShouldBeNull();
     }
 
-    // As a host does: what a silo held when it died is asked again until another has it.
+    // As a server does, retry a call to a grain whose silo died until another silo activates the grain.
     private static async Task WaitedOut(Func<Task> call)
     {
         var poller = new Poller(Patience, TimeSpan.FromMilliseconds(100));

@@ -5,7 +5,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>All grains together on a real PostgreSQL.</summary>
+/// <summary>Tests all grains together against a real PostgreSQL database.</summary>
 public class WholeClusterTests
 {
     private static readonly Actor Approver = new() { Subject = "anna", Tenant = Demo, Roles = ["approver"] };

@@ -2,7 +2,7 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>When <c>./cavra</c> builds, with a stand-in for the SDK that copies a source into its program and notes that it was asked.</summary>
+/// <summary>Tests when <c>./cavra</c> rebuilds. A stand-in for the SDK copies a source file to the output and records each build.</summary>
 public sealed class BuiltCheckoutTests : IDisposable
 {
     private const string Sdk = """
@@ -47,7 +47,7 @@ public sealed class BuiltCheckoutTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>The script as it is, with two sources; it installs nothing.</summary>
+    /// <summary>Creates a checkout with the real launcher script and two source files. Package installation is disabled.</summary>
     private async Task MakeCheckout(string name)
     {
         var sdk = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "sdk")).FullName, "dotnet");
@@ -65,7 +65,7 @@ public sealed class BuiltCheckoutTests : IDisposable
         );
     }
 
-    /// <summary>How often the SDK was asked to build when a verb that needs all programs was called.</summary>
+    /// <summary>Runs a launcher command that needs all programs, and returns the number of builds that it triggered.</summary>
     private async Task<int> BuildsOf(string checkout)
     {
         var notes = Path.Combine(_folder, "builds");

@@ -3,7 +3,7 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The Helm chart, which changes the manifests by its values.</summary>
+/// <summary>Tests how the Helm chart's values change the Kubernetes manifests.</summary>
 public sealed class ChartTests : IDisposable
 {
     private const string Everything = """
@@ -30,7 +30,7 @@ public sealed class ChartTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>values.yaml repeats numbers of the manifests, so that people see them.</summary>
+    /// <summary>values.yaml repeats the manifests' numbers to make them visible to users, so the two must match.</summary>
     [HelmFact]
     public async Task NothingSaid_ObjectsAreTheManifests()
     {
@@ -42,7 +42,8 @@ public sealed class ChartTests : IDisposable
         foreach (var manifest in manifests.Where(m => m.Get("spec") is not null))
         {
             var spec = rendered[Id(manifest)].Get("spec")!;
-            // The chart's own: new settings make new pods, and the number of API hosts is the HorizontalPodAutoscaler's.
+            // Ignore the intended differences: the chart's annotations restart pods when settings change, and the HorizontalPodAutoscaler
+            // sets the number of API replicas.
             (spec.Get("template/metadata") as JsonObject)?.Remove("annotations");
             if (Id(manifest) == "Deployment cavra-api") ((JsonObject)manifest["spec"]!).Remove("replicas");
             foreach (var volume in spec.Each("volumeClaimTemplates")) ((JsonObject)volume["metadata"]!).Remove("labels");

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>Dockerfile and compose file: pinned, nobody's, and consistent in themselves.</summary>
+/// <summary>Checks that the Dockerfile and the Compose file pin their images, run as a non-root user and have no dangling references.</summary>
 public partial class ContainerTests
 {
     private static readonly JsonNode Compose = DeployFiles.Read("compose.yaml").Single();
@@ -27,7 +27,7 @@ public partial class ContainerTests
         }
     }
 
-    /// <summary>The SDK's image has no Node, and a host without the console starts all the same.</summary>
+    /// <summary>The SDK image has no Node.js, and a server starts even without the console, so a missing console would go unnoticed.</summary>
     [Fact]
     public void HostImage_HasTheConsoleWhereTheHostLooksForIt()
     {

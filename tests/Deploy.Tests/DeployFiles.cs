@@ -6,14 +6,16 @@ using YamlDotNet.Serialization;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The files under <c>deploy/</c>, read as those programs read them that they are for.</summary>
+/// <summary>Reads the files under <c>deploy/</c> the same way as the tools that consume them.</summary>
 internal static partial class DeployFiles
 {
     public static string Repository { get; } = FindRepository();
 
     public static string At(string path) => Path.Combine(Repository, "deploy", path);
 
-    /// <summary>Every variable that a host or a worker understands: the generated page of options, and the worker's own table.</summary>
+    /// <summary>
+    /// All environment variables that a server or worker accepts, taken from the generated options page and the worker's settings table.
+    /// </summary>
     public static IReadOnlySet<string> KnownVariables { get; } =
         new HashSet<string>([
             .. Option().Matches(File.ReadAllText(Path.Combine(Repository, "docs/reference/options.md"))).Select(m => m.Groups["name"].Value),
@@ -22,10 +24,12 @@ internal static partial class DeployFiles
                 .Select(m => "CAVRA_WORKER__" + m.Groups["name"].Value.ToUpperInvariant()),
         ]);
 
-    /// <summary>A YAML file's documents, anchors and merge keys resolved; every scalar is a text.</summary>
+    /// <summary>
+    /// Reads the documents of a YAML file under <c>deploy/</c>. Anchors and merge keys are resolved, and every scalar is a string.
+    /// </summary>
     public static List<JsonNode> Read(string path) => Parse(File.ReadAllText(At(path)));
 
-    /// <summary>The same for a text.</summary>
+    /// <summary>Parses YAML documents. Anchors and merge keys are resolved, and every scalar is a string.</summary>
     public static List<JsonNode> Parse(string yaml)
     {
         using var text = new StringReader(yaml);
@@ -37,7 +41,7 @@ internal static partial class DeployFiles
         return documents;
     }
 
-    /// <summary>The text at a path such as <c>spec/template/metadata</c>; null when there is nothing.</summary>
+    /// <summary>Returns the node at a path such as <c>spec/template/metadata</c>, or null if there is none.</summary>
     public static JsonNode? Get(this JsonNode? node, string path)
     {
         foreach (var part in path.Split('/', StringSplitOptions.RemoveEmptyEntries))

@@ -3,19 +3,17 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The program that reads the chart: one on the PATH, or the one that <c>./cavra test --slow</c> has installed.</summary>
+/// <summary>Runs Helm, either from the PATH or from the copy that <c>./cavra test --slow</c> installs.</summary>
 internal sealed class Helm(string folder)
 {
     private static readonly string Own = Path.Combine(DeployFiles.Repository, "artifacts/helm/bin");
 
-    /// <summary>Whether there is one.</summary>
     internal static bool IsThere { get; } =
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Append(Own).Any(f => File.Exists(Path.Combine(f, "helm")));
 
-    /// <summary>Runs it.</summary>
     internal Task<(int Code, string Output)> Run(string arguments) => new Shell(folder, path: Own).Run("helm " + arguments);
 
-    /// <summary>The objects of a chart with these values.</summary>
+    /// <summary>Renders the chart with these values and returns the Kubernetes objects.</summary>
     internal async Task<List<JsonNode>> Render(string values = "", string? chart = null)
     {
         await File.WriteAllTextAsync(Path.Combine(folder, "values.yaml"), values);
@@ -25,7 +23,7 @@ internal sealed class Helm(string folder)
     }
 }
 
-/// <summary>A test that needs Helm.</summary>
+/// <summary>Marks a test that is skipped if Helm is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class HelmFactAttribute : FactAttribute
 {

@@ -5,12 +5,10 @@ using YamlDotNet.Core;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>
-/// The manifests against the objects of the Kubernetes version that they are for: a field that it does not know, or of another type, fails.
-/// </summary>
+/// <summary>Validates the manifests against the schema of the target Kubernetes version. An unknown field or a wrong type fails.</summary>
 public class KubernetesFieldTests
 {
-    // Those of cert-manager are not Kubernetes' own.
+    // cert-manager kinds are omitted because they are not built into Kubernetes.
     private static readonly Dictionary<string, Func<string, object>> Readers = new()
     {
         ["ServiceAccount"] = Strict<V1ServiceAccount>,
@@ -30,8 +28,8 @@ public class KubernetesFieldTests
         Check(Directory.GetFiles(DeployFiles.At("kubernetes/base"), "*.yaml").SelectMany(DeployFiles.Read)).ShouldBeGreaterThan(15);
     }
 
-    /// <summary>Reads objects strictly.</summary>
-    /// <returns>How many of them are Kubernetes' own.</returns>
+    /// <summary>Asserts that each built-in Kubernetes object passes strict deserialization.</summary>
+    /// <returns>The number of objects that were validated.</returns>
     internal static int Check(IEnumerable<JsonNode> objects)
     {
         var known = objects.Where(o => Readers.ContainsKey(o.Text("kind"))).ToList();
@@ -50,7 +48,7 @@ public class KubernetesFieldTests
         Should.Throw<YamlException>(() => Read(deployment));
     }
 
-    // JSON is YAML, and a quoted number is one where a number is asked for.
+    // JSON is valid YAML, and the deserializer accepts a quoted number for a numeric field.
     private static object Read(JsonNode one) => Readers[one.Text("kind")](one.ToJsonString());
 
     private static object Strict<T>(string text) => KubernetesYaml.Deserialize<T>(text, strict: true)!;

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The manifests against what Kubernetes would complain about only once they are applied, and against our own rules for pods.</summary>
+/// <summary>
+/// Checks the manifests for errors that Kubernetes would report only after they are applied, and for violations of Cavra's pod rules.
+/// </summary>
 public class KubernetesTests
 {
     private static readonly Dictionary<string, string> Versions = new()
@@ -82,12 +84,12 @@ public class KubernetesTests
         Settings(Base).ShouldBeSubsetOf(DeployFiles.KnownVariables);
     }
 
-    /// <summary>The Service <c>cavra-api</c> would set <c>CAVRA_API_PORT</c> to a URL, and no server would start.</summary>
+    /// <summary>With service links, the Service <c>cavra-api</c> would set <c>CAVRA_API_PORT</c> to a URL, and no server would start.</summary>
     [Fact]
     public void EveryPod_DisablesServiceLinks() =>
         Workloads.Where(w => w.Text("spec/template/spec/enableServiceLinks") != "false").Select(w => w.Text("metadata/name")).ShouldBeEmpty();
 
-    /// <summary>It opens credentials, evidence key and worker CA, which lie in the database.</summary>
+    /// <summary>The installation key decrypts the credentials, the evidence key and the worker CA, which are stored in the database.</summary>
     [Fact]
     public void AllHosts_ShareTheInstallationsKey()
     {
@@ -123,7 +125,7 @@ public class KubernetesTests
             All.ShouldContain(o => o.Text("kind") == "Service" && o.Text("metadata/name") == set.Text("spec/serviceName"));
     }
 
-    /// <summary>PostgreSQL and Vault may lie in the same namespace.</summary>
+    /// <summary>PostgreSQL and Vault may run in the same namespace, and the policies must not isolate them.</summary>
     [Fact]
     public void EveryNetworkPolicy_ClosesOurOwnPodsOnly() =>
         All.Where(o => o.Text("kind") == "NetworkPolicy")
@@ -175,7 +177,7 @@ public class KubernetesTests
     private static IEnumerable<string> Settings(JsonNode kustomization) =>
         kustomization.Each("configMapGenerator").SelectMany(m => m.Each("literals")).Select(l => l.ToString().Split('=')[0]);
 
-    // No labels select every pod.
+    // An empty selector matches every pod.
     private static bool Selects(JsonNode? labels, JsonNode workload) =>
         (labels as JsonObject ?? []).All(l =>
             workload.Get("spec/template/metadata/labels") is JsonObject pod && pod[l.Key]?.ToString() == l.Value?.ToString()

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Configuration;
 namespace Cavra.Actors.Deploy;
 
 /// <summary>
-/// Where hosts find each other that the files start: in the database. An installation whose settings name a Redis stays in it with newer files, or
-/// its hosts would be two clusters while they are replaced.
+/// Servers started from the deployment files use the database for cluster membership. An installation that is configured for Redis must
+/// keep using Redis with newer files, or a rolling upgrade would split it into two clusters.
 /// </summary>
 public class MembershipTests
 {
@@ -40,7 +40,7 @@ public class MembershipTests
         (settings.Membership, settings.Role).ShouldBe((MembershipStoreKind.Postgres, role));
     }
 
-    /// <summary>Two of them on one database are refused, and become no cluster by themselves.</summary>
+    /// <summary>Two standalone servers on one database are refused. They do not form a cluster automatically.</summary>
     [Theory]
     [InlineData(null)]
     [InlineData("redis:6379")]
@@ -52,7 +52,7 @@ public class MembershipTests
             .AddInMemoryCollection([new("DATABASE", "Host=db"), new("CLUSTER:REDIS", redis)])
             .Build());
 
-    // Certificates must be there.
+    // The certificate files must exist, so TLS paths are replaced with /dev/null.
     private static string? Value(KeyValuePair<string, string> variable) =>
         variable.Key.Contains("_TLS__", StringComparison.Ordinal) ? "/dev/null" : variable.Value;
 }

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The worker's unit for plain hosts, and the script that prepares the compose file's secrets.</summary>
+/// <summary>Tests the systemd units and the script that prepares the Compose file's secrets.</summary>
 public partial class PlainHostTests
 {
     [Fact]

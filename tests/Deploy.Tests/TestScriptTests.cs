@@ -2,10 +2,13 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The script behind <c>./cavra test</c>, with a stand-in for a project's test runner.</summary>
+/// <summary>Tests the script that implements <c>./cavra test</c>, using a stand-in for the test runner.</summary>
 public sealed class TestScriptTests : IDisposable
 {
-    /// <summary>Logs each call, and defines <c>report OUTCOME [ERRORS]</c>, which writes the result of one test as the real runner does.</summary>
+    /// <summary>
+    /// A script prefix that logs each call and defines <c>report OUTCOME [ERRORS]</c>, which writes one test result in the real runner's
+    /// format.
+    /// </summary>
     private const string StandInPrelude = """
         #!/bin/sh
         echo "$*" >>"$CAVRA_HOME/calls"

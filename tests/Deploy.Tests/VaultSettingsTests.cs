@@ -4,7 +4,8 @@ using Cavra.Actors.Credentials.Vault;
 namespace Cavra.Actors.Deploy;
 
 /// <summary>
-/// Workers as the files set them up, against the code that reads their Vault settings: one that is missing ends the worker at its start.
+/// Parses the workers' Vault settings from the deployment files with the production code. A missing setting would stop the worker at
+/// startup.
 /// </summary>
 public class VaultSettingsTests
 {

@@ -13,7 +13,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Tests;
 
-/// <summary>An installation with its key and anchor file, and bundles as the API host writes them.</summary>
+/// <summary>
+/// A temporary Cavra instance with a signing key and an anchor file. Builds bundles and archives in the same format as the API server.
+/// </summary>
 internal sealed class Given : IDisposable
 {
     public static readonly DateTimeOffset T0 = new(2026, 3, 1, 3, 0, 0, TimeSpan.Zero);
@@ -39,16 +41,16 @@ internal sealed class Given : IDisposable
 
     public string AnchorPath => Anchors.FilePath;
 
-    /// <summary>What bundles have as <c>policy.json</c>.</summary>
+    /// <summary>The content of <c>policy.json</c> in the bundles.</summary>
     public string Policy { get; init; } = """{"plan":{}}""";
 
-    /// <summary>What bundles have as <c>credentials.json</c>.</summary>
+    /// <summary>The content of <c>credentials.json</c> in the bundles.</summary>
     public ImmutableArray<CredentialLease> Leases { get; set; } = [];
 
-    /// <summary>The period of archives.</summary>
+    /// <summary>The period that the archives cover.</summary>
     public (DateTimeOffset Since, DateTimeOffset Until) Period { get; init; } = (T0.AddDays(-30), T0);
 
-    /// <summary>A revoked Vault lease of step 1.</summary>
+    /// <summary>Creates a revoked Vault lease for step 1.</summary>
     public static CredentialLease Lease(string credential) => new()
     {
         LeaseId = "asg-7-1/1/1/" + credential,
@@ -67,7 +69,7 @@ internal sealed class Given : IDisposable
         ExpiresAt = T0.AddMinutes(5),
     };
 
-    /// <summary>The session of all these tests: a start, output of two steps on both streams, an end.</summary>
+    /// <summary>Creates the default session history: a start, stdout and stderr output from two steps, and a completion.</summary>
     public static ImmutableArray<StoredEvent> History(int count = 12, string words = "hello", SessionId? session = null)
     {
         var events = ImmutableArray.CreateBuilder<StoredEvent>(count);
@@ -102,7 +104,7 @@ internal sealed class Given : IDisposable
         return events.MoveToImmutable();
     }
 
-    /// <summary>A run of some events: its type, its step and its payload each.</summary>
+    /// <summary>Creates a hash-chained session history from each event's type, step and payload.</summary>
     public static ImmutableArray<StoredEvent> Run(long session, params IEnumerable<(string Type, int? Step, string Payload)> events)
     {
         var (run, hash) = (ImmutableArray.CreateBuilder<StoredEvent>(), EventChain.ComputeGenesisHash(Tenant, new(session)));
@@ -130,7 +132,7 @@ internal sealed class Given : IDisposable
     public Task<ImmutableArray<AnchorLine>> AnchorAsync(IReadOnlyList<ImmutableArray<AnchoredHead>> batches, DateTimeOffset at) =>
         Anchors.AppendAsync(Key, batches, at, CancellationToken.None);
 
-    /// <summary>A bundle of some events, its head anchored now.</summary>
+    /// <summary>Creates a signed bundle of the events. Anchors the chain head first, unless <paramref name="anchored"/> is given.</summary>
     public async Task<byte[]> Bundle(
         ImmutableArray<StoredEvent>? history = null,
         LocalEvidenceKey? key = null,
@@ -176,10 +178,10 @@ internal sealed class Given : IDisposable
         return to.ToArray();
     }
 
-    /// <summary>An archive of such bundles as the API host writes it.</summary>
+    /// <summary>Creates a signed archive with one default bundle per session ID.</summary>
     public Task<byte[]> Archive(params long[] sessions) => Archive([.. sessions.Select(s => History(session: new(s)))], "[]");
 
-    /// <summary>The same of runs with events of their own.</summary>
+    /// <summary>Creates a signed archive with one bundle per event history.</summary>
     public async Task<byte[]> Archive(IReadOnlyList<ImmutableArray<StoredEvent>> runs, string breakGlasses, string? policyChanges = null)
     {
         var sessions = runs.Select(r => r[0].SessionId.Value).ToList();
@@ -214,10 +216,10 @@ internal sealed class Given : IDisposable
     public EvidenceVerificationResult Verify(byte[] bundle, params string[] anchors) =>
         EvidenceVerifier.Verify(new MemoryStream(bundle), [Key.PublicKey], anchors);
 
-    /// <summary>The lines of the anchor file, while its writer has it open.</summary>
+    /// <summary>Reads the lines of the anchor file while the writer still has it open.</summary>
     public List<string> AnchorLines() => [.. File.ReadAllLines(AnchorPath)];
 
-    /// <summary>Begins the anchor file anew as another process does.</summary>
+    /// <summary>Closes and reopens the anchor file, as a restarted process would.</summary>
     public void Reopen()
     {
         Anchors.Dispose();
@@ -233,7 +235,7 @@ internal sealed class Given : IDisposable
         return buffer.WrittenSpan.ToArray();
     }
 
-    /// <summary>The members of a bundle by name.</summary>
+    /// <summary>Extracts the members of a bundle, keyed by name.</summary>
     public static Dictionary<string, byte[]> Members(byte[] bundle)
     {
         using var zip = new ZipArchive(new MemoryStream(bundle));
@@ -246,7 +248,7 @@ internal sealed class Given : IDisposable
         });
     }
 
-    /// <summary>Packs members as any tool would.</summary>
+    /// <summary>Packs the members into a plain zip file, as a third-party tool would.</summary>
     public static byte[] Zip(IEnumerable<KeyValuePair<string, byte[]>> members, CompressionLevel level = CompressionLevel.SmallestSize)
     {
         using var to = new MemoryStream();

@@ -7,7 +7,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains;
 
-/// <summary>docs/concepts.md draws one diagram for each state machine; none may lack a state, or have one that is gone.</summary>
+/// <summary>Checks that each state diagram in docs/concepts.md shows exactly the states of its state machine.</summary>
 public sealed partial class ConceptsPageTests
 {
     [Theory]

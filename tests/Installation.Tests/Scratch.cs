@@ -2,7 +2,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Installation.Tests;
 
-/// <summary>A fresh data directory, removed afterwards.</summary>
+/// <summary>A base class that gives each test a temporary data directory and deletes it afterwards.</summary>
 public abstract class Scratch : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-installation-").FullName;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Notifications.Tests;
 
-/// <summary>Creates connector clients through the same registration that the server uses.</summary>
+/// <summary>Creates notification clients through the same service registration that the server uses.</summary>
 internal static class TestConnectorClient
 {
     public static NotificationClient Create(EgressGuard guard, TimeSpan timeout, TimeProvider time) => new ServiceCollection()

@@ -3,13 +3,13 @@ using Cavra.Actors.Testing.Facts;
 namespace Cavra.Actors.Packages;
 
 /// <summary>
-/// The packages have two programs of the same sources: <c>cavra</c>, compiled ahead of time, and the one under .NET, which it starts for some
-/// commands. Nobody may notice which of them answers.
+/// The packages contain two builds of the CLI: <c>cavra</c>, compiled ahead of time, and the managed build that it launches for some
+/// commands. Both must behave identically.
 /// </summary>
 [Collection(BuiltPackages.Name)]
 public sealed class ClientTests(BuiltPackages packages)
 {
-    // Traces are of one request each; heartbeats and some defaults are of now.
+    // Masks trace IDs, which differ per request, and times of day, which appear in heartbeats and some defaults.
     private const string Same = """
         cd /srv
         tar -xzf /mnt/cavra-*-linux-*.tar.gz
@@ -104,7 +104,7 @@ public sealed class ClientTests(BuiltPackages packages)
     [RootFact("a root folder of its own", mounts: true)]
     public async Task Answers_OfARunningInstallation_AreThoseOfTheManagedProgram()
     {
-        // By an ordinary user: steps of root's worker need a file system that this root folder does not have.
+        // Run as a non-root user: a root worker needs a file system feature that this root directory lacks.
         var (code, output) = await packages.InCleanRoot($"""
             useradd --home-dir /srv ann
             chown ann /srv
@@ -122,7 +122,7 @@ public sealed class ClientTests(BuiltPackages packages)
     [RootFact("a root folder of its own", mounts: true)]
     public async Task CLibraryOlderThanThatOfTheMachineCode_LetsTheManagedProgramAnswer()
     {
-        // Each of the two is there alone: whichever answers is the one that was started.
+        // Only one of the two builds is present at a time, so the output shows which one was launched.
         var (code, output) = await packages.InCleanRoot("""
             tar -C /srv -xzf /mnt/cavra-*-linux-*.tar.gz
             cd /srv/cavra-*

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>The steps of deploy/Dockerfile, taken one by one where no container engine is, and what they leave put to work.</summary>
+/// <summary>Runs the steps of deploy/Dockerfile without a container engine, then starts the resulting images.</summary>
 public sealed class ImagesTests : IDisposable
 {
     private const string RunsARunbook = """

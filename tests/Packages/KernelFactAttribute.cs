@@ -2,11 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>A test on a machine with a kernel of its own (<c>tests/Packages/kernel</c>); skipped, with the reason, where none can be made.</summary>
+/// <summary>
+/// Marks a test that runs in a virtual machine with its own kernel (<c>tests/Packages/kernel</c>). The test is skipped, with a reason, if
+/// the machine cannot be created.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class KernelFactAttribute : FactAttribute
 {
-    /// <summary>Looks for what makes the machine.</summary>
+    /// <summary>Checks for the tools that create the virtual machine.</summary>
     public KernelFactAttribute() =>
         Skip = ProgramsFactAttribute.Reason(
             "debootstrap",

@@ -3,14 +3,14 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>The Debian package on kernels with AppArmor, which those of Debian and Ubuntu have and those of many build machines lack.</summary>
+/// <summary>Tests the Debian package on kernels with AppArmor. Debian and Ubuntu kernels have it, but many build machines do not.</summary>
 [Collection(BuiltPackages.Name)]
 public sealed class KernelTests(BuiltPackages packages)
 {
     private const string LoadIt = "as root, run worker --apparmor-profile | apparmor_parser -r";
     private static readonly string[] Profiles = ["prod-critical", "prod-standard", "staging-standard", "dev-flex"];
 
-    // Each part of the output has a heading.
+    // The script prints a `==` heading before each section of its output.
     private const string Workers = """
         dpkg --install /mnt/cavra_*.deb
         useradd --create-home ann
@@ -51,7 +51,7 @@ public sealed class KernelTests(BuiltPackages packages)
         File.Copy(package, Path.Combine(folder, Path.GetFileName(package)));
         await File.WriteAllTextAsync(Path.Combine(packages.Folder, "workers"), Workers, TestContext.Current.CancellationToken);
 
-        // An hour for the machine, and what debootstrap takes the first time.
+        // Allow an hour for the virtual machine, plus time for the first debootstrap run.
         var (code, output) = await new Shell(packages.Folder, TimeSpan.FromMinutes(90)).Run(
             $"'{Path.Combine(DeployFiles.Repository, "tests/Packages/kernel")}' {release} {Path.GetFileName(folder)} \"$(cat workers)\""
         );
@@ -61,11 +61,11 @@ public sealed class KernelTests(BuiltPackages packages)
         string.Join(", ", parts.Keys).ShouldBe("user without profiles, user with profiles, root", output);
         foreach (var (heading, part) in parts)
             Profiles.Where(profile => !part.Contains($"{profile}: proven", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
-        // The step runs, and the one control that it lacks comes with the command that provides it.
+        // The step still runs, and the message for the one missing control includes the command that enables it.
         var without = parts["user without profiles"];
         without.ShouldContain($"prod-critical: missing mac: AppArmor is enabled but the profile cavra_step is not loaded: {LoadIt}");
         without.ShouldContain("exit code 1");
-        // With the profiles loaded the probe mac_label fails unless the kernel confines the step by cavra_step.
+        // With the profiles loaded, the `mac_label` probe passes only if the kernel confines the step with `cavra_step`.
         parts["user with profiles"].ShouldContain("exit code 0", customMessage: output);
         parts["root"].ShouldContain("exit code 0", customMessage: output);
     }

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>Archive and Debian package of this machine's architecture, made once.</summary>
+/// <summary>Builds the tarball and the Debian package for this machine's architecture once, for all tests in the collection.</summary>
 [CollectionDefinition(Name)]
 public sealed class BuiltPackages : IAsyncLifetime, ICollectionFixture<BuiltPackages>
 {
@@ -12,7 +12,6 @@ public sealed class BuiltPackages : IAsyncLifetime, ICollectionFixture<BuiltPack
 
     internal string Folder { get; } = Directory.CreateTempSubdirectory("cavra-packages-").FullName;
 
-    /// <summary>Makes them.</summary>
     public async ValueTask InitializeAsync()
     {
         File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
@@ -22,14 +21,13 @@ public sealed class BuiltPackages : IAsyncLifetime, ICollectionFixture<BuiltPack
         made.Code.ShouldBe(0, made.Output);
     }
 
-    /// <summary>Removes them.</summary>
     public ValueTask DisposeAsync()
     {
         Directory.Delete(Folder, recursive: true);
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Runs a script as root on a machine without .NET and without the source tree; the packages are in /mnt there.</summary>
+    /// <summary>Runs a script as root in a clean root file system without .NET or the source tree. The packages are mounted at /mnt.</summary>
     internal Task<(int Code, string Output)> InCleanRoot(string script)
     {
         var file = Path.Combine(Folder, Path.GetRandomFileName());
@@ -41,11 +39,11 @@ public sealed class BuiltPackages : IAsyncLifetime, ICollectionFixture<BuiltPack
         System.Runtime.InteropServices.RuntimeInformation.OSArchitecture == System.Runtime.InteropServices.Architecture.Arm64 ? "arm64" : "x64";
 }
 
-/// <summary>Each package on a machine without .NET and without the source tree, by the commands of docs/guides/install.md.</summary>
+/// <summary>Installs each package with the commands from docs/guides/install.md, on a system without .NET or the source tree.</summary>
 [Collection(BuiltPackages.Name)]
 public sealed class PackagesTests(BuiltPackages packages)
 {
-    // Every step's sandbox stands here, so whatever the worker starts of itself is started.
+    // These runbooks use the step sandbox, so they exercise every helper process that the worker launches.
     private const string RunsARunbook = """
         run() { cavra run start "$1" --ticket "$2" --watch --exit-status; }
         until [ -s "$log" ] && grep -q 'Ctrl-C stops everything' "$log"; do kill -0 $up || { cat "$log"; exit 1; }; sleep 0.2; done

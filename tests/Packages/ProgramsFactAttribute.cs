@@ -1,22 +1,23 @@
 namespace Cavra.Actors.Packages;
 
-/// <summary>A test of root's that needs programs which few machines have; where one is missing it is skipped and names it.</summary>
+/// <summary>
+/// Marks a test that needs root and uncommon programs. The test is skipped, naming the missing programs, if they are not installed.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ProgramsFactAttribute : FactAttribute
 {
     private static readonly string[] Folders = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/sbin", "/sbin"];
 
-    /// <param name="programs">What it starts.</param>
     public ProgramsFactAttribute(params string[] programs)
     {
         Programs = programs;
         Skip = Reason(programs);
     }
 
-    /// <summary>What it starts.</summary>
+    /// <summary>The programs that the test runs.</summary>
     public IReadOnlyList<string> Programs { get; }
 
-    /// <summary>Why such a test cannot run here; null where it can.</summary>
+    /// <summary>Returns the reason to skip a test that needs root and these programs, or null if the test can run.</summary>
     internal static string? Reason(params IEnumerable<string> programs)
     {
         var missing = programs.Where(p => !Folders.Any(f => File.Exists(Path.Combine(f, p)))).ToList();

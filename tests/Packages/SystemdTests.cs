@@ -3,7 +3,7 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>The Debian package on a Debian of its own, where a real systemd starts and stops its units.</summary>
+/// <summary>Installs the Debian package on a separate Debian system, where a real systemd starts and stops its units.</summary>
 [Collection(BuiltPackages.Name)]
 public sealed class SystemdTests(BuiltPackages packages)
 {
@@ -84,7 +84,7 @@ public sealed class SystemdTests(BuiltPackages packages)
         await File.WriteAllTextAsync(Path.Combine(folder, "rb-long.yaml"), Long, TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(Path.Combine(packages.Folder, "server"), Server, TestContext.Current.CancellationToken);
 
-        // Ten minutes for each of its two starts, and what debootstrap takes the first time.
+        // Allow ten minutes for each of the two boots, plus the time that debootstrap needs on first use.
         var (code, output) = await new Shell(packages.Folder, TimeSpan.FromMinutes(40)).Run(
             $"'{Path.Combine(DeployFiles.Repository, "tests/Packages/machine")}' machine \"$(cat server)\""
         );

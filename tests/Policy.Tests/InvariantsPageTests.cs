@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors;
 
-/// <summary>The page that tests are named after, held against the tests.</summary>
+/// <summary>Checks the invariant IDs in docs/internals/invariants.md against the ID prefixes of test names.</summary>
 public sealed partial class InvariantsPageTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace Cavra.Actors;
 
-/// <summary>Files of the repository that tests read where they lie.</summary>
+/// <summary>Resolves the paths of repository files that tests read in place.</summary>
 internal static class Repository
 {
     public static string Root { get; } = Find(AppContext.BaseDirectory);

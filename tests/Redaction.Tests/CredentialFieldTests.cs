@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction;
 
-/// <summary>A structured credential masks its secret fields; everything else is masked whole.</summary>
+/// <summary>In a structured credential, the secret fields are masked. Any other credential is masked entirely.</summary>
 public sealed class CredentialFieldTests
 {
     private const string Kubeconfig = """

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Passwords in Redis, .pgpass, .netrc and Docker files, and private keys without their BEGIN line.</summary>
+/// <summary>Tests the masking of passwords in Redis, .pgpass, .netrc and Docker files, and of private keys without their BEGIN line.</summary>
 public sealed class CredentialFileTests
 {
     private const string Line = "q0Zy7VbN3kLm9XwP2aHs5TgU8cJd1RfE4oIv6YnB0zQx3MlK7pWe9SuD2hGt5CiA";

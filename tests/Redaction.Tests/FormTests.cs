@@ -3,7 +3,10 @@ using System.Text.Encodings.Web;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Hazard E02: a value as programs print it. The forms are made by .NET's own encoders, not by the ones under test.</summary>
+/// <summary>
+/// Covers invariant E02: a secret is masked in every encoding that programs print. The encodings come from .NET's encoders, not from the
+/// code under test.
+/// </summary>
 public sealed class FormTests
 {
     private static readonly string[] Values =
@@ -39,7 +42,7 @@ public sealed class FormTests
         redactor.Counts.ShouldContain(c => c.Rule == "value:c0" && c.Count >= 1);
     }
 
-    /// <summary>In the middle of something longer that is encoded as a whole, wherever it stands in it.</summary>
+    /// <summary>The secret is embedded at various offsets in a longer text that is encoded as a whole.</summary>
     [Theory]
     [InlineData("hunter2!hunter2!")]
     [InlineData("abcdef")]
@@ -53,7 +56,7 @@ public sealed class FormTests
                 whole = isUrl ? whole.Replace('+', '-').Replace('/', '_').TrimEnd('=') : whole;
                 var shown = Shown.Of(redactor, whole);
                 shown.ShouldContain("***");
-                // What is left may share a few bits of the value's first and last byte with it, no more.
+                // The unmasked characters may contain only a few bits of the secret's first and last byte.
                 var left = shown.Split("***").Sum(part => part.Trim('=').Length);
                 left.ShouldBeLessThanOrEqualTo(((offset + 5) * 8 / 6) + 4);
             }
@@ -88,7 +91,7 @@ public sealed class FormTests
             }
     }
 
-    /// <summary>Once eight characters of it stand before the break, the column does not count.</summary>
+    /// <summary>If at least eight characters of the secret precede the line break, the break can be at any column.</summary>
     [Fact]
     public void E02_LineBreakAnywhereFromTheEighthCharacter_DoesNotHideAValue()
     {

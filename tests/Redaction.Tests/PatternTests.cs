@@ -3,7 +3,7 @@ using Random = System.Random;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Patterns of an installation: a bounded language, checked when it is read.</summary>
+/// <summary>Tests custom redaction patterns, which use a restricted regex language that is validated when the patterns are parsed.</summary>
 public sealed class PatternTests
 {
     [Theory]
@@ -47,7 +47,7 @@ public sealed class PatternTests
         error.Problems[1].ShouldStartWith("line 3: ");
     }
 
-    /// <summary>Against .NET's regular expressions, with every run made possessive.</summary>
+    /// <summary>Compares the result with a .NET regular expression in which every quantifier is possessive.</summary>
     [Fact]
     public void AnyPattern_FindsWhatARegularExpressionFinds()
     {
@@ -67,7 +67,7 @@ public sealed class PatternTests
     [Fact]
     public void FileThatIsNotThere_IsAProblem() => Should.Throw<RedactionRulesException>(() => RedactionRules.Load("/nonexistent/redaction"));
 
-    // Every place may begin a match; what matches cover is masked.
+    // A match can start at any position. Every character that a match covers is masked.
     private static string Expected(Regex regex, string text)
     {
         var isMasked = new bool[text.Length];

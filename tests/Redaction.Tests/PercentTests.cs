@@ -5,10 +5,12 @@ using Random = System.Random;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Hazard E02: a value in an address. Libraries leave different characters as they are, and write their digits differently.</summary>
+/// <summary>
+/// Covers invariant E02 for secrets in URLs. Libraries differ in which characters they percent-encode and in the case of the hex digits.
+/// </summary>
 public sealed class PercentTests
 {
-    // What stays, beside letters and digits, and what a blank becomes.
+    // For each library: the characters that it leaves unencoded besides letters and digits, and its encoding of a space.
     public static TheoryData<string, string, string> Libraries() => new()
     {
         { "RFC 3986: curl, jq, Uri.EscapeDataString, urllib quote with safe=''", "-_.~", "%20" },
@@ -50,7 +52,7 @@ public sealed class PercentTests
                 var once = Encode(value, kept, blank, isUpper);
                 foreach (var form in (string[])[once, Encode(once, kept, blank, isUpper), Encode(once, "-_.~", "+", isUpper)])
                 {
-                    // WHATWG leaves a percent sign as it is, and so one of its own for ever.
+                    // WHATWG encoders never encode a percent sign, so encoding twice leaves the existing escapes unchanged.
                     var text = $"postgresql://app:{form}@db-1/shop [{form}]";
                     var whole = Shown.Of(redactor, text);
                     whole.ShouldBe("postgresql://app:***@db-1/shop [***]", $"{library}: {form}");
@@ -61,7 +63,10 @@ public sealed class PercentTests
             }
     }
 
-    /// <summary>Also what nobody's library does: any character either way, in either case, once or twice.</summary>
+    /// <summary>
+    /// Also covers encodings that no known library produces: any character may be encoded or not, in uppercase or lowercase hex, once or
+    /// twice.
+    /// </summary>
     [Fact]
     public void E02_AnyChoiceOfEncodedCharacters_ShowsNothingOfTheValue() => Check.One(
         Reproducible.Cases(1000),
@@ -79,7 +84,7 @@ public sealed class PercentTests
             Shown.Of(redactor, text, cuts).ShouldBe("<***>", $"seed {any.Item}: {value} as {form}");
         }));
 
-    /// <summary>Other encodings within an address.</summary>
+    /// <summary>Covers other encodings of the secret that are then percent-encoded for a URL.</summary>
     [Fact]
     public void E02_EncodedOnceMoreForAnAddress_IsMasked()
     {

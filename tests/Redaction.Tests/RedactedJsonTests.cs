@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction;
 
-/// <summary>JSON without secrets is still JSON, and a list of words still a command.</summary>
+/// <summary>Tests that masking keeps JSON valid and treats an array of arguments as one command.</summary>
 public sealed class RedactedJsonTests
 {
     [Theory]

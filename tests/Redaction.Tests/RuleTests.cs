@@ -2,7 +2,7 @@ using Cavra.Actors.Redaction.Rules;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>What is masked wherever it stands, and what is not.</summary>
+/// <summary>Tests which text the built-in rules mask and which text they leave unchanged.</summary>
 public sealed class RuleTests
 {
     private const string Body40 = "0123456789abcdefghijABCDEFGHIJ0123456789";
@@ -184,7 +184,9 @@ public sealed class RuleTests
         redactor.Counts.ShouldBe([new RedactionCount("value:c0", 2)]);
     }
 
-    /// <summary>Bounded work and memory whatever is printed (E06): neither tries nor held bytes grow with the text.</summary>
+    /// <summary>
+    /// Work and memory are bounded for any output (E06): neither the match attempts nor the buffered bytes grow with the text.
+    /// </summary>
     [Theory]
     [InlineData("eyJ")]
     [InlineData("eyJ.")]

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction;
 
-/// <summary>What a redactor shows of a text.</summary>
+/// <summary>Creates redactors and streams text through them in chunks.</summary>
 internal static class Shown
 {
     internal static Redactor With(params string[] secrets) => With(RedactionRules.BuiltIn, secrets);
@@ -30,6 +30,6 @@ internal static class Shown
         return Encoding.UTF8.GetString([.. shown]);
     }
 
-    /// <summary>Cuts after every so many bytes.</summary>
+    /// <summary>Returns the offsets that split a text of the given length into chunks of <paramref name="size"/> bytes.</summary>
     internal static int[] Every(int size, int length) => [.. Enumerable.Range(1, Math.Max(0, (length - 1) / size)).Select(i => i * size)];
 }

@@ -5,7 +5,7 @@ using Random = System.Random;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Hazard E01: in which pieces output comes makes no difference.</summary>
+/// <summary>Covers invariant E01: the redacted output does not depend on how the input is split into chunks.</summary>
 public sealed class SplitTests
 {
     private static readonly string[] Fragments =
@@ -64,14 +64,14 @@ public sealed class SplitTests
         "\0",
     ];
 
-    /// <summary>Any secrets, any text with them, any cuts, on two streams by turns.</summary>
+    /// <summary>Uses random secrets, text and chunk boundaries on two interleaved streams.</summary>
     [Fact]
     public void E01_AnySplit_ShowsWhatTheWholeShows_AndNoSecret() =>
         Check.One(
             Reproducible.Cases(1500),
             Prop.ForAll(ArbMap.Default.ArbFor<DoNotSize<int>>(), any => AnySplit_ShowsWhatTheWholeShows(any.Item)));
 
-    /// <summary>Seeds that found something once.</summary>
+    /// <summary>Regression cases: seeds that found a bug in the past.</summary>
     [Theory]
     [InlineData(2043386446)]
     public void E01_SplitsThatFoundSomething(int seed) => AnySplit_ShowsWhatTheWholeShows(seed);
@@ -111,7 +111,7 @@ public sealed class SplitTests
                 Shown.Of(redactor, text, i).ShouldBe(shown);
     }
 
-    /// <summary>However long the step is silent: the beginning of a secret is not shown to pass the time.</summary>
+    /// <summary>An idle flush must not emit the prefix of a secret, however long the step produces no output.</summary>
     [Theory]
     [InlineData("hunter2hunter2", "hunter2hunter2")]
     [InlineData("ghp_0123456789abcdefghijklmnopqrstuvwxyz", null)]
@@ -125,7 +125,7 @@ public sealed class SplitTests
             using var stream = redactor.OpenStream();
             var shown = Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes("see " + secret[..cut])));
             shown += Encoding.UTF8.GetString(stream.FlushOnIdle());
-            // Once it is long enough to be known, it is a mask.
+            // Once the prefix is long enough to be recognized, it is masked.
             var begun = shown == "see ***" ? "***" : opening[..Math.Min(cut, opening.Length)];
             shown.ShouldBe("see " + begun);
             shown += Encoding.UTF8.GetString(stream.FlushOnIdle());
@@ -208,7 +208,7 @@ public sealed class SplitTests
 
     private static string AnySecret(Random random)
     {
-        // Few letters, so that secrets overlap themselves and each other.
+        // Use a small alphabet so that secrets overlap themselves and each other.
         var letters = random.Next(3) switch { 0 => "ab", 1 => "abcXYZ019-_/+", _ => "ab \"\\&'é\nc" };
         var length = random.Next(4) == 0 ? random.Next(60, 200) : random.Next(4, 12);
         var secret = string.Concat(Enumerable.Range(0, length).Select(_ => letters[random.Next(letters.Length)])).Trim('\n');

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Which typed commands contain a literal secret.</summary>
+/// <summary>Tests the detection of literal secrets in commands that users type.</summary>
 public sealed class TypedSecretTests
 {
     [Theory]

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction;
 
-/// <summary>What counts as a secret in a text that is kept, and what only looks like one.</summary>
+/// <summary>Tests the detection of hardcoded secrets in stored text, and that lookalikes are not reported.</summary>
 public sealed class WrittenSecretTests
 {
     [Theory]
@@ -29,7 +29,7 @@ public sealed class WrittenSecretTests
         (found.Line, found.Column).ShouldBe((2, column));
     }
 
-    /// <summary>A list with a line for each word is one command.</summary>
+    /// <summary>A YAML list with one argument per line is treated as one command.</summary>
     [Fact]
     public void WordsOfACommandBelowEachOther_AreRead()
     {

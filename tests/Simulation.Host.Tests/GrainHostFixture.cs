@@ -3,12 +3,12 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation.Silos.Tests;
 
-/// <summary>A started host with the grains of this assembly.</summary>
+/// <summary>Hosts a virtual silo with the grains of this assembly.</summary>
 internal sealed class GrainHostFixture : IAsyncDisposable
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
 
-    /// <summary>How much time goes by at most.</summary>
+    /// <summary>The maximum amount of virtual time that <see cref="PassTimeUntil"/> advances.</summary>
     public static readonly TimeSpan MostTime = TimeSpan.FromHours(20);
 
     private readonly ServiceProvider _services;
@@ -68,8 +68,8 @@ internal sealed class GrainHostFixture : IAsyncDisposable
     }
 
     /// <summary>
-    /// Lets time go by in steps of a second until something has ended. It goes faster than threads do, so whatever must not come first is set to
-    /// come after <see cref="MostTime"/>.
+    /// Advances virtual time in one-second steps until the task completes. Virtual time runs faster than other threads, so set any timeout
+    /// that must not fire first to more than <see cref="MostTime"/>.
     /// </summary>
     public async Task PassTimeUntil(Task ended)
     {

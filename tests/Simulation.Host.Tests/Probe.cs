@@ -3,7 +3,7 @@ using System.Threading.Channels;
 
 namespace Cavra.Actors.Simulation.Silos.Tests;
 
-/// <summary>Where grains under test leave their marks, and the gates at which they wait.</summary>
+/// <summary>Records marks from the grains under test and provides the barriers at which they wait.</summary>
 internal sealed class Probe
 {
     private readonly ConcurrentQueue<string> _marks = new();
@@ -17,7 +17,9 @@ internal sealed class Probe
     public Gate Gate(string name) => Gates.GetOrAdd(name, _ => new Gate());
 }
 
-/// <summary>Code waits here until the test opens it; the test waits until code has come.</summary>
+/// <summary>
+/// Blocks the code under test until the test opens the barrier. The test can also wait until the code has reached the barrier.
+/// </summary>
 internal sealed class Gate
 {
     private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -31,6 +33,6 @@ internal sealed class Gate
         return _open.Task;
     }
 
-    /// <summary>One more has come.</summary>
+    /// <summary>Waits until one more caller has reached the barrier.</summary>
     public Task Arrived() => _arrivals.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 }

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What <c>./cavra simulate</c> answers.</summary>
+/// <summary>Tests the output and exit codes of <c>./cavra simulate</c>.</summary>
 public class CommandLineTests
 {
     [Theory]

@@ -18,7 +18,7 @@ public class DeterminismTests
         second.Steps.ShouldBe(first.Steps);
     }
 
-    /// <summary>Two processes hash strings differently: an order taken from a hash would show.</summary>
+    /// <summary>String hash codes differ between processes, so this test detects any ordering that depends on them.</summary>
     [Fact]
     public async Task SameSeed_SameTrace_AcrossProcesses()
     {

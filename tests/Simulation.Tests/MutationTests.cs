@@ -1,7 +1,8 @@
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// The deliberate bugs fit the code as it is. That each is found takes minutes: <c>./cavra simulate --mutations</c>, in the nightly run.
+/// Checks that the mutation patches (deliberate bugs) apply to the current code. Checking that the simulator detects each one takes
+/// minutes, so the nightly job does that with <c>./cavra simulate --mutations</c>.
 /// </summary>
 public class MutationTests
 {

@@ -1,6 +1,8 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Invariant I7's eyes: what they do not see, the simulator cannot object to.</summary>
+/// <summary>
+/// Tests the secret detector that checks invariant I7. The simulator cannot report a leak in an encoding that the detector misses.
+/// </summary>
 public class SecretFormsTests
 {
     private const string Secret = "Gh+7/k=_w-2@p%Q";

@@ -2,7 +2,7 @@ namespace Cavra.Actors.Simulation;
 
 public class ShrinkingTests
 {
-    /// <summary>A check with a mistake: it objects to a session that was cancelled after a write failed, which is harmless.</summary>
+    /// <summary>A deliberately wrong check: it reports a session that is canceled after a failed write, which is harmless.</summary>
     private sealed class MistakenCheck
     {
         private bool _failedBefore;

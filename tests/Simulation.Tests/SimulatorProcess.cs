@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The simulator as a process of its own.</summary>
+/// <summary>Runs the simulator in a separate process.</summary>
 internal static class SimulatorProcess
 {
     public static async Task<(int Code, string Output)> Run(params string[] arguments)

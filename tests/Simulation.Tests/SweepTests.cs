@@ -3,7 +3,9 @@ namespace Cavra.Actors.Simulation;
 
 public class SweepTests(ITestOutputHelper output)
 {
-    /// <summary>Always the same ones: which situations they reach does not hang on the machine. About 10 s on two cores.</summary>
+    /// <summary>
+    /// The seeds are fixed, so the situations that they reach do not depend on the machine. The sweep takes about 10 seconds on two cores.
+    /// </summary>
     private const int Seeds = 1000;
 
     [Fact]

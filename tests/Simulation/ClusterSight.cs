@@ -1,9 +1,12 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What checks may know of a run besides what is stored: since when which part has been well.</summary>
+/// <summary>
+/// The true state of the simulated cluster, such as how long each component has been healthy. Checkers use it in addition to the stored
+/// data.
+/// </summary>
 internal sealed class ClusterSight
 {
-    /// <summary>The promise of docs/adr/0010.</summary>
+    /// <summary>The maximum clock slew rate that docs/adr/0010 guarantees.</summary>
     private const double MostSlew = 0.01;
     private long _second;
     private int _asked;
@@ -14,16 +17,16 @@ internal sealed class ClusterSight
 
     public int HostStarts { get; set; }
 
-    /// <summary>When the last of two processes that both thought themselves alone was gone; the end of time while there are two.</summary>
+    /// <summary>When the last split brain ended. The maximum value while two servers are still running.</summary>
     public DateTimeOffset SplitUntil { get; set; }
 
-    /// <summary>When the wall clock was first set; null when never.</summary>
+    /// <summary>When the wall clock was first stepped, or null if it never was.</summary>
     public DateTimeOffset? ClockWrongSince { get; set; }
 
-    /// <summary>When the last outage is, or was, over.</summary>
+    /// <summary>When the most recent store outage ended or will end.</summary>
     public DateTimeOffset StoreWellSince { get; private set; }
 
-    /// <summary>How often anyone tried to create a session: each try has an activation, which may ask once a second.</summary>
+    /// <summary>The number of attempts to create a session. Each attempt has an activation that may query the store once a second.</summary>
     public int Creates { get; set; }
 
     public DateTimeOffset CalmSince { get; set; }
@@ -31,34 +34,37 @@ internal sealed class ClusterSight
     public Dictionary<string, SimulatedWorker> Workers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Whether there are two hosts, or were a moment ago: what each does is right by what it knows, and only what is stored counts.
+    /// Returns whether two servers are running or recently were. Each server then acts on its own state, and only stored data is reliable.
     /// </summary>
     public bool IsSplit(DateTimeOffset now) => SplitUntil > now - TimeSpan.FromSeconds(90) - ClockSlack(now);
 
     /// <summary>
-    /// Whether a worker may just now get more sessions than it has places. A place that was reserved lapses after 30 s; when its session's commit had
-    /// no answer and the store was away since, the session comes for it after others got it. Commits are the truth.
+    /// Returns whether a worker may currently be assigned more sessions than it has slots. A reservation expires after 30 s. If a session's
+    /// commit got no response and the store was then unavailable, the session claims its slot after others have taken it. Commits take
+    /// precedence over reservations.
     /// </summary>
     public bool MayCrowd(DateTimeOffset now) => StoreWellSince > now - TimeSpan.FromSeconds(10) - ClockSlack(now);
 
-    /// <summary>Notes an outage. What two hosts left behind cannot be put right before the store is back.</summary>
+    /// <summary>
+    /// Records a store outage. The outage extends a split brain, because its effects cannot be repaired until the store is back.
+    /// </summary>
     public void StoreIsAway(DateTimeOffset now, DateTimeOffset until)
     {
         StoreWellSince = until;
         if (IsSplit(now) && SplitUntil < until) SplitUntil = until;
     }
 
-    /// <summary>Notes that the elder of two hosts is gone.</summary>
+    /// <summary>Records that the older of two servers has exited.</summary>
     public void SplitIsOver(DateTimeOffset now) => SplitUntil = StoreWellSince > now ? StoreWellSince : now;
 
     /// <summary>
-    /// How far the clock that a host judges by may be from the truth: nothing before the wall clock is set, then what may be slewed. Counted by the
-    /// promise that grains' clocks never jump, whatever the clock in the host does.
+    /// Returns how far a server's clock may be from true time: zero until the wall clock is stepped, then the maximum slew. The value
+    /// follows from the guarantee that grain clocks never jump, not from the server's actual clock.
     /// </summary>
     public TimeSpan ClockSlack(DateTimeOffset now) =>
         ClockWrongSince is { } since && now > since ? ((now - since) * MostSlew) + TimeSpan.FromMilliseconds(2) : TimeSpan.Zero;
 
-    /// <summary>Counts what is asked of the store; true when it became too much to be anything but a loop without a pause.</summary>
+    /// <summary>Counts a store request. Returns true when the number of requests in the current second indicates a busy loop.</summary>
     public bool AskedTooOften(DateTimeOffset now)
     {
         var second = now.Ticks / TimeSpan.TicksPerSecond;

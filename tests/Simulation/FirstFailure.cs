@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The lowest seed whose run breaks a rule: what a mutation is measured by.</summary>
+/// <summary>Finds the lowest seed whose run violates a rule. Mutation testing uses it to measure how quickly a mutant is detected.</summary>
 internal static class FirstFailure
 {
-    /// <summary>In a line, for programs: the seed, the rule, what did not hold. True when there is one.</summary>
+    /// <summary>Prints the seed, the rule and the violation on one machine-readable line. Returns false if there is no failure.</summary>
     public static bool Print(TextWriter to, RunResult? found)
     {
         if (found is null) return false;
@@ -12,7 +12,10 @@ internal static class FirstFailure
         return true;
     }
 
-    /// <summary>Looks at seeds from <paramref name="first"/> on, several side by side; null when none of <paramref name="count"/> fails.</summary>
+    /// <summary>
+    /// Runs <paramref name="count"/> seeds in parallel, starting at <paramref name="first"/>. Returns the lowest failing run, or null if
+    /// none fails.
+    /// </summary>
     public static RunResult? Find(int first, int count, RunScope scope, int parallel)
     {
         var gate = new Lock();
@@ -30,7 +33,7 @@ internal static class FirstFailure
             {
                 var seed = Interlocked.Increment(ref next);
 
-                // Seeds are handed out in order, so whoever is below a failure is already under way.
+                // Seeds are handed out in order, so every seed below a failure has already started.
                 lock (gate)
                     if (seed >= end || lowest?.Seed < seed) return;
                 var result = SimulatedCluster.Run(seed, scope);

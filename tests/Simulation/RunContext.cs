@@ -3,7 +3,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What all parts of one run share: its clock, its dice, its record of what happened and of what should not have.</summary>
+/// <summary>The state shared by all parts of one simulation run: its clock, random streams, timeline and violations.</summary>
 internal sealed class RunContext : IDisposable
 {
     private const int MostViolations = 20;
@@ -30,14 +30,14 @@ internal sealed class RunContext : IDisposable
 
     public ManualTimeProvider Time { get; }
 
-    /// <summary>The wall clock of the machine that the host runs on; <see cref="Time"/> is the truth.</summary>
+    /// <summary>The server's wall clock, which may be wrong. <see cref="Time"/> is the true time.</summary>
     public MachineClock Wall { get; }
 
     public SeededTurnExecutor Executor { get; }
 
     /// <summary>
-    /// For what is drawn once, before the run begins; everything else has its own (<see cref="DiceOf"/>), so that leaving a part out leaves the rest
-    /// alone.
+    /// The random stream for values drawn once, before the run starts. Everything else uses its own stream (<see cref="DiceOf"/>), so that
+    /// removing one part does not change the others.
     /// </summary>
     public Dice Dice { get; }
 
@@ -47,10 +47,10 @@ internal sealed class RunContext : IDisposable
 
     public Timeline Timeline { get; }
 
-    /// <summary>Values that processes print now and then and that nobody may see.</summary>
+    /// <summary>Secrets that simulated processes occasionally print and that must always be masked.</summary>
     public PlantedSecrets Secrets { get; }
 
-    /// <summary>What everything that happens is held against.</summary>
+    /// <summary>The reference model that all activity is checked against.</summary>
     public ModelFeed Model { get; }
 
     public SituationCounts Situations { get; } = new();
@@ -59,19 +59,19 @@ internal sealed class RunContext : IDisposable
 
     public IReadOnlyList<string> Violations => _violations;
 
-    /// <summary>What went wrong so far, in order.</summary>
+    /// <summary>The faults injected so far, in order.</summary>
     public IReadOnlyList<(TimeSpan At, Strike Strike)> Struck => _struck;
 
-    /// <summary>Once set nothing goes wrong any more, and everything has to come to its end.</summary>
+    /// <summary>When true, no more faults are injected and every session must finish.</summary>
     public bool Calm { get; set; }
 
-    /// <summary>Set when the run is over: loops end.</summary>
+    /// <summary>Set when the run has ended, which stops the background loops.</summary>
     public bool Over { get; set; }
 
-    /// <summary>Since the run began.</summary>
+    /// <summary>The virtual time since the run started.</summary>
     public TimeSpan Age => Time.GetUtcNow() - Time.Start;
 
-    /// <summary>The dice of one concern: a ticket, a worker, a kind of fault.</summary>
+    /// <summary>Returns the random stream with this name, such as that of a ticket, a worker or a kind of fault.</summary>
     public Dice DiceOf(string concern)
     {
         if (!_dice.TryGetValue(concern, out var dice)) _dice[concern] = dice = Dice.Of(_seed, concern);
@@ -79,12 +79,12 @@ internal sealed class RunContext : IDisposable
     }
 
     /// <summary>
-    /// Whether a fault strikes now, at a rate of <see cref="Plan"/> (which names it); never in the calm. Each strike has a number, by which shrinking
-    /// leaves it out.
+    /// Returns whether to inject a fault now. The <see cref="Plan"/> property passed as the rate names the fault. Always false once faults
+    /// have stopped. Each injection is numbered so that shrinking can omit it.
     /// </summary>
     public bool Strikes(double rate, [CallerArgumentExpression(nameof(rate))] string fault = "") => !Calm && Happens(rate, fault);
 
-    /// <summary>The same for what also happens in the calm: a step that fails.</summary>
+    /// <summary>Like <see cref="Strikes"/>, but for events that also occur after faults have stopped, such as a failing step.</summary>
     public bool Happens(double rate, [CallerArgumentExpression(nameof(rate))] string fault = "")
     {
         var name = NameOf(fault);
@@ -95,7 +95,7 @@ internal sealed class RunContext : IDisposable
         return true;
     }
 
-    /// <summary>How long what struck lasts.</summary>
+    /// <summary>Returns a random duration for a fault, scaled by the scope's stretch factor.</summary>
     public TimeSpan Lasts(double rate, double least, double most, [CallerArgumentExpression(nameof(rate))] string fault = "")
     {
         var drawn = DiceOf(NameOf(fault)).Seconds(least, most);
@@ -104,10 +104,13 @@ internal sealed class RunContext : IDisposable
 
     public Task Pause(TimeSpan span) => Task.Delay(span, Time);
 
-    /// <summary>Begins something that is no part of the grain's turn that asks for it, and lives on when the host dies.</summary>
+    /// <summary>Starts an action outside the calling grain's turn, so that it survives a server crash.</summary>
     public void Outside(Action begin) => Executor.Post(static state => ((Action)state!)(), begin);
 
-    /// <summary>Objects to lines of the timeline: a deliberate mistake of a check, for tests of what happens then.</summary>
+    /// <summary>
+    /// An optional callback that returns a violation for a timeline entry. Tests use it to force a failure and check how failures are
+    /// handled.
+    /// </summary>
     public Func<string, string, string?>? Objector { get; init; }
 
     public void Note(string who, string what)
@@ -118,14 +121,14 @@ internal sealed class RunContext : IDisposable
 
     public void Reach(string situation) => Situations.Reach(situation);
 
-    /// <summary>A rule that does not hold. The run goes on, its first violation is what counts.</summary>
+    /// <summary>Records a violated rule. The run continues, and its first violation identifies the failure.</summary>
     public void Violated(string rule, string what)
     {
         Timeline.Add("VIOLATION", $"{rule}: {what}");
         if (_violations.Count < MostViolations) _violations.Add($"{rule}: {what}");
     }
 
-    /// <summary>I7: no stored or sent text contains a secret.</summary>
+    /// <summary>Invariant I7: no stored or sent text contains a secret.</summary>
     public void Shown(string where, string? text)
     {
         if (text is not null && Secrets.Forms.In(text) is { } form) Violated("I7", $"a secret ({form}) in {where}");
@@ -137,6 +140,6 @@ internal sealed class RunContext : IDisposable
         Secrets.Dispose();
     }
 
-    /// <summary><c>run.Plan.Drop</c> is called Drop.</summary>
+    /// <summary>Returns the last member name of an argument expression, which is used as the fault's name.</summary>
     private static string NameOf(string expression) => expression[(expression.LastIndexOf('.') + 1)..];
 }

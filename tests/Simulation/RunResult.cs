@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What one run came to.</summary>
+/// <summary>The result of simulating one seed.</summary>
 internal sealed record RunResult
 {
     public required int Seed { get; init; }
 
-    /// <summary>How much of the seed's run it was.</summary>
+    /// <summary>The part of the seed's simulation that ran.</summary>
     public required RunScope Scope { get; init; }
 
-    /// <summary>SHA-256 over all lines of the timeline: two runs with the same one were the same to the byte.</summary>
+    /// <summary>The SHA-256 hash of the timeline. Two runs with the same digest have identical timelines.</summary>
     public required string Digest { get; init; }
 
     public required long Steps { get; init; }
@@ -27,13 +27,13 @@ internal sealed record RunResult
 
     public required ImmutableArray<string> Violations { get; init; }
 
-    /// <summary>What went wrong, in order.</summary>
+    /// <summary>The injected faults, in order.</summary>
     public required ImmutableArray<(TimeSpan At, Strike Strike)> Struck { get; init; }
 
     public required IReadOnlyList<string> Timeline { get; init; }
 
     public bool Failed => !Violations.IsEmpty;
 
-    /// <summary>The rule that broke first: what two failures have to have in common to count as the same.</summary>
+    /// <summary>The first rule that was violated. Two failures are considered the same if this value is equal.</summary>
     public string? Rule => Violations.IsEmpty ? null : Violations[0][..Math.Max(0, Violations[0].IndexOf(':', StringComparison.Ordinal))];
 }

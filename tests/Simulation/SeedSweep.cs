@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Many seeds, as many side by side as there are processors; each run is one thread and shares nothing with the others.</summary>
+/// <summary>Runs many seeds in parallel. Each run uses one thread and shares no state with other runs.</summary>
 internal sealed class SeedSweep(RunScope scope, int parallel)
 {
     private const int MostFailuresKept = 20;
@@ -26,16 +26,18 @@ internal sealed class SeedSweep(RunScope scope, int parallel)
 
     public double SeedsPerSecond => Runs / Math.Max(0.001, Elapsed.TotalSeconds);
 
-    /// <summary>The failures with the lowest seeds first.</summary>
+    /// <summary>The retained failures, ordered by seed.</summary>
     public IReadOnlyList<RunResult> Failures => [.. _failures.OrderBy(f => f.Seed)];
 
-    /// <summary>Told now and then how far the sweep is; null when nobody wants to know.</summary>
+    /// <summary>An optional callback that periodically receives progress.</summary>
     public Action<SeedSweep>? Progress { get; init; }
 
-    /// <summary>Shown each result, one at a time, in no order.</summary>
+    /// <summary>An optional callback for each result. Calls do not overlap, but their order is unspecified.</summary>
     public Action<RunResult>? Each { get; init; }
 
-    /// <summary>Runs <paramref name="count"/> seeds from <paramref name="first"/> on, or as many as fit into <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Runs <paramref name="count"/> seeds starting at <paramref name="first"/>. Stops early when <paramref name="limit"/> has elapsed.
+    /// </summary>
     public void Run(int first, int count, TimeSpan? limit)
     {
         (_next, var end) = (first, first + count);

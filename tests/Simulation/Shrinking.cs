@@ -3,15 +3,18 @@ using System.Collections.Frozen;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// Makes a failure small: fewer tickets, workers, faults and people's actions, shorter faults, an earlier calm, for as long as the same rule breaks.
-/// Greedy, in rounds until nothing more can go; each try is a whole run.
+/// Minimizes a failing run while the same rule is still violated: fewer tickets, workers, faults and user actions, shorter faults and an
+/// earlier end of faults. The search is greedy and repeats until nothing shrinks. Each attempt is a full simulation.
 /// </summary>
 internal sealed class Shrinking(Func<int, RunScope, RunResult> run, int mostRuns)
 {
     private RunResult _best = null!;
     private int _runs;
 
-    /// <summary>The smallest run found that fails as <paramref name="failed"/> does, and how many runs it took.</summary>
+    /// <summary>
+    /// Returns the smallest run found that violates the same rule as <paramref name="failed"/>, and the number of runs that the search
+    /// took.
+    /// </summary>
     public (RunResult Smallest, int Runs) Shrink(RunResult failed)
     {
         _best = failed;
@@ -30,7 +33,7 @@ internal sealed class Shrinking(Func<int, RunScope, RunResult> run, int mostRuns
         return (_best, _runs);
     }
 
-    /// <summary>What is to become less.</summary>
+    /// <summary>Returns the weighted size that shrinking minimizes.</summary>
     private static long Size(RunResult result) =>
         (result.Tickets.Length * 1000L)
         + (result.Workers * 1000L)
@@ -50,7 +53,7 @@ internal sealed class Shrinking(Func<int, RunScope, RunResult> run, int mostRuns
 
     private void FewerTickets()
     {
-        // The one alone, if it is one alone; else without each.
+        // First try each ticket alone, then try removing each ticket.
         foreach (var number in _best.Tickets)
             if (_best.Tickets.Length > 1 && Try(_best.Scope with { Tickets = [number] })) return;
         foreach (var number in _best.Tickets)
@@ -83,7 +86,7 @@ internal sealed class Shrinking(Func<int, RunScope, RunResult> run, int mostRuns
             if (_best.Struck.Any(s => s.Strike.Fault == kind)) Without(_best.Struck.Select(s => s.Strike).Where(s => s.Fault == kind));
     }
 
-    /// <summary>Halves, quarters, ... single strikes, in the order of time.</summary>
+    /// <summary>Tries removing faults in chronological blocks: halves, then quarters, down to single faults.</summary>
     private void FewerStrikes()
     {
         for (var length = Math.Max(1, _best.Struck.Length / 2); ; length /= 2)

@@ -7,8 +7,8 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// One run: a host with the real grains, workers, people, and what goes wrong between them, all from one seed. Faults strike for a while, then
-/// everything is calm and every session has to end.
+/// Simulates a server with the real grains, workers, users and faults, all derived from one seed. Faults are injected for a period, after
+/// which every session must finish.
 /// </summary>
 internal sealed class SimulatedCluster
 {
@@ -63,7 +63,7 @@ internal sealed class SimulatedCluster
         if (run.Scope.CalmAfter < _calmAfter) _calmAfter = run.Scope.CalmAfter.Value;
     }
 
-    /// <summary>Runs a seed, or a part of it.</summary>
+    /// <summary>Runs the simulation for a seed, optionally limited to a scope.</summary>
     public static RunResult Run(int seed, RunScope? scope = null, Func<string, string, string?>? objector = null)
     {
         using var run = new RunContext(seed, scope ?? RunScope.Whole) { Objector = objector };
@@ -126,7 +126,7 @@ internal sealed class SimulatedCluster
         await Task.CompletedTask;
     }
 
-    /// <summary>What strikes now and then, until the calm.</summary>
+    /// <summary>Injects random faults at random intervals until the fault period ends.</summary>
     private async Task Trouble()
     {
         var plan = _run.Plan;
@@ -175,7 +175,9 @@ internal sealed class SimulatedCluster
         if (!worker.IsAlive) await worker.Start();
     }
 
-    /// <summary>SIGTERM, and a start some time later. Who is let go must not be needed (B09).</summary>
+    /// <summary>
+    /// Sends SIGTERM to a worker and restarts it later. A worker that is allowed to exit must have no command in progress (B09).
+    /// </summary>
     private async Task Stop(SimulatedWorker worker)
     {
         if (!worker.IsAlive) return;
@@ -230,11 +232,13 @@ internal sealed class SimulatedCluster
         }
     }
 
-    /// <summary>Assigned and executing are not stored; they are seen from the places held.</summary>
+    /// <summary>
+    /// Maps a worker's view to its stored state. The assigned and executing states are derived from occupied slots and are stored as idle.
+    /// </summary>
     private static WorkerState RowState(WorkerView view) =>
         view.State is WorkerState.Assigned or WorkerState.Executing ? WorkerState.Idle : view.State;
 
-    /// <summary>After the end: memory equals the store, nothing is left held or open.</summary>
+    /// <summary>Checks after the run that in-memory state matches the store, and that no assignment or approval is left open.</summary>
     private async Task LookBack()
     {
         await _admin.LookBack();
@@ -242,7 +246,8 @@ internal sealed class SimulatedCluster
         {
             var view = await _host.Grains.GetGrain<IExecutionSession>(stored.Id.Value).GetViewAsync();
 
-            // Of two hosts the last to write may be gone, and the other finds out when it writes; nothing is due in a session that has ended.
+            // After a split brain, the last writer may be gone. The other server notices only when it writes, and an ended session never
+            // writes again.
             if (_run.Sight.SplitUntil > default(DateTimeOffset) && stored.State!.Ended && view?.LastEventSeq < stored.LastSeq) continue;
             if (view is not null) _run.Model.Reads(view);
             if (view?.State != stored.State!.State || view.LastEventSeq != stored.LastSeq)

@@ -1,6 +1,8 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The rare situations that a suite of runs has to reach, each counted; one that is never reached tests nothing.</summary>
+/// <summary>
+/// The rare situations that a suite of simulation runs must reach. Each is counted, because a situation that is never reached is untested.
+/// </summary>
 internal static class Situation
 {
     public const string Completed = "session completed";
@@ -126,16 +128,17 @@ internal static class Situation
     public const string PreviewChanged = "preview showed something else right before its step";
 
     /// <summary>
-    /// So rare that a thousand seeds need not reach it: a frozen worker's step outlived its own timeout while another session wanted its target.
+    /// A frozen worker's step outlived its timeout while another session wanted its target. This is too rare to require within a thousand
+    /// seeds.
     /// </summary>
     public static readonly string OrphanBeyondBound = "orphan beyond its bound";
 
-    /// <summary>All of them.</summary>
+    /// <summary>All situations that a suite must reach.</summary>
     public static ImmutableArray<string> All { get; } =
         [.. typeof(Situation).GetFields().Where(f => f.IsLiteral).Select(f => (string)f.GetRawConstantValue()!)];
 }
 
-/// <summary>How often each situation was reached.</summary>
+/// <summary>Counts how often each situation was reached.</summary>
 internal sealed class SituationCounts
 {
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);

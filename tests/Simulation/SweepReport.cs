@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What a sweep came to, for people.</summary>
+/// <summary>Prints human-readable reports of simulation runs.</summary>
 internal static class SweepReport
 {
     private const int MostLines = 250;
@@ -19,7 +19,7 @@ internal static class SweepReport
             to.WriteLine(Text($"  {sweep.Situations.Counts.GetValueOrDefault(situation),9}  {situation}"));
     }
 
-    /// <summary>One line while a long sweep runs.</summary>
+    /// <summary>Prints a one-line progress update for a long sweep.</summary>
     public static void Progress(TextWriter to, SeedSweep sweep) =>
         to.WriteLine(
             Text(
@@ -27,7 +27,9 @@ internal static class SweepReport
             )
         );
 
-    /// <summary>The seed, what did not hold, the smallest run in which it does not hold either, and what led up to it.</summary>
+    /// <summary>
+    /// Shrinks a failure, then prints its seed, the violation, the faults of the smallest failing run and that run's timeline.
+    /// </summary>
     public static void Failure(TextWriter to, RunResult failed, Shrinking shrinking)
     {
         to.WriteLine($"seed {failed.Seed} FAILED: {failed.Violations[0]}");

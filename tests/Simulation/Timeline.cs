@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What happened in a run, a line each; its digest tells whether two runs were the same to the byte.</summary>
+/// <summary>The log of a simulation run, one line per entry. Its digest shows whether two runs were identical.</summary>
 internal sealed class Timeline(TimeProvider time, DateTimeOffset start) : IDisposable
 {
     private const int MostKept = 20_000;

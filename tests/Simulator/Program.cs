@@ -2,7 +2,8 @@ using System.CommandLine;
 using Cavra.Actors.Simulation;
 using Cavra.Actors.Simulator;
 
-// Exit codes: 0 all rules held; 1 a rule was broken; 2 usage; 3 with --every-situation, one was not reached.
+// Exit codes: 0 if all rules held, 1 if a rule was violated, 2 for a usage error, and 3 if `--every-situation` is set and a situation was
+// not reached.
 const int Broken = 1, Usage = 2, NotReached = 3;
 const int MostShrinkingRuns = 600, MostFailuresShown = 3;
 

@@ -4,7 +4,7 @@ namespace Cavra.Actors.Storage.Tests;
 
 public sealed class SharedStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
-    /// <summary>A grain's services are disposed of when it is deactivated; a store among them would end for the whole process.</summary>
+    /// <summary>A grain's services are disposed when it deactivates. Disposing a shared store would break it for the whole process.</summary>
     [Fact]
     public void StoresThatGrainsAreGiven_CannotBeDisposedOf()
     {

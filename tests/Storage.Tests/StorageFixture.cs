@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Tests;
 
-/// <summary>A fresh database with the storage open on it, as the roles that a private cluster would use.</summary>
+/// <summary>A fresh database with the storage opened on it, using the same roles as a private cluster.</summary>
 public sealed class StorageFixture : IAsyncLifetime
 {
     public TestDatabase Database { get; private set; } = null!;
@@ -24,7 +24,7 @@ public sealed class StorageFixture : IAsyncLifetime
         await Database.DisposeAsync();
     }
 
-    /// <summary>Another storage on the same database, as another silo would have.</summary>
+    /// <summary>Opens another storage instance on the same database, as a second silo would.</summary>
     public Task<PostgresStorage> OpenAsync(StorageOptions? options = null, TimeProvider? time = null) =>
         PostgresStorage.OpenAsync(
             Database.OwnerConnectionString,

@@ -12,7 +12,10 @@ using Xunit.v3;
 
 namespace Cavra.Actors.SystemTests;
 
-/// <summary>Collections run side by side, each one test after the other: a long one that began last would leave the cores idle.</summary>
+/// <summary>
+/// Starts the longest test collections first. Collections run in parallel but their tests run sequentially, so a long collection that
+/// starts last would leave cores idle.
+/// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests;
 
-/// <summary>What a person does over HTTP, patient with a host that is being killed and started again.</summary>
+/// <summary>Performs user actions over HTTP, and retries while the server is being killed and restarted.</summary>
 internal sealed class SessionClient(Func<string, HttpClient> client, RunningInstallation? installation = null) : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
@@ -25,7 +25,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
         answer.StatusCode.ShouldBeOneOf([HttpStatusCode.OK, HttpStatusCode.Created], await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>Starts a session; repeats with the same idempotency key until the host answers.</summary>
+    /// <summary>Starts a session. Retries with the same idempotency key until the server responds.</summary>
     internal async Task<long> Start(string ticket, string runbook, string profile, JsonObject? inputs = null, bool approveOnce = false)
     {
         var creation = Creation(ticket, runbook, profile, inputs);
@@ -90,7 +90,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
 
     internal Task<JsonNode> Admin(HttpMethod method, string path, JsonObject body) => Send(_admin, method, path, body, HttpStatusCode.OK);
 
-    /// <summary>One try, whatever the answer is.</summary>
+    /// <summary>Sends one request without retries and returns the response, regardless of its status.</summary>
     internal Task<HttpResponseMessage> Try(HttpMethod method, string path, JsonObject? body, string? key = null, string? prefer = null) =>
         Once(
             path.EndsWith("/approve", StringComparison.Ordinal) ? _approver : _operator,
@@ -111,7 +111,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
             ["inputs"] = inputs?.DeepClone() ?? new JsonObject(),
         };
 
-    /// <summary>Waits for an event of this name; answers all up to it.</summary>
+    /// <summary>Waits for an event of the given type and returns all events up to and including it.</summary>
     internal async Task<List<JsonNode>> FollowTo(long session, string name)
     {
         var events = await Follow(session, e => e["event"]!.GetValue<string>() == name);
@@ -119,7 +119,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
         return events;
     }
 
-    /// <summary>Waits until the session is paused; answers all events up to then.</summary>
+    /// <summary>Waits until the session is paused and returns all events up to that point.</summary>
     internal async Task<List<JsonNode>> FollowToPause(long session)
     {
         var events = await Follow(session, e => e["payload"]?["to"]?.ToString() == "paused");
@@ -129,7 +129,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
 
     internal Task<JsonNode> Get(long session) => Send(_operator, HttpMethod.Get, $"/api/v1/executions/{session}", null, HttpStatusCode.OK);
 
-    /// <summary>Follows the events by long poll until one fits; answers all seen so far.</summary>
+    /// <summary>Long-polls the session's events until one matches or the session ends, and returns all events received.</summary>
     internal async Task<List<JsonNode>> Follow(long session, Func<JsonNode, bool> until)
     {
         var seen = new List<JsonNode>();
@@ -158,7 +158,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
 
     internal Task<List<JsonNode>> FollowToEnd(long session) => Follow(session, _ => false);
 
-    /// <summary>All that helps to see why a session does not go on.</summary>
+    /// <summary>Returns diagnostics for a stuck session: its <c>why</c> response, its last events and the end of each process log.</summary>
     private async Task<string> Explain(long session, List<JsonNode> seen)
     {
         var why = await Send(_operator, HttpMethod.Get, $"/api/v1/executions/{session}/why", null, HttpStatusCode.OK);
@@ -186,7 +186,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
         _admin.Dispose();
     }
 
-    // A host that is down or not ready yet is asked again; every repeat carries the same key.
+    // Retries while the server is down or not ready. Every retry uses the same idempotency key.
     private async Task<JsonNode> Send(
         HttpClient http,
         HttpMethod method,
@@ -215,7 +215,7 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
             }
             catch (HttpRequestException)
             {
-                // Down; up again soon.
+                // The server is down and will restart soon.
                 return false;
             }
         }, $"the server to accept {method} {path}");

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Testing;
 
 /// <summary>
-/// A clock that stands still until it is moved. Timers fire in order of their due time, then of their setting, on the thread that moves it,
-/// with the clock at exactly the time that each was due.
+/// A clock that advances only when the test advances it. Timers fire on the advancing thread, ordered by due time and then by scheduling
+/// order. During each callback, the clock shows exactly that timer's due time.
 /// </summary>
 public sealed class ManualTimeProvider : TimeProvider
 {
@@ -17,14 +17,14 @@ public sealed class ManualTimeProvider : TimeProvider
         _now = Start;
     }
 
-    /// <summary>Where the clock stood when it was made.</summary>
+    /// <summary>The initial time of the clock.</summary>
     public DateTimeOffset Start { get; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    /// <summary>When the next timer is due; null when none is set.</summary>
+    /// <summary>The due time of the next timer, or null if no timer is scheduled.</summary>
     public DateTimeOffset? NextDue
     {
         get
@@ -49,10 +49,12 @@ public sealed class ManualTimeProvider : TimeProvider
         return timer;
     }
 
-    /// <summary>Moves the clock on and fires what comes due on the way. Answers how many timers fired.</summary>
+    /// <summary>Advances the clock and fires the timers that become due. Returns the number of timers fired.</summary>
     public int Advance(TimeSpan by) => AdvanceTo(GetUtcNow() + by);
 
-    /// <summary>Moves the clock on to <paramref name="target"/> and fires what comes due on the way. Answers how many timers fired.</summary>
+    /// <summary>
+    /// Advances the clock to <paramref name="target"/> and fires the timers that become due. Returns the number of timers fired.
+    /// </summary>
     public int AdvanceTo(DateTimeOffset target)
     {
         var fired = 0;
@@ -79,7 +81,7 @@ public sealed class ManualTimeProvider : TimeProvider
         }
     }
 
-    /// <summary>Moves the clock to the next timer and fires that one alone; false when none is set.</summary>
+    /// <summary>Advances the clock to the next timer and fires only that timer. Returns false if no timer is scheduled.</summary>
     public bool FireNext()
     {
         ManualTimer? timer;

@@ -3,7 +3,7 @@ namespace Cavra.Actors.Testing;
 /// <summary>The source tree that the tests were built from.</summary>
 public static class WorkingCopy
 {
-    /// <summary>Its root, or the test's own folder where there is none.</summary>
+    /// <summary>The repository root, or the folder of the test binaries if they are not inside a repository.</summary>
     public static string Root { get; } = Find();
 
     private static string Find()

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.VaultStandIn;
 
 /// <summary>
-/// A stand-in for Vault, only for what one real Vault cannot show: virtual time, injected faults, standby redirects and a stalled revocation queue.
-/// Every other test uses <c>RealVault</c>.
+/// A Vault stand-in for behavior that a single real Vault cannot simulate: virtual time, injected faults, standby redirects and a stalled
+/// revocation queue. All other tests use a real Vault.
 /// </summary>
 public sealed class VaultServer : IAsyncDisposable
 {
@@ -27,46 +27,49 @@ public sealed class VaultServer : IAsyncDisposable
 
     public Uri Address { get; private set; } = null!;
 
-    /// <summary>Live tokens by their value.</summary>
+    /// <summary>The active tokens, keyed by token value.</summary>
     public ConcurrentDictionary<string, Token> Tokens { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Live leases by id.</summary>
+    /// <summary>The active leases, keyed by lease ID.</summary>
     public ConcurrentDictionary<string, Lease> Leases { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What was asked for, in order: <c>GET secret/data/app</c>.</summary>
+    /// <summary>The received requests in order, formatted like <c>GET secret/data/app</c>.</summary>
     public ConcurrentQueue<string> Calls { get; } = new();
 
-    /// <summary>default_ttl of the database role.</summary>
+    /// <summary>The <c>default_ttl</c> of the database role.</summary>
     public int DatabaseTtlS { get; set; } = 300;
 
-    /// <summary>max_ttl of the database role: no renewal takes a lease beyond it.</summary>
+    /// <summary>The <c>max_ttl</c> of the database role. Renewals cannot extend a lease beyond this limit.</summary>
     public int DatabaseMaxTtlS { get; set; } = 3600;
 
-    /// <summary>token_ttl of the role.</summary>
+    /// <summary>The <c>token_ttl</c> of the login role.</summary>
     public int TokenTtlS { get; set; } = 300;
 
-    /// <summary>Whether the queue that ends a revoked token's leases stands still: Vault answers before it has run.</summary>
+    /// <summary>Whether the leases of a revoked token stay active. A real Vault responds before its queue has revoked those leases.</summary>
     public bool HoldsRevocationQueue { get; set; }
 
-    /// <summary>The active node's address: this one is a standby that cannot forward, and sends its callers there.</summary>
+    /// <summary>When set, this server acts as a standby that cannot forward requests and redirects clients to this address.</summary>
     public Uri? ActiveNode { get; set; }
 
     /// <summary>
-    /// Whether the role's policy grants <c>sys/leases/revoke</c>. Vault's default policy does not: it lets a token renew leases, and renew and revoke
-    /// itself.
+    /// Whether the role's policy grants <c>sys/leases/revoke</c>. Vault's default policy does not: it lets a token only renew leases and
+    /// renew or revoke itself.
     /// </summary>
     public bool MayRevokeLeases { get; set; }
 
-    /// <summary>Answers this instead, when it is set: a hook for faults. Null goes on.</summary>
+    /// <summary>
+    /// Injects faults. Receives the request as <c>METHOD path</c> and returns an error status, or null to handle the request normally.
+    /// </summary>
     public Func<string, int?>? Fault { get; set; }
 
-    /// <summary>The error text of a fault.</summary>
+    /// <summary>The error message of an injected fault.</summary>
     public string FaultReason { get; set; } = "injected fault";
 
-    /// <summary>Leases that were renewed, by lease id.</summary>
+    /// <summary>The number of renewals of each lease, keyed by lease ID.</summary>
     public ConcurrentDictionary<string, int> Renewals { get; } = new(StringComparer.Ordinal);
 
-    /// <param name="time">By which leases end.</param>
+    /// <summary>Starts the stand-in on a free loopback port.</summary>
+    /// <param name="time">The clock that determines when leases expire.</param>
     public static async Task<VaultServer> Start(TimeProvider? time = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -146,7 +149,7 @@ public sealed class VaultServer : IAsyncDisposable
             case ("PUT" or "POST", "sys/leases/revoke") when !MayRevokeLeases:
                 return (403, Errors("1 error occurred:\n\t* permission denied\n\n"));
             case ("PUT" or "POST", "sys/leases/revoke"):
-                // What is not there is revoked: Vault makes no difference.
+                // Like Vault, report success for a lease that does not exist.
                 Leases.TryRemove(Text(request, "lease_id") ?? "", out _);
                 return (204, null);
             case ("POST", "auth/token/renew-self"):
@@ -204,7 +207,10 @@ public sealed class VaultServer : IAsyncDisposable
         return (200, Answer(request, new JsonObject { ["username"] = lease.User, ["password"] = password }, lease.Id, length));
     }
 
-    /// <summary>The increment is the lease's new length from now on, whatever was left of it, up to the role's max_ttl from its beginning.</summary>
+    /// <summary>
+    /// Renews a lease. The increment is the new TTL from now, regardless of the remaining time. The lease cannot outlive the role's
+    /// <c>max_ttl</c>, counted from its creation.
+    /// </summary>
     private (int Status, JsonObject? Answer) Renew(Request request)
     {
         var id = Text(request, "lease_id") ?? "";
@@ -266,11 +272,8 @@ public sealed class VaultServer : IAsyncDisposable
         request.Body?[name] is JsonValue value && value.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : null;
 }
 
-/// <summary>A request.</summary>
 public sealed record Request(string Id, string Method, string Path, string? Token, JsonObject? Body);
 
-/// <summary>A live token.</summary>
 public sealed record Token(string Value, string Accessor);
 
-/// <summary>A live lease.</summary>
 public sealed record Lease(string Id, string User, string Accessor, DateTimeOffset Began, DateTimeOffset Ends);

@@ -3,12 +3,12 @@ using Cavra.Actors.Bench.Report;
 
 namespace Cavra.Actors.Bench.Load;
 
-/// <summary>So many clients, each sending its next request when the last was answered, for a time.</summary>
+/// <summary>Generates closed-loop load for a fixed time: each client sends its next request when the previous response arrives.</summary>
 internal static class ClosedLoop
 {
     /// <summary>
-    /// Runs the loop; answers requests per second and their latencies. A request that does not end well ends the run: numbers of failures mean
-    /// nothing.
+    /// Runs the load and returns the requests per second and their latencies. A failed request aborts the measurement, because timings of
+    /// failures are meaningless.
     /// </summary>
     internal static async Task<(double PerSecond, Latencies Latencies)> Run(
         Uri address,

@@ -4,26 +4,25 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Load;
 
 /// <summary>
-/// CPU time of an installation's processes, from <c>/proc</c>: what a session costs, also on a machine that is busy with something else, where
-/// sessions per second say little.
+/// CPU time used by an installation's processes, in microseconds, read from <c>/proc</c>. Unlike sessions per second, it shows the cost of
+/// a session even on a busy machine.
 /// </summary>
-/// <param name="Api">The API host's, in microseconds.</param>
-/// <param name="Workers">All workers' together.</param>
-/// <param name="Postgres">The server's with its backends.</param>
+/// <param name="Api">The CPU time of the API server.</param>
+/// <param name="Workers">The combined CPU time of all workers.</param>
+/// <param name="Postgres">The CPU time of the PostgreSQL server and its backends.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct CpuTime(double Api, double Workers, double Postgres)
 {
     // USER_HZ is 100 on every Linux that .NET runs on.
     private const double TickMicroseconds = 10_000;
 
-    /// <summary>All of them.</summary>
     internal double Sum => Api + Workers + Postgres;
 
-    /// <summary>What they have used so far.</summary>
+    /// <summary>Reads the CPU time that the installation's processes have used so far.</summary>
     internal static CpuTime Of(RunningInstallation installation)
     {
         var postmaster = installation.Postmaster;
-        // Backends that have ended count through their parent.
+        // The CPU time of exited backends is included in the postmaster's child times.
         var backends = Directory.EnumerateDirectories("/proc").Select(d => Stat(Path.GetFileName(d))).Where(s => s.Parent == postmaster);
         return new CpuTime(
             Own(installation.Api.Id),
@@ -31,7 +30,7 @@ internal readonly record struct CpuTime(double Api, double Workers, double Postg
             Own(postmaster) + (Stat($"{postmaster}").Children * TickMicroseconds) + backends.Sum(b => b.Own * TickMicroseconds));
     }
 
-    /// <summary>What was used between two moments.</summary>
+    /// <summary>Returns the CPU time used between two readings.</summary>
     public static CpuTime operator -(CpuTime later, CpuTime earlier) =>
         new(later.Api - earlier.Api, later.Workers - earlier.Workers, later.Postgres - earlier.Postgres);
 
@@ -43,7 +42,8 @@ internal readonly record struct CpuTime(double Api, double Workers, double Postg
             return default;
         try
         {
-            // The name in brackets may hold blanks. Behind it: state, parent, and from the twelfth on the times.
+            // The process name in parentheses may contain spaces. It is followed by the state, the parent PID and, from the twelfth field,
+            // the CPU times.
             var text = File.ReadAllText($"/proc/{pid}/stat");
             var fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
             long At(int index) => long.Parse(fields[index], CultureInfo.InvariantCulture);

@@ -3,14 +3,14 @@ using Npgsql;
 namespace Cavra.Actors.Bench.Load;
 
 /// <summary>
-/// What sessions write in the database: unlike time it is the same on a busy machine, and it is what a year of them costs.
+/// PostgreSQL write counters. Unlike timings, they do not depend on machine load, and they indicate the long-term cost of sessions.
 /// </summary>
 /// <param name="Wal">Bytes of write-ahead log.</param>
-/// <param name="Updates">Rows that were updated.</param>
-/// <param name="InPage">Those of them that touched no index.</param>
+/// <param name="Updates">The number of updated rows.</param>
+/// <param name="InPage">The number of updates that touched no index.</param>
 internal sealed record DatabaseWrites(double Wal, double Updates, double InPage)
 {
-    /// <summary>What was written so far.</summary>
+    /// <summary>Reads the current cumulative counters.</summary>
     internal static async Task<DatabaseWrites> Read(string database, CancellationToken cancellationToken)
     {
         await using var source = NpgsqlDataSource.Create(database);
@@ -24,7 +24,7 @@ internal sealed record DatabaseWrites(double Wal, double Updates, double InPage)
         return new((double)row.GetDecimal(0), (double)row.GetDecimal(1), (double)row.GetDecimal(2));
     }
 
-    /// <summary>What was written between two moments.</summary>
+    /// <summary>Returns the writes made between two readings.</summary>
     public static DatabaseWrites operator -(DatabaseWrites later, DatabaseWrites earlier) =>
         new(later.Wal - earlier.Wal, later.Updates - earlier.Updates, later.InPage - earlier.InPage);
 }

@@ -2,10 +2,10 @@ using System.Net.WebSockets;
 
 namespace Cavra.Actors.Bench.Load;
 
-/// <summary>A WebSocket client that follows a session to its end.</summary>
+/// <summary>A WebSocket client that streams a session's events until the session ends.</summary>
 internal static class EventSocket
 {
-    /// <summary>Calls back for each event with the time since it was decided (milliseconds); ends with the final event.</summary>
+    /// <summary>Invokes the callback with each event and the milliseconds since its timestamp. Returns after the final event.</summary>
     internal static async Task Follow(Uri api, string token, long session, Action<JsonElement, double> each, CancellationToken cancellationToken)
     {
         using var socket = new ClientWebSocket();

@@ -7,8 +7,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Load;
 
 /// <summary>
-/// Many workers that register and send heartbeats, each over a TLS connection and with a certificate of its own, and run nothing: they serve prod
-/// only, where the bench starts no session.
+/// Simulates many workers that register and send heartbeats, each with its own certificate and TLS connection. They serve only prod, where
+/// the benchmark starts no sessions, so they never run steps.
 /// </summary>
 internal sealed class HeartbeatFleet : IAsyncDisposable
 {
@@ -26,13 +26,13 @@ internal sealed class HeartbeatFleet : IAsyncDisposable
     private long _beats;
     private long _errors;
 
-    /// <summary>Heartbeats that were answered with 200.</summary>
+    /// <summary>The number of successful heartbeats.</summary>
     internal long Beats => Interlocked.Read(ref _beats);
 
-    /// <summary>All others.</summary>
+    /// <summary>The number of failed heartbeats.</summary>
     internal long Errors => Interlocked.Read(ref _errors);
 
-    /// <summary>Registers them; from then on they beat.</summary>
+    /// <summary>Registers the workers and starts their heartbeats.</summary>
     internal static async Task<HeartbeatFleet> Start(RunningInstallation installation, int count, CancellationToken cancellationToken)
     {
         var fleet = new HeartbeatFleet();
@@ -82,7 +82,7 @@ internal sealed class HeartbeatFleet : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The soak is over.
+            // The soak test has ended.
         }
     }
 

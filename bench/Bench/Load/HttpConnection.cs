@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Cavra.Actors.Bench.Load;
 
 /// <summary>
-/// One keep-alive HTTP/1.1 connection that sends prepared bytes and reads an answer with Content-Length or chunks. As thin as can be, since the
-/// client shares the machine's cores with what is measured; used for ours and for the peers alike.
+/// A keep-alive HTTP/1.1 connection that sends prebuilt requests and reads fixed-length or chunked responses. It is minimal because the
+/// client shares CPU cores with the measured system. Cavra and the peer systems are all measured with it.
 /// </summary>
 internal sealed class HttpConnection : IDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class HttpConnection : IDisposable
     internal async Task Open(Uri address, CancellationToken cancellationToken) =>
         await _socket.ConnectAsync(address.Host, address.Port, cancellationToken);
 
-    /// <summary>Sends a request and reads its answer: the status and the body's bytes (valid until the next call).</summary>
+    /// <summary>Sends a request and returns the response status and body. The body is valid only until the next call.</summary>
     internal async ValueTask<(int Status, ReadOnlyMemory<byte> Body)> Send(ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         await _socket.SendAsync(request, SocketFlags.None, cancellationToken);
@@ -35,7 +35,7 @@ internal sealed class HttpConnection : IDisposable
         return (status, _buffer.AsMemory(bodyStart, _filled - bodyStart));
     }
 
-    /// <summary>Prepares a POST.</summary>
+    /// <summary>Builds the bytes of a JSON POST request.</summary>
     internal static byte[] Post(Uri address, string path, string body, params string[] headers) =>
         Encoding.UTF8.GetBytes(
             $"POST {path} HTTP/1.1\r\nHost: {address.Authority}\r\nContent-Type: application/json\r\n{string.Concat(headers.Select(h => h + "\r\n"))}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}"

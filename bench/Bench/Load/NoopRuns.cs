@@ -3,10 +3,10 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Load;
 
-/// <summary>The load of <c>wf3</c>: runs of three steps that do nothing, each created and awaited by one request.</summary>
+/// <summary>Generates the <c>wf3</c> load: sessions of three no-op steps, each started and awaited by a single request.</summary>
 internal static class NoopRuns
 {
-    /// <summary>So many clients for a time; answers completed runs per second and their latencies.</summary>
+    /// <summary>Runs concurrent clients for the given time and returns the completed sessions per second and their latencies.</summary>
     internal static Task<(double PerSecond, Latencies Latencies)> Run(
         RunningInstallation installation,
         int clients,
@@ -14,7 +14,7 @@ internal static class NoopRuns
         CancellationToken cancellationToken
     ) => Run(new Uri(installation.Dev.Api), installation.Dev.Tokens["operator"], clients, duration, cancellationToken);
 
-    /// <summary>The same against one host of a cluster.</summary>
+    /// <summary>Measures throughput against one API server of a cluster.</summary>
     internal static Task<(double PerSecond, Latencies Latencies)> Run(
         Uri address,
         string token,
@@ -42,7 +42,7 @@ internal static class NoopRuns
         );
     }
 
-    // A run counts when it was answered with its completion.
+    // Count a session only if the response reports it as completed.
     private static void Check(int status, ReadOnlyMemory<byte> body)
     {
         if (status != 201 || body.Span.IndexOf("\"state\":\"completed\""u8) < 0)
@@ -50,11 +50,11 @@ internal static class NoopRuns
     }
 }
 
-/// <summary>A run that was answered otherwise than with its completion.</summary>
+/// <summary>Thrown when a start request does not return a completed run.</summary>
 internal sealed class RunNotCompletedException(int status, string body)
     : Exception($"a run did not complete: {status} {body[..Math.Min(body.Length, 400)]}")
 {
-    /// <summary>The session, when there is one.</summary>
+    /// <summary>The session ID in the response, or null if there is none.</summary>
     internal string? Session { get; } = body.IndexOf(Marker, StringComparison.Ordinal) is >= 0 and var at
         ? new string([.. body.Skip(at + Marker.Length).TakeWhile(char.IsAsciiDigit)])
         : null;

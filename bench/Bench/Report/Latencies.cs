@@ -1,16 +1,14 @@
 namespace Cavra.Actors.Bench.Report;
 
-/// <summary>Latencies of one run, in milliseconds, kept whole so that percentiles are exact.</summary>
+/// <summary>The latencies of one measurement, in milliseconds. Every sample is retained so that percentiles are exact.</summary>
 public sealed class Latencies
 {
     private readonly List<double> _milliseconds = new(1 << 16);
     private readonly Lock _gate = new();
     private bool _sorted;
 
-    /// <summary>How many were taken.</summary>
     public int Count => _milliseconds.Count;
 
-    /// <summary>Adds a client's own list.</summary>
     public void Add(IEnumerable<double> milliseconds)
     {
         lock (_gate)
@@ -20,10 +18,9 @@ public sealed class Latencies
         }
     }
 
-    /// <summary>Adds those of another run.</summary>
     public void Add(Latencies other) => Add(other._milliseconds);
 
-    /// <summary>The value below which so many per cent lie; NaN when empty.</summary>
+    /// <summary>Returns the nearest-rank percentile, or NaN if there are no samples.</summary>
     public double Percentile(double percent)
     {
         lock (_gate)

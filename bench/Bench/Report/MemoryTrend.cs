@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Bench.Report;
 
 /// <summary>
-/// How fast memory grows, and how sure that is. A garbage-collected process goes up and down by tens of MiB, in waves that last longer than the time
-/// between two samples, so the line goes through the means of ten equal spans of time and not through the samples.
+/// Estimates the rate of memory growth and its margin of error. The memory of a garbage-collected process oscillates by tens of MiB over
+/// several samples, so the line is fitted to the means of ten equal time spans instead of the raw samples.
 /// </summary>
 internal static class MemoryTrend
 {
@@ -11,7 +11,7 @@ internal static class MemoryTrend
     // Student's t for 95 % and 8 degrees of freedom.
     private const double Quantile = 2.306;
 
-    /// <summary>The slope of the line of least squares and its margin of error, in MiB per hour. Null: fewer than ten samples tell nothing.</summary>
+    /// <summary>Returns the least-squares slope and its margin of error in MiB per hour, or null if there are fewer than ten samples.</summary>
     internal static (double Slope, double Error)? Of(IReadOnlyList<(double Hours, double Mebibytes)> samples)
     {
         if (samples.Count < Spans) return null;

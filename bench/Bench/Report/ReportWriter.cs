@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Cavra.Actors.Bench.Report;
 
-/// <summary>Prints the table and writes the JSON.</summary>
+/// <summary>Writes benchmark results as a console table or a JSON file.</summary>
 internal static class ReportWriter
 {
     private static readonly JsonSerializerOptions Json = new() { WriteIndented = true, PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
@@ -19,7 +19,7 @@ internal static class ReportWriter
 
         if (Console.IsOutputRedirected)
         {
-            // A file has no colours and no edge.
+            // Redirected output needs no colors and is not limited to the terminal width.
             AnsiConsole.Profile.Capabilities.ColorSystem = ColorSystem.NoColors;
             AnsiConsole.Profile.Width = 200;
         }

@@ -6,7 +6,10 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary><c>rest</c>: how soon the host of the packages is ready, and what it and a worker cost while nothing happens.</summary>
+/// <summary>
+/// The <c>rest</c> scenario: measures the startup time of the packaged server, and the CPU and memory that the server and a worker use
+/// while idle.
+/// </summary>
 internal sealed class AtRest : IScenario
 {
     private const int Starts = 5;
@@ -33,7 +36,7 @@ internal sealed class AtRest : IScenario
         await BenchInstallation.Put(installation, "rb-bench-noop", BenchInstallation.NoopRunbook);
         await SessionStarter.AwaitEnd(
             installation, await SessionStarter.Start(installation, "rb-bench-noop", cancellationToken: cancellationToken), cancellationToken);
-        // What runs once a minute has run by then, and memory was given back.
+        // Wait until the once-a-minute jobs have run and memory has been released.
         await Task.Delay(context.Duration * ToSettle, cancellationToken);
         var before = CpuTime.Of(installation);
         await Task.Delay(context.Duration * ToMeasure, cancellationToken);
@@ -55,7 +58,7 @@ internal sealed class AtRest : IScenario
         context.Add(Name, $"{name}: of it program files, which the kernel may drop", Megabytes("RssFile:"), "MiB");
     }
 
-    /// <summary>Makes the archive of a release, and lays its programs where an installation of the tests looks for them.</summary>
+    /// <summary>Builds the release archive and unpacks its programs in the layout that a test installation expects.</summary>
     private static async Task<string> Packaged(CancellationToken cancellationToken)
     {
         const string Script = """

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>The installation's database, as its owner and with room for 64 writers.</summary>
+/// <summary>Builds a connection string for the installation's database that connects as the owner and allows 64 concurrent writers.</summary>
 internal static class BenchDatabase
 {
     internal static string Owner(string database) =>

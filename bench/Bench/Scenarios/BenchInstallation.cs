@@ -3,10 +3,12 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>A real installation with limits lifted that would measure themselves, and the runbooks that scenarios use.</summary>
+/// <summary>
+/// Starts a real installation with raised limits, so that they do not cap the results, and provides the runbooks that scenarios use.
+/// </summary>
 internal static class BenchInstallation
 {
-    /// <summary>Starts it; with <paramref name="noop"/> nothing is executed behind the exec boundary, all else is real.</summary>
+    /// <summary>Starts an installation. With <paramref name="noop"/>, step commands are not executed; everything else is real.</summary>
     internal static Task<RunningInstallation> Start(bool noop, int workers = 1, string? programs = null, bool samples = true) =>
         RunningInstallation.Start(
             programs ?? RunningCluster.Programs,
@@ -24,7 +26,6 @@ internal static class BenchInstallation
             noop ? ["--bench-noop-executor", "--max-concurrency", "256"] : ["--max-concurrency", "16"]
         );
 
-    /// <summary>Stores a runbook.</summary>
     internal static async Task Put(RunningInstallation installation, string id, string yaml)
     {
         using var admin = installation.Client("admin");
@@ -34,7 +35,7 @@ internal static class BenchInstallation
             throw new InvalidOperationException($"PUT {id}: {(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}");
     }
 
-    /// <summary>Waits until the worker is there.</summary>
+    /// <summary>Waits until the given number of external workers is connected.</summary>
     internal static async Task AwaitWorkers(RunningInstallation installation, int count)
     {
         using var viewer = installation.Client("viewer");
@@ -52,7 +53,7 @@ internal static class BenchInstallation
         }
     }
 
-    /// <summary>Switches between workers and the engine inside the host.</summary>
+    /// <summary>Switches between external workers and the server's in-process worker.</summary>
     internal static async Task UseWorkers(RunningInstallation installation, bool workers)
     {
         using var admin = installation.Client("admin");
@@ -65,7 +66,7 @@ internal static class BenchInstallation
         answer.EnsureSuccessStatusCode();
     }
 
-    /// <summary>Three steps that do nothing, in development, approved by their own metadata.</summary>
+    /// <summary>A dev runbook with three auto-approved no-op steps.</summary>
     internal const string NoopRunbook = """
         runbook_id: rb-bench-noop
         title: Three steps that do nothing

@@ -6,14 +6,14 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// This build and another one by turns: on a machine whose speed changes from minute to minute only a ratio of neighbours says something. Both are
-/// warm before anything counts.
+/// Compares this build with another by alternating between them after both have warmed up. Machine speed varies from minute to minute, so
+/// only the ratio of adjacent measurements is meaningful.
 /// </summary>
 internal sealed class Beside(string checkout) : IScenario
 {
     private const int Rounds = 4;
 
-    // Today's, and that of builds which had two runtimes.
+    // The current output directory, then the one used by older builds that had two runtimes.
     private static readonly string[] Places = ["artifacts/bin", "artifacts/embedded/bin"];
     private const string Output = """["/usr/bin/seq", "1", "15000000"]""";
 
@@ -79,11 +79,12 @@ internal sealed class Beside(string checkout) : IScenario
         Compare(context, "live event p99, 100 events/s", sides, s => s.Live.Percentile(99), "ms");
         foreach (var side in sides)
         {
-            // The first one grows the heap to what such output needs; what a second one adds is kept for nothing.
+            // The first session grows the heap to the size that this output needs. Any growth from the second session is retained
+            // needlessly.
             await side.Follow("rb-bench-output", 1, null, cancellationToken);
             var before = side.Memory;
             await side.Follow("rb-bench-output", 1, null, cancellationToken);
-            // What is not needed any more goes with the next collections, and these come with work.
+            // Garbage is freed only by later collections, so run more work to trigger them.
             await side.Follow("rb-bench-lines", 10, null, cancellationToken);
             side.Kept = side.Memory - before;
         }
@@ -107,7 +108,7 @@ internal sealed class Beside(string checkout) : IScenario
         context.Add(Name, $"{what}: this over the other", own / other, "x", aim, met?.Invoke(own / other));
     }
 
-    /// <summary>One of the two, with what was measured of it so far.</summary>
+    /// <summary>One of the two compared builds and its measurements so far.</summary>
     private sealed class Side(RunningInstallation installation)
     {
         internal RunningInstallation Installation { get; } = installation;
@@ -119,7 +120,7 @@ internal sealed class Beside(string checkout) : IScenario
         internal Latencies Live { get; } = new();
         internal double Kept { get; set; }
 
-        /// <summary>Resident memory of the API host, in MiB.</summary>
+        /// <summary>Resident memory of the API server, in MiB.</summary>
         internal double Memory =>
             double.Parse(
                 File.ReadLines($"/proc/{Installation.Api.Id}/status")

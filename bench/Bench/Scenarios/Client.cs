@@ -4,7 +4,9 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary><c>client</c>: how long a person waits for the client of the packages, and by turns for the same one under .NET.</summary>
+/// <summary>
+/// The <c>client</c> scenario: measures the response time of the packaged CLI, alternating with the same CLI on the .NET runtime.
+/// </summary>
 internal sealed class Client : IScenario
 {
     private const int Times = 25;
@@ -35,7 +37,7 @@ internal sealed class Client : IScenario
         foreach (var (arguments, aim) in Commands)
         {
             var (own, under) = (new Latencies(), new Latencies());
-            // What comes first reads the files from the disk, and warms the API host.
+            // The first five iterations warm up the disk cache and the API server.
             for (var n = -5; n < Times; n++)
             {
                 var (quick, slow) = (

@@ -5,8 +5,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>cluster</c>: the runs of <c>wf3-in-process</c> on one silo and on two, each a process of its own beside one API host. To be held against
-/// <c>wf3</c> of the same run, where grains and API share a process.
+/// The <c>cluster</c> scenario: runs the <c>wf3-in-process</c> load on one and on two silo processes behind one API server. Compare the
+/// results with <c>wf3</c> from the same benchmark run, where grains and the API share a process.
 /// </summary>
 internal sealed class ClusterRuns : IScenario
 {

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>What this disk and PostgreSQL can commit, measured as pgbench does: one small insert a transaction.</summary>
+/// <summary>Measures the commit rate of this disk and PostgreSQL as pgbench does, with one small insert per transaction.</summary>
 internal sealed class CommitLimits(string database) : IScenario
 {
     public string Name => "disk";

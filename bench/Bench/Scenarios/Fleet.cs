@@ -7,9 +7,9 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>fleet</c>: one command on 1,000 hosts, and three steps on 200, at 20 at once; against plain <c>ssh</c> in <c>xargs -P 20</c> and against
-/// Ansible with 20 forks. One server with 200 addresses answers for all of them. Ansible takes so much longer that it gets some of the hosts only,
-/// and hosts a second are compared.
+/// The <c>fleet</c> scenario: runs one command on 1,000 hosts and three steps on 200 hosts, 20 at a time. It compares Cavra with <c>ssh</c>
+/// under <c>xargs -P 20</c> and with Ansible using 20 forks. One SSH server with 200 addresses simulates all hosts. Ansible is much slower
+/// and gets only some of the hosts, so the comparison uses hosts per second.
 /// </summary>
 internal sealed class Fleet : IScenario
 {
@@ -44,14 +44,14 @@ internal sealed class Fleet : IScenario
 
     private async Task Measure(BenchContext context, RunningInstallation installation, string folder, CancellationToken cancellationToken)
     {
-        // The first run pays for what a fresh process compiles and a fresh database has not read yet.
+        // Warm up: the first session pays for JIT compilation and a cold database cache.
         await Session(installation, steps: 3, cancellationToken);
         var hasAnsible = File.Exists("/usr/bin/ansible-playbook");
         if (!hasAnsible)
             await Console.Error.WriteLineAsync("bench: fleet: no comparison with Ansible, which is not installed: apt-get install ansible-core");
         foreach (var (steps, what) in new[] { (1, "one command"), (3, "three steps") })
         {
-            // Half of it before and half behind ours, so that a machine that changes its speed hits both.
+            // Run half of the ssh baseline before Cavra and half after, so that changes in machine speed affect both.
             var hosts = HostsOf(steps);
             var ssh = await Ssh(folder, steps, hosts / 2, cancellationToken);
             var ours = await Session(installation, steps, cancellationToken);
@@ -69,7 +69,10 @@ internal sealed class Fleet : IScenario
 
     private static int HostsOf(int steps) => steps == 1 ? Hosts : Addresses;
 
-    /// <summary>From the request to the session's end, with plan, policy, journal, events and results of every host.</summary>
+    /// <summary>
+    /// Measures the time from the start request to the end of the session, including planning, policy, journal, events and per-host
+    /// results.
+    /// </summary>
     private static async Task<TimeSpan> Session(RunningInstallation installation, int steps, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
@@ -104,7 +107,7 @@ internal sealed class Fleet : IScenario
             RedirectStandardError = true,
             UseShellExecute = false,
         };
-        // Its connections are kept for this run only.
+        // Use a new control path so that Ansible cannot reuse SSH connections from an earlier invocation.
         start.Environment["ANSIBLE_SSH_CONTROL_PATH_DIR"] = Path.Combine(folder, $"control-{Guid.NewGuid():N}"[..12]);
         start.Environment["ANSIBLE_LOCAL_TEMP"] = Path.Combine(folder, "ansible");
         using var process = Process.Start(start)!;

@@ -2,28 +2,30 @@ using Cavra.Actors.Bench.Report;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>Something to measure.</summary>
+/// <summary>A benchmark scenario.</summary>
 internal interface IScenario
 {
-    /// <summary>Its name on the command line.</summary>
+    /// <summary>The name that selects the scenario on the command line.</summary>
     string Name { get; }
 
-    /// <summary>Measures and adds to the results.</summary>
+    /// <summary>Runs the scenario and records its measurements in the context.</summary>
     Task Run(BenchContext context, CancellationToken cancellationToken);
 }
 
-/// <summary>What a scenario gets.</summary>
+/// <summary>Provides the timing settings to scenarios and collects their results.</summary>
 internal sealed class BenchContext
 {
     private readonly List<Measurement> _results = [];
 
-    /// <summary>How long one measured run takes.</summary>
+    /// <summary>The duration of one measurement.</summary>
     internal required TimeSpan Duration { get; init; }
 
-    /// <summary>How long load comes before anything counts. Code is optimized in stages: the first ten thousand runs measure the compiler.</summary>
+    /// <summary>
+    /// How long to apply load before measuring. With tiered compilation, the first ten thousand runs mostly measure the JIT compiler.
+    /// </summary>
     internal TimeSpan WarmUp => Duration * 10;
 
-    /// <summary>Results so far, of this scenario and those before.</summary>
+    /// <summary>The results of this and earlier scenarios.</summary>
     internal IReadOnlyList<Measurement> Results => _results;
 
     internal void Add(string scenario, string name, double value, string unit, string? aim = null, bool? met = null)
@@ -32,6 +34,6 @@ internal sealed class BenchContext
         Console.Error.WriteLine($"bench: {scenario}: {name} = {value:#,0.##} {unit}");
     }
 
-    /// <summary>A value measured before in this run, for ratios; null when that scenario did not run.</summary>
+    /// <summary>Returns a value measured earlier in this benchmark run, or null if that scenario did not run.</summary>
     internal double? Value(string scenario, string name) => _results.FirstOrDefault(m => m.Scenario == scenario && m.Name == name)?.Value;
 }

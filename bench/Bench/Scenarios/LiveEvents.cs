@@ -5,10 +5,11 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>Event latency from its decision (so commit included) to a WebSocket client, fan-out to 500 clients, and output throughput.</summary>
+/// <summary>Measures event latency to a WebSocket client (including the commit), fan-out to 500 clients, and output throughput.</summary>
 internal sealed class LiveEvents : IScenario
 {
-    // One process that prints 100 lines a second for five: a shell would start a `sleep` for each, and that load would be what is measured.
+    // A single process prints 100 lines per second for five seconds. A shell would spawn `sleep` for each line, and that load would
+    // dominate the measurement.
     internal const string Lines =
         """["/usr/bin/perl", "-e", "$|=1; sleep 1; for (1..500) { print qq(line $_\\n); select(undef, undef, undef, 0.01) }"]""";
 
@@ -21,7 +22,7 @@ internal sealed class LiveEvents : IScenario
         await BenchInstallation.Put(installation, "rb-bench-output", Step("rb-bench-output", """["/usr/bin/seq", "1", "5000000"]"""));
         await BenchInstallation.AwaitWorkers(installation, 1);
         await Output(context, installation, cancellationToken);
-        // A step flushes its output ten times a second: ten sessions make the hundred events a second of the aim.
+        // A step flushes its output ten times per second, so ten sessions produce the target of 100 events per second.
         await Latency(context, installation, 10, 1, "< 25", cancellationToken);
         await Latency(context, installation, 1, 500, null, cancellationToken);
     }

@@ -12,7 +12,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// Managed memory per idle activated session (queued, no worker there) and per registered worker, at 10,000 each, in a silo inside this process.
+/// Measures managed memory per idle activated session (queued, with no worker available) and per registered worker. It creates 10,000 of
+/// each in an in-process silo.
 /// </summary>
 internal sealed class Memory : IScenario
 {
@@ -75,7 +76,7 @@ internal sealed class Memory : IScenario
                     .RegisterWorkerAsync(
                         new AgentRegistration
                         {
-                            // Another environment than the sessions', so that none is dispatched.
+                            // Use a different environment than the sessions so that none is dispatched.
                             Capabilities = ["shell"],
                             NetworkSegment = "local",
                             Environments = [TargetEnvironment.Prod],

@@ -4,7 +4,7 @@ using Npgsql;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// The baseline: the events of a finished three-step session written again, each in a commit of its own, by 64 writers over plain Npgsql.
+/// A baseline in which 64 plain Npgsql writers insert the events of a finished three-step session, with one commit per event.
 /// </summary>
 internal sealed class OneCommitEach(string database) : IScenario
 {

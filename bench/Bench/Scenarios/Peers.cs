@@ -8,8 +8,9 @@ using Npgsql;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// The same unit on Restate and DBOS, installed from npm under a work folder: start over HTTP, three durable no-op steps, end; answered when the run
-/// has ended. Restate runs its steps in a worker process of its own; DBOS is a library, so HTTP and workflow share one process, which favours it.
+/// Runs the same workload on Restate and DBOS, which are installed from npm into a work folder. One HTTP request starts three durable no-op
+/// steps and returns when they finish. Restate runs its steps in a separate worker process. DBOS is a library, so HTTP and the workflow
+/// share one process, which gives it an advantage.
 /// </summary>
 internal sealed class Peers : IScenario
 {
@@ -28,7 +29,7 @@ internal sealed class Peers : IScenario
         await Restate(folder, restate => Dbos(folder, dbos => Compare(context, own, restate, dbos), cancellationToken), cancellationToken);
     }
 
-    // By turns: the speed of a shared machine changes from minute to minute.
+    // Alternate between the systems, because the speed of a shared machine varies from minute to minute.
     private async Task Compare(BenchContext context, Side own, Side restate, Side dbos)
     {
         Side[] sides = [own, restate, dbos];
@@ -106,7 +107,7 @@ internal sealed class Peers : IScenario
 
     private static async Task Dbos(string folder, Func<Side, Task> use, CancellationToken cancellationToken)
     {
-        // Its own database in the same kind of PostgreSQL that ours uses.
+        // Give DBOS its own database on the same PostgreSQL setup that Cavra uses.
         await using var installation = await BenchInstallation.Start(noop: true, workers: 0);
         var address = new NpgsqlConnectionStringBuilder(BenchDatabase.Owner(installation.Dev.Database));
         await using (var source = NpgsqlDataSource.Create(address.ConnectionString))

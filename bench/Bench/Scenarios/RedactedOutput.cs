@@ -4,8 +4,8 @@ using Cavra.Actors.Redaction;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// How much one core redacts in a second of its time, of output in which there is nothing to redact, against copying the same bytes and against
-/// looking at each of them once.
+/// Measures single-core redaction throughput on output that contains no secrets. The baselines are a memory copy and a simple loop over the
+/// same bytes.
 /// </summary>
 internal sealed class RedactedOutput : IScenario
 {
@@ -45,10 +45,10 @@ internal sealed class RedactedOutput : IScenario
 
     private static double Rate(byte[] text, TimeSpan duration, Work work)
     {
-        // Once to compile, then for the time.
+        // Run one untimed pass to trigger JIT compilation.
         Pass(text, work);
         long bytes = 0;
-        // CPU time: what one core gives, also on a machine where others are at work.
+        // Use CPU time so that other load on the machine does not affect the result.
         var (start, used) = (Environment.CpuUsage.TotalTime, TimeSpan.Zero);
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration; used = Environment.CpuUsage.TotalTime - start)
         {

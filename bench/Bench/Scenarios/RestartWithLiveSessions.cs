@@ -5,8 +5,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>restart</c>: eight sessions run a step, 10,000 more wait for a worker or a person; the host is killed with SIGKILL and started again. Measured
-/// is how long workers and people find nobody, and whether a running step was declared lost meanwhile.
+/// The <c>restart</c> scenario: kills the server with SIGKILL and restarts it while eight sessions run a step and 10,000 wait for a worker
+/// or an approval. It measures the downtime for workers and users, and whether any running step is declared lost.
 /// </summary>
 internal sealed class RestartWithLiveSessions : IScenario
 {
@@ -22,7 +22,7 @@ internal sealed class RestartWithLiveSessions : IScenario
         await BenchInstallation.AwaitWorkers(installation, 1);
         await BenchInstallation.Put(installation, "rb-bench-waits", Runbook("rb-bench-waits", "\"true\"", "critical: true, blast_radius: high"));
         await BenchInstallation.Put(installation, "rb-bench-runs", Runbook("rb-bench-runs", "sleep, \"180\"", "confidence_score: 1.0"));
-        // First, because a worker takes sessions in their order, and those that wait for a person fill it.
+        // Start these sessions first: a worker accepts sessions in order, and those that wait for approval would use up its capacity.
         var running = await Task.WhenAll(
             Enumerable.Range(0, Running).Select(_ => SessionStarter.Start(installation, "rb-bench-runs", cancellationToken: cancellationToken))
         );
@@ -61,7 +61,7 @@ internal sealed class RestartWithLiveSessions : IScenario
             }
             catch (SocketException)
             {
-                // Nobody listens yet.
+                // Not listening yet.
             }
         }
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary><c>exec</c>: real sandboxed steps a second, and what the sandbox costs over a bare process.</summary>
+/// <summary>The <c>exec</c> scenario: measures sandboxed steps per second and the overhead compared with a bare process.</summary>
 internal sealed class SandboxedSteps : IScenario
 {
     private const int StepsPerSession = 50;

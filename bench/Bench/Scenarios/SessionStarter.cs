@@ -2,7 +2,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>Starts single sessions for scenarios that look at one.</summary>
+/// <summary>Starts individual sessions and waits for them to end.</summary>
 internal static class SessionStarter
 {
     internal static async Task<long> Start(
@@ -29,7 +29,7 @@ internal static class SessionStarter
         return document.RootElement.GetProperty("session_id").GetInt64();
     }
 
-    /// <summary>Waits for the end by long poll; answers the final event's name.</summary>
+    /// <summary>Long-polls until the session ends and returns the name of its final event.</summary>
     internal static async Task<string> AwaitEnd(RunningInstallation installation, long session, CancellationToken cancellationToken)
     {
         using var http = installation.Client("operator");

@@ -5,8 +5,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>failover</c>: eight sessions run a step a second, and the silo that holds most of them is killed with SIGKILL; measured is the time from then
-/// to the end of the next step of each session that it held.
+/// The <c>failover</c> scenario: eight sessions each run one step per second, and the silo that hosts most of them is killed with SIGKILL.
+/// It measures the time from the kill until each affected session completes its next step.
 /// </summary>
 internal sealed class SiloFailover : IScenario
 {
@@ -49,7 +49,7 @@ internal sealed class SiloFailover : IScenario
         }
     }
 
-    // A silo logs the steps of the sessions that it holds.
+    // Each silo logs the steps of the sessions that it hosts.
     private static List<long> HeldBy(RunningCluster cluster, string silo, long[] sessions)
     {
         var log = File.ReadAllText(Path.Combine(cluster.Data.LogsDirectory, silo + ".log"));
@@ -86,7 +86,8 @@ internal sealed class SiloFailover : IScenario
     }
 
     /// <summary>
-    /// When the first end of a step after an instant was written; events are read from the table, so a late reader is no late event.
+    /// Returns the timestamp of the first step completion after the given instant. The timestamp comes from the stored event, so polling
+    /// delay does not affect it.
     /// </summary>
     private static async Task<DateTimeOffset> NextAfter(HttpClient client, long session, DateTimeOffset instant, CancellationToken cancellationToken)
     {

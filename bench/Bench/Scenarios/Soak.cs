@@ -7,9 +7,9 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// Holds 200 live sessions, each waiting a few seconds for its approval and then replaced, and the heartbeats of 1,000 workers, and looks at the
-/// host's memory meanwhile. Code is compiled and pools fill first, and sessions that ended are kept for two to three minutes: only what comes after
-/// that can be flat.
+/// Samples the server's memory while 1,000 workers send heartbeats and 200 sessions are active. Each session waits a few seconds for
+/// approval and is then replaced. Memory can be flat only after the warm-up: code is compiled, pools fill, and finished sessions are
+/// retained for two to three minutes.
 /// </summary>
 internal sealed class Soak : IScenario
 {
@@ -17,7 +17,7 @@ internal sealed class Soak : IScenario
     private const int Workers = 1_000;
     private static readonly TimeSpan LongestWarmUp = TimeSpan.FromMinutes(5);
 
-    // Above it a host of 1 GB would be full within a week.
+    // Faster growth would fill a server with 1 GB of memory within a week.
     private const double FlatMebibytesAnHour = 5;
 
     private const string Runbook = """
@@ -44,7 +44,7 @@ internal sealed class Soak : IScenario
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var requester = installation.Client("operator");
         using var approver = installation.Client("approver");
-        // The directory counts whose token was seen; the gate needs somebody who may decide.
+        // The approval gate needs an eligible approver, and the directory knows only users whose token has been seen.
         using (await approver.GetAsync(new Uri("/api/v1/approvals", UriKind.Relative), cancellationToken)) end.CancelAfter(context.Duration);
         var running = Task.WhenAll(Enumerable.Range(0, Sessions).Select(n => Keep(requester, approver, n, end.Token)));
         var memory = await Sample(installation, context.Duration, end.Token);
@@ -71,7 +71,7 @@ internal sealed class Soak : IScenario
         if (_firstError is not null) await Console.Error.WriteLineAsync("bench: soak: first error: " + _firstError);
     }
 
-    // One of the 200: its session waits, is approved, ends, and the next one begins.
+    // Drives one of the 200 slots: starts a session, approves it, waits for completion and repeats.
     private async Task Keep(HttpClient requester, HttpClient approver, int place, CancellationToken cancellationToken)
     {
         for (var n = 0; !cancellationToken.IsCancellationRequested; n++)
@@ -107,13 +107,13 @@ internal sealed class Soak : IScenario
             {
                 Interlocked.Increment(ref _errors);
                 Interlocked.CompareExchange(ref _firstError, e.Message, null);
-                // A host that is away is not asked in a loop.
+                // Back off so that an unavailable server is not called in a tight loop.
                 await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
             }
         }
     }
 
-    // The event waited for, or the last one of a session that ended without it.
+    // Returns the name of the awaited event, or of the last event if the session ends without it.
     private static async Task<string> Reached(HttpClient http, long session, string name)
     {
         var last = "";
@@ -154,7 +154,7 @@ internal sealed class Soak : IScenario
         }
         catch (OperationCanceledException)
         {
-            // Its time is over.
+            // The soak duration has elapsed.
         }
 
         return samples;

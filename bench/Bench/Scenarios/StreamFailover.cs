@@ -9,8 +9,8 @@ using Npgsql;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>streams</c>: in a cluster with an open change feed, counts the database accesses that streams make for followed runs and at rest. Then it kills
-/// each silo in turn while accounts are being added, and measures how late the feed reports them.
+/// The <c>streams</c> scenario: opens a change feed on a cluster and counts the database accesses that streams make, both for followed runs
+/// and while idle. It then kills each silo in turn while accounts are being added, and measures how late the feed reports them.
 /// </summary>
 internal sealed class StreamFailover : IScenario
 {
@@ -24,7 +24,7 @@ internal sealed class StreamFailover : IScenario
     // An idle PostgreSQL connection reports its statistics within ten seconds.
     private static readonly TimeSpan StatisticsDelay = TimeSpan.FromSeconds(11);
 
-    // Longer than the interval at which API hosts compare with the database.
+    // Longer than the interval at which API servers reconcile with the database.
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(6);
 
     private readonly ConcurrentDictionary<string, long> _receivedAt = new();
@@ -77,7 +77,9 @@ internal sealed class StreamFailover : IScenario
         await cluster.RunsAgain(silo, pid);
     }
 
-    /// <summary>Adding an account calls no grain, so it goes on while a silo is down.</summary>
+    /// <summary>
+    /// Adds accounts at a fixed interval and returns when each was stored. This calls no grain, so it works while a silo is down.
+    /// </summary>
     private static async Task<List<(string Name, long At)>> AddAccountsAsync(
         HttpClient admin, string prefix, TimeSpan duration, CancellationToken cancellationToken)
     {

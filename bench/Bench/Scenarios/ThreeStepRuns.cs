@@ -4,8 +4,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>wf3</c>: a durable three-step run, start over HTTP to its end (the create waits for the end: <c>Prefer: wait</c>), the worker in a process of
-/// its own and then in process. A no-op stands at the exec boundary only; everything else is real, fsync included.
+/// The <c>wf3</c> scenario: measures a durable three-step run from the HTTP request to completion (using <c>Prefer: wait</c>), first with
+/// an external worker and then in process. Only the step commands are no-ops; everything else is real, including fsync.
 /// </summary>
 internal sealed class ThreeStepRuns : IScenario
 {
@@ -26,7 +26,7 @@ internal sealed class ThreeStepRuns : IScenario
         await OrExplain(installation, () => Measure(context, installation, "wf3-in-process", [1, 64], cancellationToken));
     }
 
-    // A run that hangs is a bug: what the system says about it is worth more than the stack of the client.
+    // A hung run is a bug. Print the server's view of it, which is more useful than the client's stack trace.
     private static async Task OrExplain(RunningInstallation installation, Func<Task> measure)
     {
         try

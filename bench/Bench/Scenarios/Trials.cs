@@ -5,8 +5,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>trials</c>: live runs while somebody tries a policy on thousands of past ones, again and again, against live runs alone. By turns, because a
-/// host that runs for longer is faster.
+/// The <c>trials</c> scenario: compares the throughput of live runs with and without concurrent policy trials on thousands of past runs.
+/// The two cases alternate, because the server gets faster the longer it runs.
 /// </summary>
 internal sealed class Trials : IScenario
 {
@@ -54,7 +54,7 @@ internal sealed class Trials : IScenario
         context.Add(Name, "live runs, times those without a trial", beside / alone, "x", ">= 0.7", beside / alone >= 0.7);
     }
 
-    /// <summary>Tries it until the end; answers how many runs were judged.</summary>
+    /// <summary>Repeats the policy trial until canceled and returns the number of runs evaluated.</summary>
     private static async Task<long> Try(RunningInstallation installation, CancellationToken cancellationToken)
     {
         using var admin = installation.Client("admin");

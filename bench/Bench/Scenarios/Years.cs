@@ -5,8 +5,8 @@ using Npgsql;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>years</c>: what people look at, asked for over the API with a thousand runs in the database and with two million (5,000 a day for 400 days),
-/// and how long the host takes to start then. The runs are made by SQL, with steps for those of the last month.
+/// The <c>years</c> scenario: times common API queries with 1,000 stored runs and with two million (5,000 a day for 400 days), then times
+/// server startup. The runs are inserted by SQL, and only those of the last month have steps.
 /// </summary>
 internal sealed class Years : IScenario
 {
@@ -60,7 +60,7 @@ internal sealed class Years : IScenario
         context.Add(Name, $"API ready after a kill, {Many:#,0} runs", clock.Elapsed.TotalSeconds, "s");
     }
 
-    /// <summary>The median time of each answer, in milliseconds.</summary>
+    /// <summary>Returns the median response time of each query, in milliseconds.</summary>
     private static async Task<Dictionary<string, double>> Look(RunningInstallation installation, CancellationToken cancellationToken)
     {
         using var http = installation.Client("viewer");
@@ -82,7 +82,7 @@ internal sealed class Years : IScenario
         return medians;
     }
 
-    // One run in twenty failed, one in ten was in production. Numbers leave room below for runs that start for real.
+    // One run in twenty has failed and one in ten is in production. The IDs start high to leave room for real runs.
     private static async Task Fill(NpgsqlDataSource database, int first, int last, CancellationToken cancellationToken)
     {
         await using var fill = database.CreateCommand($"""

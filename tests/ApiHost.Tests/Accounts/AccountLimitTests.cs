@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
 
-/// <summary>What a service account may start, and that it decides nothing.</summary>
+/// <summary>Tests the limits on what a service account can start, and that it cannot approve steps.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class AccountLimitTests(ApiFixture fixture)
 {

@@ -3,7 +3,7 @@ using static Cavra.Actors.ApiHost.Tests.Accounts.ServiceAccounts;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
 
-/// <summary>docs/guides/service-accounts.md: admins keep the accounts, and everybody who may read runs reads them.</summary>
+/// <summary>Tests that admins manage accounts and that anyone who can read runs can read them. See docs/guides/service-accounts.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class AccountRouteTests(ApiFixture fixture)
 {

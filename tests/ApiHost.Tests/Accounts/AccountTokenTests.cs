@@ -5,7 +5,10 @@ using static Cavra.Actors.ApiHost.Tests.Accounts.ServiceAccounts;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
 
-/// <summary>Tokens of service accounts: shown once, taken where an issuer's token is, and refused as soon as they are revoked.</summary>
+/// <summary>
+/// Tests service account tokens: they are shown once, accepted wherever an identity provider's token is, and rejected as soon as they are
+/// revoked.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class AccountTokenTests(ApiFixture fixture)
 {
@@ -89,7 +92,7 @@ public sealed class AccountTokenTests(ApiFixture fixture)
         using var events = await EventReader.Open(tenant.Host, session, account.Token);
         (await events.Next()).ShouldNotBeNull();
 
-        // What the other host stores.
+        // Simulate a revocation stored by another server.
         await tenant.Host.Execute($$"""
             UPDATE accounts SET account = jsonb_set(account, '{tokens,0,revoked_at}', '"2026-01-01T00:00:00.000Z"') WHERE tenant_id = '{{tenant.Name}}';
             UPDATE account_registries SET revision = revision + 1 WHERE tenant_id = '{{tenant.Name}}'
@@ -127,7 +130,7 @@ public sealed class AccountTokenTests(ApiFixture fixture)
 
         await account.Get("/api/v1/me");
 
-        // Written behind, within seconds.
+        // The last-used time is written asynchronously, within seconds.
         await poller.UntilAsync(async () =>
             (await tenant.Viewer.Get($"{Root}/ci"))["tokens"][0].GetProperty("last_used_at").ValueKind != JsonValueKind.Null);
     }

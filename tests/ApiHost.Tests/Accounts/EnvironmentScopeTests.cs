@@ -35,7 +35,7 @@ public sealed class EnvironmentScopeTests(ApiFixture fixture)
         (await FindMarkerAsync(limited, ids)).ShouldBeEmpty();
         (await CallToolsAsync(limited)).ShouldNotContain(Marker);
 
-        // The same walk finds the marker for an account that may read it.
+        // Control: the same requests find the marker for an account that can read dev.
         RoutesWithMarker.Except(["break-glass"]).Except(await FindMarkerAsync(allowed, ids)).ShouldBeEmpty();
         RoutesWithMarker.Except(await FindMarkerAsync(tenant.Operator, ids)).ShouldBeEmpty();
         (await CallToolsAsync(allowed)).ShouldContain(Marker);
@@ -56,7 +56,7 @@ public sealed class EnvironmentScopeTests(ApiFixture fixture)
 
     private static IEnumerable<string> GetFields(ApiAnswer list) => list["items"][0].EnumerateObject().Select(field => field.Name);
 
-    /// <summary>Returns the ids to try in place of a route's <c>{id}</c>.</summary>
+    /// <summary>Creates dev resources that contain the marker and returns the IDs to substitute for <c>{id}</c> in routes.</summary>
     private static async Task<string[]> PlantAsync(Tenant tenant, TestWorker worker)
     {
         var (admin, user) = (tenant.Admin, tenant.Operator);
@@ -107,7 +107,10 @@ public sealed class EnvironmentScopeTests(ApiFixture fixture)
         return answer;
     }
 
-    /// <summary>Returns the routes whose answer has the marker. A ZIP file counts as having it: every evidence bundle here is about dev.</summary>
+    /// <summary>
+    /// Returns the routes whose response contains the marker. Any ZIP response counts as a match, because every evidence bundle here
+    /// belongs to dev.
+    /// </summary>
     private async Task<HashSet<string>> FindMarkerAsync(ApiClient client, string[] ids)
     {
         var routes =

@@ -2,12 +2,14 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
 
-/// <summary>Makes service accounts and speaks as them.</summary>
+/// <summary>Helpers that create service accounts and send requests as them.</summary>
 internal static class ServiceAccounts
 {
     public const string Root = "/api/v1/accounts";
 
-    /// <summary>Makes an account with a token, owned by <c>olga</c> unless <paramref name="more"/> says another.</summary>
+    /// <summary>
+    /// Creates an account with a token and returns a client for it. The owner is <c>olga</c> unless <paramref name="more"/> overrides it.
+    /// </summary>
     public static async Task<ApiClient> Account(this Tenant tenant, string name, string kind = "account", params (string Field, object Value)[] more)
     {
         var body = new Dictionary<string, object> { ["kind"] = kind, ["owner"] = "olga" };
@@ -17,7 +19,6 @@ internal static class ServiceAccounts
         return tenant.Host.Client(await tenant.Token(name));
     }
 
-    /// <summary>Makes a token.</summary>
     public static async Task<string> Token(this Tenant tenant, string name)
     {
         var made = await tenant.Admin.Post($"{Root}/{name}/tokens", null);
@@ -25,11 +26,10 @@ internal static class ServiceAccounts
         return made["secret"].GetString()!;
     }
 
-    /// <summary>Starts a run.</summary>
     public static Task<ApiAnswer> Start(this ApiClient client, string runbook, string ticket = "INC-1", string profile = "dev-flex") =>
         client.Post("/api/v1/executions", new { ticket_id = ticket, runbook_id = runbook, environment_profile = profile });
 
-    /// <summary>The rows of the audit log about an action, the newest first.</summary>
+    /// <summary>Returns the audit log entries for an action, newest first.</summary>
     public static async Task<List<(string Actor, string Object, string Outcome, string? Detail)>> Audited(this Tenant tenant, string action) =>
     [
         .. from row in (await tenant.Auditor.Get("/api/v1/audit?limit=200"))["items"].EnumerateArray()

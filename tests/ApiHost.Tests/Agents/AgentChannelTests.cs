@@ -93,11 +93,11 @@ public sealed class AgentChannelTests(ApiFixture fixture)
         await worker.Send(TestWorker.Output(command, 1, "a"), TestWorker.Output(command, 2, "b"), TestWorker.Output(command, 3, "c"));
         long upTo = 0;
         while (upTo < 3) upTo = (await worker.Next("output.ack"))["stream_seq"]!.GetValue<long>();
-        // Sent again after a reconnect: nothing is stored twice.
+        // Resend as a worker would after a reconnect. The output must not be stored twice.
         await worker.Send(TestWorker.Output(command, 2, "b"), TestWorker.Output(command, 3, "c"));
         var repeated = await worker.Next("output.ack");
         repeated["stream_seq"]!.GetValue<long>().ShouldBe(3);
-        // Each run of a step counts from 1: which one it is about must be said.
+        // Sequence numbers restart at 1 for each step execution, so the ack must identify the execution.
         repeated["attempt"]!.GetValue<int>().ShouldBe(1);
         repeated["is_rollback"]!.GetValue<bool>().ShouldBeFalse();
         await worker.Finish(command, lastStreamSeq: 3);

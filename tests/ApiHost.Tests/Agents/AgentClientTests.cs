@@ -7,7 +7,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>What a worker's grain client can reach: its own grain, and sessions under its own name.</summary>
+/// <summary>Tests that a worker's grain client can reach only its own grain, and sessions only under its own worker ID.</summary>
 public sealed class AgentClientTests
 {
     [Fact]
@@ -31,7 +31,7 @@ public sealed class AgentClientTests
         await client.ReportFramesAsync(new SessionId(7), []);
 
         asked.ShouldBe(["IAgentPort worker-a", "IExecutionSession 7", "ReportFramesAsync as worker-a"]);
-        // All that it has: whoever adds a way decides what every worker may do.
+        // Pin the full member list: any new member extends what every worker is allowed to do.
         typeof(WorkerGrainClient)
             .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly)
             .Select(m => m.Name)

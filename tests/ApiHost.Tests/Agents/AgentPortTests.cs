@@ -221,7 +221,7 @@ public sealed class AgentPortTests(ApiFixture fixture)
         }
     }
 
-    // The same names, signed by somebody else.
+    // Creates a certificate with a valid worker's subject that is not signed by the worker CA.
     private static IssuedCertificate Foreign()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -231,7 +231,7 @@ public sealed class AgentPortTests(ApiFixture fixture)
         return new IssuedCertificate(certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
-    // Five minutes ago, which is after the CA's begin: that lies ten minutes before the host's start.
+    // The certificate expired five minutes ago. That is within the CA's validity, which starts ten minutes before the server does.
     private IssuedCertificate Expired() =>
         fixture.Host.Authority.IssueWorkerCertificate("local-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow.AddDays(-365).AddMinutes(-5));
 }

@@ -7,7 +7,7 @@ using Json.Schema;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>The schemas of the agent protocol's frames, judged by a validator that is not ours, against what the server takes.</summary>
+/// <summary>Uses a third-party validator to check that the worker protocol's frame schemas match what the server accepts.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class FrameSchemaTests(ApiFixture fixture)
 {
@@ -102,7 +102,7 @@ public sealed class FrameSchemaTests(ApiFixture fixture)
 
     private static FrameValidationError? Read(JsonObject frame) => WorkerFrameParser.ParseFrame(Encoding.UTF8.GetBytes(frame.ToJsonString())).Fault;
 
-    /// <summary>One frame of each kind that workers send, with every member that it can have.</summary>
+    /// <summary>Returns a frame of each kind that workers send, with every possible member set.</summary>
     private static IEnumerable<JsonObject> Whole() =>
     [
         Frame("session.ack", """{"accepted":false,"reason":"full"}"""),
@@ -131,7 +131,10 @@ public sealed class FrameSchemaTests(ApiFixture fixture)
         return frame;
     }
 
-    /// <summary>The frame once for each thing that its schema forbids: another kind of value, none, too little, too much, an unknown word.</summary>
+    /// <summary>
+    /// Returns a copy of the frame for each way to violate its schema: a value that has the wrong type, is missing, too small, too large or
+    /// not in the enum.
+    /// </summary>
     private static IEnumerable<(string Path, JsonObject Frame)> Wrong(JsonObject frame, JsonNode schema, JsonNode at, string path)
     {
         if (at is JsonArray { Count: > 0 } items)

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>docs/reference/agent-worker.py as it stands there, with a certificate of its own against a host that runs.</summary>
+/// <summary>Runs the unmodified docs/reference/agent-worker.py with its own certificate against a running server.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class OnePageWorkerTests(ApiFixture fixture) : IDisposable
 {
@@ -54,7 +54,7 @@ public sealed class OnePageWorkerTests(ApiFixture fixture) : IDisposable
         await tenant.Viewer.UntilEvent(id, "execution.step.started");
         await Stop();
         Start();
-        // Begun again it would not end.
+        // If the worker restarted the step, the step would not finish and this wait would time out.
         Outcomes(await tenant.Viewer.Until(id, "paused", "failed", "completed")).ShouldBe(["unknown"]);
     }
 

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>The agent channel by requests that wait, against the same host and the same hazards as the WebSocket.</summary>
+/// <summary>Tests the long-polling worker channel against the same server and failure cases as the WebSocket channel.</summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class PolledChannelTests(ApiFixture fixture)
@@ -45,7 +45,7 @@ public sealed class PolledChannelTests(ApiFixture fixture)
         await worker.Send(Accept(assignment));
         var command = await worker.Next("session.command");
         JsonObject[] frames = [TestWorker.Output(command, 1, "once"), TestWorker.Result(command, lastStreamSeq: 1)];
-        // Two answers that the worker never saw.
+        // Simulate two responses that never reach the worker.
         (await worker.Ask(worker.Since, 0, frames)).Status.ShouldBe(200);
         (await worker.Ask(worker.Since, 0, frames)).Status.ShouldBe(200);
         await worker.Send(frames);
@@ -59,7 +59,8 @@ public sealed class PolledChannelTests(ApiFixture fixture)
     {
         var tenant = fixture.NewTenant();
         await using var socket = await tenant.Worker("both-1");
-        // The WebSocket handshake completes before the worker's grain knows the channel, which would then be the later one.
+        // The WebSocket handshake completes before the worker's grain records the channel. Wait, or the WebSocket could become the newer
+        // channel.
         var poller = new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(20));
         await poller.UntilAsync(async () => (await tenant.Viewer.Get("/api/v1/workers/both-1"))["transport"].ValueKind != JsonValueKind.Null);
         var opened = await socket.Http.PostRaw("/api/v1/agent/both-1/frames", "[]");

@@ -7,7 +7,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>This orchestrator with workers of every released version, by what those sent (F04).</summary>
+/// <summary>Tests this server against frames recorded from the workers of every released version (F04).</summary>
 [Collection(ApiCollection.Name)]
 public sealed class RecordedFramesTests(ApiFixture fixture)
 {
@@ -77,7 +77,7 @@ public sealed class RecordedFramesTests(ApiFixture fixture)
 
     private static JsonObject Written(AgentFrame frame) => JsonSerializer.SerializeToNode(frame, WireJson.Options)!.AsObject();
 
-    /// <summary>A session with a gate, output and an end, as this orchestrator tells it.</summary>
+    /// <summary>If recording is enabled, saves the frames that this server sends for a session, from assignment to cancellation.</summary>
     private async Task Record()
     {
         if (RecordedFrames.Recording is not { } version) return;

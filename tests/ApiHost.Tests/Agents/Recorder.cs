@@ -2,14 +2,14 @@ using System.Reflection;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>Stands in for an interface of which a test needs a few methods.</summary>
+/// <summary>A stand-in for any interface of which a test needs only a few methods.</summary>
 #pragma warning disable CA1852 // A proxy's base must be open.
 internal class Recorder : DispatchProxy
 #pragma warning restore CA1852
 {
     private Func<MethodInfo, object?[], object?> _answer = (_, _) => null;
 
-    /// <summary>Answers each call by <paramref name="answer"/>.</summary>
+    /// <summary>Creates a proxy that handles every call with <paramref name="answer"/>.</summary>
     public static T Of<T>(Func<MethodInfo, object?[], object?> answer)
         where T : class
     {

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>Certificates that are renewed in place while host and worker run, as cert-manager does it.</summary>
+/// <summary>Tests certificates that are renewed in place while the server and worker run, as cert-manager does.</summary>
 [Trait("Tier", "Slow")]
 public sealed class RenewedCertificateTests : IAsyncLifetime
 {
@@ -59,7 +59,7 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
             ["AGENT_TLS:KEY"] = At("port.key"),
             ["AGENT_TLS:CA"] = At("ca.crt")
         });
-        // Over for a day: with it nobody gets in.
+        // This certificate expired a day ago, so the handshake fails.
         Write("worker", _authority.IssueWorkerCertificate("w-renewed", "demo", DateTimeOffset.UtcNow.AddDays(-366)));
         using var files = Files("worker", TimeProvider.System);
         await Should.ThrowAsync<HttpRequestException>(() => Register(host, files));

@@ -4,8 +4,8 @@ using Cavra.Actors.ApiHost.Tests.Support;
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
 /// <summary>
-/// What a worker sends is redacted again before it is stored: a worker that does not redact, or is not ours, puts no token into
-/// the journal.
+/// Tests that the server redacts worker output again before storing it, so that a faulty or third-party worker cannot put tokens into the
+/// journal.
 /// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class SecondRedactionTests(ApiFixture fixture)
@@ -45,7 +45,7 @@ public sealed class SecondRedactionTests(ApiFixture fixture)
 
         events.ShouldContain("one ***, two ***");
         events.ShouldContain("it said ***");
-        // What the worker masked is evidence in the event of the step's end.
+        // The worker's own redaction counts are recorded as evidence in the step's final event.
         events.ShouldContain("\"redactions\":[{\"rule\":\"value:cred-1\",\"count\":2}]");
     }
 

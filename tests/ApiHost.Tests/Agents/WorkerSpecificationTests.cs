@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
-/// <summary>What workers are told of a run's start, and what becomes of their refusals.</summary>
+/// <summary>Tests that workers receive a session's idempotency key and that their policy refusals are counted.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class WorkerSpecificationTests(ApiFixture fixture)
 {
@@ -37,7 +37,7 @@ public sealed class WorkerSpecificationTests(ApiFixture fixture)
 
         await tenant.Viewer.UntilEvent(session, "session.assignment_failed");
 
-        // A scrape within the same moment gets the answer of the one before.
+        // Scrapes are cached briefly, so poll until the value changes.
         var poller = new Poller(TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(100));
         await poller.UntilAsync(async () => await Violations() != before);
         (await Violations()).ShouldBe(before + 1);

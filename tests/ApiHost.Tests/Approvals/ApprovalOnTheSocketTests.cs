@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Approvals;
 
-/// <summary>Spec section 10: an approval's state is on the WebSocket within two seconds.</summary>
+/// <summary>Tests that an approval's state reaches the WebSocket within two seconds (specification section 10).</summary>
 [Collection(ApiCollection.Name)]
 public sealed class ApprovalOnTheSocketTests(ApiFixture fixture)
 {

@@ -4,7 +4,8 @@ using Cavra.Actors.Installation.Keys;
 namespace Cavra.Actors.ApiHost.Tests.Approvals;
 
 /// <summary>
-/// The requester cannot approve by any endpoint, service account or replayed token; and no approval without identity, quorum or context.
+/// Tests that a requester cannot approve through any endpoint, service account or replayed token, and that an approval requires identity,
+/// quorum and context.
 /// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class SelfApprovalTests(ApiFixture fixture)
@@ -22,17 +23,17 @@ public sealed class SelfApprovalTests(ApiFixture fixture)
         await tenant.Viewer.Until(id, "waiting_for_approval");
         var vote = new { step_number = 1, approved = true };
 
-        // A second token of the same person, with every role there is.
+        // A second token of the same user, with every role.
         (await tenant.As("otto", "operator", "approver", "admin", "auditor", "sre").Post($"{Path}/{id}/approve", vote)).ShouldBeProblem(
             403,
             "self_approval"
         );
-        // Service accounts of the same person.
+        // A service account owned by the same user.
         (await Owned(tenant, "svc-otto", "otto").Post($"{Path}/{id}/approve", vote)).ShouldBeProblem(403, "self_approval");
-        // The token that started it does not approve; neither does any command that it may use.
+        // The token that started the session cannot approve, directly or through another command.
         (await tenant.Operator.Post($"{Path}/{id}/approve", vote)).ShouldBeProblem(403, "forbidden");
         (await tenant.Operator.Post($"{Path}/{id}/directive", new { directive = "resume", reason = "r" })).ShouldBeProblem(409, "not_paused");
-        // Somebody else's decision cannot be sent again by the requester: the key is the tenant's, the right is the caller's.
+        // The requester cannot replay another user's vote. Idempotency keys are scoped to the tenant, but the caller is always authorized.
         var key = ("Idempotency-Key", "vote-1");
         (
             await tenant.Approver.Post(
@@ -48,7 +49,7 @@ public sealed class SelfApprovalTests(ApiFixture fixture)
         ).ShouldBeProblem(403, "role_not_held");
         (await tenant.Operator.Post($"{Path}/{id}/approve", vote, key)).ShouldBeProblem(403, "forbidden");
 
-        // A pause and a resume, or a retry, ask again; they approve nothing.
+        // Pausing and resuming, like retrying, requests approval again instead of granting it.
         (await tenant.Operator.Post($"{Path}/{id}/pause", new { reason = "r" })).Status.ShouldBe(200);
         (await tenant.Operator.Post($"{Path}/{id}/directive", new { directive = "resume", reason = "r" }))["state"]
             .GetString()
@@ -104,7 +105,7 @@ public sealed class SelfApprovalTests(ApiFixture fixture)
         );
         await using var worker = await tenant.Worker();
 
-        // Without a quorum that somebody could meet, it does not even start.
+        // The session does not start if the known users cannot meet the quorum.
         await tenant.Operator.Get(Path);
         (
             await tenant.Operator.Post(
@@ -122,13 +123,13 @@ public sealed class SelfApprovalTests(ApiFixture fixture)
         var waiting = await tenant.Viewer.Until(id, "waiting_for_approval");
         var address = $"{Path}/{id}/approve";
 
-        // Identity: no token, no approver, a role that is only claimed.
+        // Identity: reject a missing token, a user who is not an approver, and a role that the user does not hold.
         (await fixture.Host.Client(null).Post(address, new { step_number = 1, approved = true })).ShouldBeProblem(401, "unauthorized");
         (await tenant.Admin.Post(address, new { step_number = 1, approved = true })).ShouldBeProblem(403, "forbidden");
         (await tenant.Approver.Post(address, new { step_number = 1, approved = true, approver_role = "dba" })).ShouldBeProblem(403, "role_not_held");
         (await tenant.Approver.Post(address, new { step_number = 1, approved = true, approver = "boss" })).ShouldName("approver");
 
-        // Context: a step and a word, and what was seen if it is named.
+        // Context: the step and the decision are required. The digest and approval ID must match if given.
         (await tenant.Approver.Post(address, new { approved = true })).ShouldName("step_number");
         (await tenant.Approver.Post(address, new { step_number = 1 })).ShouldName("approved");
         (
@@ -154,7 +155,7 @@ public sealed class SelfApprovalTests(ApiFixture fixture)
             )
         ).Status.ShouldBe(409);
 
-        // Quorum: one of two leaves it open, also twice.
+        // Quorum: one of two votes leaves the approval open, even if it is repeated.
         var approval = waiting.GetProperty("approvals")[0];
         (
             await tenant.Approver.Post(

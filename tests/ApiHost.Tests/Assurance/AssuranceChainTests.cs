@@ -2,7 +2,7 @@ using static Cavra.Actors.ApiHost.Tests.Assurance.AssuranceHost;
 
 namespace Cavra.Actors.ApiHost.Tests.Assurance;
 
-/// <summary>The chain of contract assurance, part B, from a notification to the worker's health, against a real receiver.</summary>
+/// <summary>Tests part B of the assurance contract against a real HTTP receiver, from notification delivery to worker health.</summary>
 public sealed class AssuranceChainTests(AssuranceHost host) : IClassFixture<AssuranceHost>
 {
     private const string Recovery = "go-backend-rollback-drill-connector-recovery";

@@ -30,7 +30,9 @@ public sealed class AssuranceErrorTests(AssuranceHost host) : IClassFixture<Assu
 
     public static TheoryData<string> Paths { get; } = [.. Examples.Keys];
 
-    /// <summary>Bodies made by changing a good one: 10,000 a call with CAVRA_NIGHTLY=1. The seed is in the message.</summary>
+    /// <summary>
+    /// Sends mutations of a valid body: 10,000 per endpoint with <c>CAVRA_NIGHTLY=1</c>. The failure message includes the seed.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Paths))]
     public async Task GeneratedBody_IsAnswered2xxOr4xx(string path)
@@ -155,7 +157,7 @@ public sealed class AssuranceErrorTests(AssuranceHost host) : IClassFixture<Assu
     }
 }
 
-/// <summary>Without a connector nothing can be delivered, and nothing is kept.</summary>
+/// <summary>Tests that nothing is delivered or stored when no notification provider is configured.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class NoConnectorTests(ApiFixture fixture)
 {

@@ -3,7 +3,9 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Assurance;
 
-/// <summary>A host with two providers, a webhook and Slack, that talk to a receiver of the test. Each test takes a tenant of its own.</summary>
+/// <summary>
+/// A server with two notification providers, a webhook and Slack, that both send to a stand-in receiver. Each test uses its own tenant.
+/// </summary>
 public sealed class AssuranceHost : IAsyncLifetime
 {
     public const string Drills = "/runtime/go-pilot/rollback-drill-notifications";
@@ -40,7 +42,7 @@ public sealed class AssuranceHost : IAsyncLifetime
     internal AssuranceTenant NewTenant() => new(Host, $"assurance{Interlocked.Increment(ref _tenants)}");
 }
 
-/// <summary>A tenant's calls.</summary>
+/// <summary>Sends assurance requests as an operator of one tenant and asserts that they succeed.</summary>
 internal sealed class AssuranceTenant(TestHost host, string name)
 {
     public string Name => name;
@@ -55,7 +57,7 @@ internal sealed class AssuranceTenant(TestHost host, string name)
         return answer.Json;
     }
 
-    /// <summary>Stores a drill schedule that has no date, so that its drill is due.</summary>
+    /// <summary>Stores a drill schedule without a date, so that its drill is due.</summary>
     public async Task<string> Schedule(string id)
     {
         (await Operator.Put($"{AssuranceHost.Drills}/schedules/{id}", new { })).Status.ShouldBe(200);

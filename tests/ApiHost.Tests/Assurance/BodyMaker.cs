@@ -2,7 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.ApiHost.Tests.Assurance;
 
-/// <summary>Makes bodies from a good one: members lost, doubled, of another type or size, and now and then text that is no JSON.</summary>
+/// <summary>
+/// Mutates a valid JSON body by changing the type or size of values and adding members. It occasionally truncates the text so that it is
+/// invalid JSON.
+/// </summary>
 internal sealed class BodyMaker(Random random)
 {
     private static readonly string[] Odd =
@@ -45,7 +48,7 @@ internal sealed class BodyMaker(Random random)
 
     private string Change(string text)
     {
-        // By place in the text, so that members within members change too.
+        // Pick by position in the text so that nested members are mutated too.
         var colons = Enumerable.Range(0, text.Length).Where(i => text[i] == ':' && text[i - 1] == '"').ToArray();
         if (colons.Length == 0) return text;
         var start = colons[random.Next(colons.Length)] + 1;

@@ -14,7 +14,7 @@ public sealed class HandoffTests(ApiFixture fixture)
     public async Task Handoff_RunsItsCheckAsASession_AndIsReadyWhenItCompletes(string mode, int differences)
     {
         var tenant = fixture.NewTenant();
-        // Sessions then run inside the host, which executes nothing here.
+        // With this flag off, sessions run in the server process, which executes no commands in these tests.
         (
             await tenant.Admin.Put(
                 "/api/v1/feature-flags/worker_orchestration.enabled",
@@ -71,7 +71,7 @@ public sealed class HandoffTests(ApiFixture fixture)
         var check = await Ran(tenant, id);
         await tenant.Operator.Post($"/api/v1/executions/{check.GetProperty("last_session_id").GetInt64()}/cancel", new { reason = "test" });
 
-        // Nobody looks at the handoff.
+        // The evidence must appear without any request for the handoff.
         var row = await Evidence(tenant, id);
         (row.GetProperty("handoff_status").GetString(), row.GetProperty("blocked_count").GetInt32()).ShouldBe(("blocked", 1));
     }

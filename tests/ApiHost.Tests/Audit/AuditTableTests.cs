@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Audit;
 
-/// <summary>The audit log as auditors ask for it: filtered, and as a table.</summary>
+/// <summary>Tests audit log filtering and CSV export.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class AuditTableTests(ApiFixture fixture)
 {

@@ -71,10 +71,10 @@ public sealed class BreakGlassTests(ApiFixture fixture)
             (await tenant.Auditor.Post($"{Path}/{id}/review", new { notes = "seen" }, Key("review"))).Status.ShouldBeGreaterThanOrEqualTo(500);
         var reviewed = await tenant.Auditor.Post($"{Path}/{id}/review", new { notes = "seen" }, Key("review"));
         (reviewed.Status, reviewed["state"].GetString()).ShouldBe((200, "reviewed"));
-        // The marks are there now: the next repeats are told what was answered then.
+        // The idempotency records now exist, so further retries replay the stored responses.
         (await tenant.Auditor.Post($"{Path}/{id}/review", new { notes = "seen" }, Key("review"))).Headers["Idempotent-Replayed"].ShouldBe("true");
         (await tenant.Admin.Post(Path, body, Key("ask")))["state"].GetString().ShouldBe("requested");
-        // Another request is another one.
+        // A different key creates a new grant.
         (await tenant.Admin.Post(Path, body, Key("again")))["break_glass_id"].GetString().ShouldNotBe(id);
     }
 
@@ -101,7 +101,7 @@ public sealed class BreakGlassTests(ApiFixture fixture)
         (await tenant.As("otto", "operator", "admin").Post($"/api/v1/executions/{id}/approve", vote)).ShouldBeProblem(403, "self_approval");
         (await tenant.Admin.Post($"/api/v1/executions/{other}/approve", vote)).ShouldBeProblem(403, "forbidden");
         (await tenant.Admin.Get("/api/v1/approvals"))["items"].EnumerateArray().Count(i => i.GetProperty("eligible").GetBoolean()).ShouldBe(1);
-        // An approver who is an admin as well counts as an approver, unless the role is named.
+        // A user who is both approver and admin votes as an approver, unless the request names the role.
         (await tenant.As("both", "approver", "admin").Post($"/api/v1/executions/{id}/approve", vote))["state"]
             .GetString()
             .ShouldBe("waiting_for_approval");
@@ -129,7 +129,7 @@ public sealed class BreakGlassTests(ApiFixture fixture)
         (await RunTable.Of(tenant)).ShouldContain(r =>
             r.Contains($"both (approver); ada (admin) under break-glass {glass}, in place of 2 of approver", StringComparison.Ordinal));
 
-        // Reviewed, it is over.
+        // The review ends the grant.
         await tenant.Auditor.Post($"{Path}/{glass}/review", new { notes = "seen" });
         (await tenant.Admin.Post($"/api/v1/executions/{other}/approve", vote)).ShouldBeProblem(403, "forbidden");
     }

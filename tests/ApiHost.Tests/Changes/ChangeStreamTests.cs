@@ -4,7 +4,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Changes;
 
-/// <summary>Readers hear what changed in their tenant, also when hints are lost or they were away.</summary>
+/// <summary>Tests that clients receive their tenant's changes, even if a notification is lost or the client was disconnected.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class ChangeStreamTests(ApiFixture fixture)
 {
@@ -30,7 +30,7 @@ public sealed class ChangeStreamTests(ApiFixture fixture)
         (await theirs.Until("runbook rb-harmless")).ShouldNotContain($"run {run}");
     }
 
-    // As if the hint had been lost, or the silo that had it had died: the row is there, and nobody said so.
+    // Inserts the row without a notification, as if the notification had been lost or its silo had died.
     [Fact]
     public async Task LostHint_IsMadeUpFromTheDatabase_AndToldOnce()
     {
@@ -106,7 +106,7 @@ public sealed class ChangeStreamTests(ApiFixture fixture)
 
         while (await watcher.Next() is not null)
         {
-            // What changed before is told first.
+            // Drain the changes that were sent before the stream closed.
         }
     }
 

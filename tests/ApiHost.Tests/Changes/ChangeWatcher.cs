@@ -10,7 +10,6 @@ internal sealed class ChangeWatcher : IDisposable
 
     private ChangeWatcher(HttpResponseMessage answer, Stream body) => (_answer, _lines) = (answer, new(body));
 
-    /// <summary>The id of the last event.</summary>
     public string LastId { get; private set; } = "";
 
     public static async Task<ChangeWatcher> Open(ApiClient client, string? after = null)
@@ -23,7 +22,9 @@ internal sealed class ChangeWatcher : IDisposable
         return new(answer, await answer.Content.ReadAsStreamAsync());
     }
 
-    /// <summary>The next event: whether all has to be asked for again, and what changed; null when the host has closed.</summary>
+    /// <summary>
+    /// Reads the next event: its changes and whether the client must reload everything. Returns null if the server closed the stream.
+    /// </summary>
     public async Task<(bool Reset, List<string> Changes)?> Next()
     {
         while (await _lines.ReadLineAsync().WaitAsync(TestHost.Patience) is { } line)
@@ -37,7 +38,7 @@ internal sealed class ChangeWatcher : IDisposable
         return null;
     }
 
-    /// <summary>Reads until something changed; all that it was told on the way.</summary>
+    /// <summary>Reads until the given change arrives and returns all changes read.</summary>
     public Task<List<string>> Until(string change) => UntilAll([change]);
 
     /// <summary>Reads until all of the changes have arrived, in any order, and returns everything that it read.</summary>

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.ApiHost.Tests.Changes;
 
-/// <summary>How an API host chooses and replaces its subscriptions.</summary>
+/// <summary>Tests how an API server selects and replaces its subscriptions.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class SubscriptionTests(ApiFixture fixture)
 {

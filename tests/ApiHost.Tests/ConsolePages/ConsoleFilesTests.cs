@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.ConsolePages;
 
-/// <summary>The console's files and pages, as a browser asks for them.</summary>
+/// <summary>Tests how the console's pages and static files are served.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class ConsoleFilesTests(ApiFixture fixture)
 {

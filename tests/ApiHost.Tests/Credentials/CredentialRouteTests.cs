@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
-/// <summary>docs/guides/credentials.md: metadata in, metadata out; a value goes in and never comes back.</summary>
+/// <summary>Tests that credential metadata can be read but values are write-only. See docs/guides/credentials.md.</summary>
 [Collection(ApiCollection.Name)]
 public class CredentialRouteTests(ApiFixture fixture)
 {
@@ -84,7 +84,7 @@ public class CredentialRouteTests(ApiFixture fixture)
         (await fixture.Host.Read($"SELECT count(*)::text FROM sealed_values WHERE tenant_id = '{tenant.Name}'")).ShouldBe("0");
     }
 
-    /// <summary>A host of an earlier release in the same cluster knows one environment for each name.</summary>
+    /// <summary>A server of an earlier release in the same cluster supports only one environment per credential name.</summary>
     [Fact]
     public async Task FirstValue_MovedByAHostOfAnEarlierRelease_CountsOnce_AndIsRemovedForGood()
     {

@@ -5,7 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
-/// <summary>What earlier releases kept in a data directory (<c>tests/Stored</c>) is every host's after the first start.</summary>
+/// <summary>
+/// Tests that secrets stored in a data directory by earlier releases (<c>tests/Stored</c>) are available to every server after the first
+/// start.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class FormerSecretsTests : IDisposable
 {
@@ -52,7 +55,7 @@ public sealed class FormerSecretsTests : IDisposable
         (await reader.ReadToEndAsync()).ShouldContain("credentials_differ");
     }
 
-    // A test host removes the folder around its data directory.
+    // Use a separate parent folder, because a test server deletes the parent of its data directory.
     private string Data(string host) => Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, host)).FullName, "data");
 
     private static async Task<string> Open(TestHost host)

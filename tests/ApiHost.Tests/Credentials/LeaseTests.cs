@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
-/// <summary>Who gets a value, when, how often, and what the ledger then says.</summary>
+/// <summary>Tests which worker can lease a credential, when and how often, and what the lease ledger records.</summary>
 [Collection(ApiCollection.Name)]
 public class LeaseTests(ApiFixture fixture)
 {
@@ -206,7 +206,7 @@ public class LeaseTests(ApiFixture fixture)
         (await worker.Http.PostRaw($"/api/v1/agent/{worker.Id}/credentials/notes", body)).ShouldBeProblem(400, "validation_failed");
     }
 
-    // The keeper looks by itself every few seconds; here it looks until the lease's second is over.
+    // The cleanup service normally runs every few seconds. Run it repeatedly here until the lease reaches the state.
     private async Task Look(Given given, string state)
     {
         var keeper = fixture.Host.Api.Services.GetRequiredService<LeaseCleanupService>();
@@ -218,7 +218,7 @@ public class LeaseTests(ApiFixture fixture)
         }, $"the lease to be {state}");
     }
 
-    /// <summary>A session whose first step was sent to its worker.</summary>
+    /// <summary>A session whose first step has been dispatched to its worker.</summary>
     private sealed class Given : IAsyncDisposable
     {
         public required Tenant Tenant { get; init; }

@@ -12,7 +12,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
-/// <summary>Two hosts of earlier releases, each with an evidence key and a worker CA of its own (<c>tests/Stored</c>), in one installation.</summary>
+/// <summary>
+/// Tests an installation of two servers from earlier releases, each with its own evidence key and worker CA (<c>tests/Stored</c>).
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class SharedKeysTests : IDisposable
 {
@@ -60,12 +62,12 @@ public sealed class SharedKeysTests : IDisposable
             }
         }
 
-        // New ones trust both ports.
+        // Newly enrolled workers trust both servers.
         second.Authority.CertificatePem.ShouldBe(own.CertificatePem);
         (await File.ReadAllTextAsync(second.Data.WorkerCaCertificateFile)).ShouldBe(other.CertificatePem + own.CertificatePem);
     }
 
-    /// <summary>After a year, or when the CA was lost with its key, a local worker would be locked out.</summary>
+    /// <summary>Without renewal, a local worker would be locked out after a year, or after the CA and its key were lost.</summary>
     [Theory]
     [InlineData(-360, true)]
     [InlineData(0, false)]
@@ -91,7 +93,7 @@ public sealed class SharedKeysTests : IDisposable
 
     private async Task<TestHost> Start(string name, int release, TestHost? first = null)
     {
-        // A test host removes the folder around its data directory.
+        // Use a separate parent folder, because a test server deletes the parent of its data directory.
         var data = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, name)).FullName, "data");
         StoredFormats.CopyData(StoredFormats.WithKeyFiles[release], data);
         if (first is not null) File.Copy(first.Data.InstallationKeyPath, Path.Combine(data, "keys", "installation.key"));

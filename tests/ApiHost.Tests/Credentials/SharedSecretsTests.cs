@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
-/// <summary>Hosts of one installation, each with a data directory of its own (docs/guides/cluster.md).</summary>
+/// <summary>Tests secrets shared by the servers of one installation, each with its own data directory. See docs/guides/cluster.md.</summary>
 [Trait("Tier", "Slow")]
 public sealed class SharedSecretsTests : IDisposable
 {
@@ -27,7 +27,7 @@ public sealed class SharedSecretsTests : IDisposable
         await Put(there, "cred-a");
         await there.Runbook("rb-secret", "  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [cred-a]\n");
         await using var worker = await here.Worker();
-        // Each tenant's plans are made at one of the hosts: at both, with so many.
+        // Each tenant's plans are built on one server. Eight tenants should cover both servers.
         foreach (var tenant in Enumerable.Range(1, 8).Select(n => new Tenant(first, $"other-{n}")))
         {
             await tenant.Runbook("rb-secret", "  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [cred-a]\n");

@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Demo;
 
-/// <summary>A history that never was reads like a real one, is the same each time, and can be taken away.</summary>
+/// <summary>Tests that the sample history is realistic, deterministic and removable.</summary>
 [Trait("Tier", "Slow")]
 public sealed class MadeUpHistoryTests
 {

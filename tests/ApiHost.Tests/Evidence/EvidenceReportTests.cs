@@ -5,7 +5,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.ApiHost.Tests.Evidence;
 
-/// <summary>What an auditor takes away of a whole time: a report to read, and the bundles.</summary>
+/// <summary>Tests the evidence report and the bundle archive for a time range.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class EvidenceReportTests(ApiFixture fixture)
 {

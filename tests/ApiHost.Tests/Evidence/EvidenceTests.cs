@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.ApiHost.Tests.Evidence;
 
-/// <summary>Evidence as it comes over the wire from a host with a real database (contract details, "Evidence zip").</summary>
+/// <summary>Tests evidence bundles downloaded from a server with a real database. See "Evidence zip" in the contract details.</summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class EvidenceTests(ApiFixture fixture)
@@ -120,7 +120,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         AnchorLine.Parse(line)!.Heads.ShouldHaveSingleItem().Session.Value.ShouldBe(id);
     }
 
-    /// <summary>Whoever owns the database, and even makes the host sign what it then finds, cannot change the anchor file.</summary>
+    /// <summary>A database owner can alter the history and even have the server sign the result, but cannot change the anchor file.</summary>
     [Theory]
     [InlineData(
         "DELETE FROM execution_events WHERE session_id = {0} AND event_id > 3; UPDATE execution_sessions s SET last_event_seq = 3, head_hash = (SELECT hash FROM execution_events e WHERE e.session_id = s.session_id AND event_id = 3) WHERE session_id = {0}",
@@ -168,7 +168,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
             Heads(first, id).ShouldBe(0);
             await first.Api.DisposeAsync();
 
-            // A second host has the first one's database and an anchor file of its own with nothing in it, as after a crash.
+            // Simulate a crash: the second server has the first one's database and an empty anchor file.
             var second = await TestHost.Start(new() { ["EVIDENCE:CHECKPOINT"] = "100ms" }, _ => connection);
             using var written = new FileSystemWatcher(second.Data.AnchorsDirectory) { NotifyFilter = NotifyFilters.Size, EnableRaisingEvents = true };
             var grown = new TaskCompletionSource();

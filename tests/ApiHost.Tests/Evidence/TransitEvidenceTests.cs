@@ -13,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Evidence;
 
-/// <summary>A server that signs evidence with real Vault's transit engine (docs/guides/vault.md).</summary>
+/// <summary>Tests evidence signing with the transit engine of a real Vault server. See docs/guides/vault.md.</summary>
 [Trait("Tier", "Slow")]
 public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVault>, IDisposable
 {
@@ -152,7 +152,7 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
         VaultAccessor = accessor,
     };
 
-    /// <summary>Verifies as the CLI does, with the files in the data directory. Returns the id of the signing key.</summary>
+    /// <summary>Verifies the bundle as the CLI does, using the files in the data directory. Returns the ID of the signing key.</summary>
     private static string? VerifyOffline(TestHost host, byte[] bundle)
     {
         var keys = EvidencePublicKey.ParseAllFromPem(File.ReadAllText(host.Data.EvidencePublicKeysFile));

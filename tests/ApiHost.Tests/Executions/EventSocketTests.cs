@@ -226,7 +226,7 @@ public sealed class EventSocketTests(ApiFixture fixture)
         using var reader = await EventReader.Open(fixture.Host, id, token);
         while (await reader.Next() is not null)
         {
-            // The session's first events, then the close.
+            // Drain the session's first events until the socket closes.
         }
 
         reader.CloseCode.ShouldBe(4401);
@@ -240,11 +240,11 @@ public sealed class EventSocketTests(ApiFixture fixture)
         await reader.Socket.SendAsync(new byte[4096], WebSocketMessageType.Text, true, CancellationToken.None);
         await reader.Socket.SendAsync(Encoding.ASCII.GetBytes("hello"), WebSocketMessageType.Text, true, CancellationToken.None);
         (await reader.Next())!.Value.GetProperty("event_id").GetInt64().ShouldBe(1);
-        // In fragments: what counts is the message.
+        // The limit applies to the whole message, not to each fragment.
         for (var i = 0; i < 5; i++) await reader.Socket.SendAsync(new byte[1000], WebSocketMessageType.Binary, i == 4, CancellationToken.None);
         while (await reader.Next() is not null)
         {
-            // What was on its way.
+            // Drain the events that were already in flight.
         }
 
         reader.CloseCode.ShouldBe(1009);

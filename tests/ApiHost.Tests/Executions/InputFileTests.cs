@@ -4,7 +4,9 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>A file as an input: stored, named in plan and approval by its digest, handed to the worker that has the session.</summary>
+/// <summary>
+/// Tests input files: they are stored, identified by digest in the plan and approval, and served only to the session's worker.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class InputFileTests(ApiFixture fixture)
 {
@@ -22,7 +24,7 @@ public sealed class InputFileTests(ApiFixture fixture)
         var stored = await Send(tenant, "nginx prod.conf", Encoding.UTF8.GetBytes("worker_processes 2;"));
         stored.Status.ShouldBe(201, stored.Text);
 
-        // Somebody who can decide is known once he has called.
+        // An approver becomes known to the server after their first request.
         await tenant.Approver.Get("/api/v1/approvals");
         var started = await tenant.Operator.Post(
             Path,
@@ -76,7 +78,7 @@ public sealed class InputFileTests(ApiFixture fixture)
         }
     }
 
-    /// <summary>The first approval in the inbox; it comes a moment after its session has begun to wait.</summary>
+    /// <summary>Waits for the first approval in the inbox, which appears shortly after its session starts waiting.</summary>
     private static async Task<JsonElement> Asked(Tenant tenant)
     {
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(50));

@@ -7,7 +7,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>Files that a step keeps: brought by its worker alone, and read by those who may see the run's output.</summary>
+/// <summary>
+/// Tests step artifacts: only the step's worker can upload them, and users who can read the session's output can download them.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class KeptFileTests(ApiFixture fixture)
 {

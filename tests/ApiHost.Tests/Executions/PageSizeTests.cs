@@ -2,7 +2,9 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>The console asks for its lists every few seconds: they stay small, however many hosts the runs have.</summary>
+/// <summary>
+/// The console polls its lists every few seconds, so list responses must stay small regardless of how many hosts the sessions have.
+/// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class PageSizeTests(ApiFixture fixture)
@@ -24,7 +26,7 @@ public sealed class PageSizeTests(ApiFixture fixture)
         var item = page["items"][0];
         item.GetProperty("steps").GetArrayLength().ShouldBe(0);
         item.GetProperty("progress").GetRawText().ShouldBe("""{"steps":20,"done":0,"parts":[{"state":"pending","count":20}]}""");
-        // What the released answer has stays in it.
+        // For backward compatibility, the default response still includes the steps.
         var whole = await tenant.Viewer.Get("/api/v1/executions?limit=1");
         whole["items"][0].GetProperty("steps").GetArrayLength().ShouldBe(20);
     }

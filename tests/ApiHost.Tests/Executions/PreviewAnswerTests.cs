@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>What clients read in a preview, member by member.</summary>
+/// <summary>Pins every field of the preview response that clients read.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class PreviewAnswerTests(ApiFixture fixture)
 {
@@ -65,7 +65,7 @@ public sealed class PreviewAnswerTests(ApiFixture fixture)
         GeneratedDocument.Difference("tests/ApiHost.Tests/Executions/preview.json", Sorted(JsonNode.Parse(preview.Text)!)).ShouldBeNull();
     }
 
-    /// <summary>Members in the order of their names: clients find them by name.</summary>
+    /// <summary>Formats the JSON with sorted properties, because clients do not depend on property order.</summary>
     private static string Sorted(JsonNode answer) => Order(answer)!.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n";
 
     private static JsonNode? Order(JsonNode? node) => node switch

@@ -40,7 +40,7 @@ public sealed class ReadTests(ApiFixture fixture)
         (await Ids(tenant, "until=2100-01-01T00:00:00Z")).Count.ShouldBe(5);
         (await Ids(tenant, "runbook_id=rb-none")).ShouldBeEmpty();
         (await Ids(tenant, "text=inc-3")).ShouldBe([ids[3]]);
-        // Signs that stand for anything in a pattern are text here.
+        // SQL wildcard characters are matched literally.
         (await Ids(tenant, "text=INC_3")).ShouldBeEmpty();
         (await Ids(tenant, "text=%25")).ShouldBeEmpty();
         (await Ids(tenant, "source=schedule")).ShouldBeEmpty();

@@ -3,7 +3,9 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>Policy will be tried on past runs: each keeps what rules may ask about, as it was when it was planned.</summary>
+/// <summary>
+/// Tests that each session stores the facts that policy rules can query, as of planning time. Policy trials on past sessions need them.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class RunFactsTests(ApiFixture fixture)
 {
@@ -35,7 +37,7 @@ public sealed class RunFactsTests(ApiFixture fixture)
         await using var bundle = new ZipArchive(new MemoryStream(evidence));
         using var session = await JsonDocument.ParseAsync(await bundle.GetEntry("session.json")!.OpenAsync());
         session.RootElement.GetProperty("facts").GetRawText().ShouldBe(Facts);
-        // Of all runs at once, without their grains.
+        // The facts of all sessions can be queried with SQL, without activating their grains.
         (await tenant.Host.Read($"""
             SELECT string_agg(payload #>> '{"{facts,hosts,0,labels,team}"}', ' ') FROM execution_events
             WHERE event_id = 1 AND tenant_id = '{tenant.Name}'

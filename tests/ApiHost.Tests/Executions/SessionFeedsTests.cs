@@ -8,7 +8,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>These feeds are not started, so they never compare with the table: an event that arrives was published by the run.</summary>
+/// <summary>
+/// The feed service is not started in these tests, so it never polls the database. Any event that arrives was published by the session.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class SessionFeedsTests(ApiFixture fixture)
 {
@@ -41,7 +43,7 @@ public sealed class SessionFeedsTests(ApiFixture fixture)
         await feeds.StopAsync(CancellationToken.None);
     }
 
-    // Without an answer the session waits for half a minute, and the host logs an error for a page that somebody closed.
+    // Without a response, the session would wait 30 seconds and the server would log an error just because a user closed a page.
     [Fact]
     public async Task News_ThatWasOnItsWayWhenTheLastReaderLeft_IsStillAnswered()
     {
@@ -50,7 +52,7 @@ public sealed class SessionFeedsTests(ApiFixture fixture)
         await tenant.HarmlessRunbook();
         var follower = await JoinAndLeave(feeds, await StartRunAsync(tenant));
 
-        // Orleans keeps nothing alive that it calls. On another stack, which has no trace of the reader.
+        // Orleans holds observers only weakly. Yield so that the collection runs on a stack with no reference to the reader.
         await Task.Yield();
         GC.Collect();
 

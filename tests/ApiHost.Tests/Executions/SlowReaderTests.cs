@@ -23,13 +23,13 @@ public sealed class SlowReaderTests(ApiFixture fixture)
         await worker.Start(command);
         using var slow = await SmallWindow(id, tenant.Viewer.Token);
         using var fast = await EventReader.Open(fixture.Host, id, tenant.Viewer.Token);
-        // Live before the flood: what comes then is what a slow reader is too slow for.
+        // Make sure that the slow client is receiving live events before the flood starts.
         (await ReadMessage(slow)).ShouldNotBeNull();
         var data = new string('x', size);
         var flood = Stopwatch.StartNew();
         var sent = 0;
         long seen = 0;
-        // Far enough behind, and for long enough; the fast one keeps pace all the while.
+        // Send until the slow client exceeds both the backlog and time limits. The fast client keeps up throughout.
         while (sent < outputs || flood.Elapsed < EventSocketConnection.SlowClientTimeout + TimeSpan.FromSeconds(1))
         {
             await worker.Send(TestWorker.Output(command, ++sent, sent <= outputs ? data : "."));
@@ -61,7 +61,7 @@ public sealed class SlowReaderTests(ApiFixture fixture)
         resumed.CloseCode.ShouldBe(1000);
     }
 
-    // A receive buffer of a few KiB, so that the host's sends soon wait.
+    // Uses a 4 KiB receive buffer so that the server's sends block quickly.
     private async Task<WebSocket> SmallWindow(long id, string token)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 };

@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>What a runbook says of a step is seen before the start, by approvers, in the run and in its evidence.</summary>
+/// <summary>Tests that a step's descriptive fields appear in the preview, the approval, the session and its evidence.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class StepFieldTests(ApiFixture fixture)
 {
@@ -23,7 +23,7 @@ public sealed class StepFieldTests(ApiFixture fixture)
     {
         var tenant = fixture.NewTenant();
         await tenant.Runbook("rb-told", Steps, "inputs: [{name: volume, default: /srv}]\n");
-        // A quorum needs somebody.
+        // The quorum needs at least one known approver.
         await tenant.Approver.Get(Path);
         await using var worker = await tenant.Worker();
         string[] told = ["description: Is /srv really full?", "expect: output matching %"];

@@ -29,7 +29,7 @@ public sealed class HealthTests(ApiFixture fixture)
     public async Task HostThatListensButHasNotSaidWhere_IsNotReady()
     {
         var folder = Directory.CreateTempSubdirectory("cavra-start-").FullName;
-        // Sample runbooks are read once the ports are open: a pipe that nobody writes holds the start there.
+        // Sample runbooks are read after the ports open, so a named pipe with no writer blocks startup at that point.
         var pipe = Path.Combine(folder, "rb-held.yaml");
         using (var made = Process.Start("mkfifo", pipe)) await made.WaitForExitAsync();
         var port = FreePort();
@@ -57,7 +57,7 @@ public sealed class HealthTests(ApiFixture fixture)
         (await anybody.Get("/readyz"))["checks"].GetProperty("policy").GetString().ShouldBe("ok");
         await File.WriteAllTextAsync(file, good + "rulez: 1\n");
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero);
-        // The file is looked at once a second.
+        // The server checks the file once per second.
         var ready = await poller.ReadUntilAsync(() => anybody.Get("/readyz"), answer => answer["checks"].GetProperty("policy").GetString() != "ok");
         ready.Status.ShouldBe(200);
         ready["checks"].GetProperty("policy").GetString().ShouldNotBeNull().ShouldContain("the latest policy is invalid");

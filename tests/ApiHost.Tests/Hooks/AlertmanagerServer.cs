@@ -8,8 +8,8 @@ using Cavra.Actors.Testing.Documents;
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
 /// <summary>
-/// A real Alertmanager with the sample of deploy/observability, on a free port of loopback and without its cluster. Only places and waits are
-/// changed.
+/// Runs a real, unclustered Alertmanager on a free loopback port. It uses the sample configuration from deploy/observability with only the
+/// URL, paths and delays changed.
 /// </summary>
 internal sealed class AlertmanagerServer : IAsyncDisposable
 {
@@ -46,7 +46,7 @@ internal sealed class AlertmanagerServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Tells it of an alert, as Prometheus does; one that has ended is resolved.</summary>
+    /// <summary>Posts an alert as Prometheus would. An alert with a past end time is resolved.</summary>
     public async Task Tell(string name, DateTimeOffset startsAt, DateTimeOffset? endsAt = null)
     {
         var alert = new { labels = new { alertname = name }, annotations = new { summary = name + " fired" }, startsAt, endsAt };

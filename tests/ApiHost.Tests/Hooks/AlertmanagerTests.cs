@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>The sample receiver of deploy/observability, with a real Alertmanager.</summary>
+/// <summary>Tests the sample receiver configuration in deploy/observability with a real Alertmanager.</summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class AlertmanagerTests(ApiFixture fixture)

@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/reference/webhooks.md, "Outcomes": alerts start runs, once and under the hook's limits.</summary>
+/// <summary>Tests that an alert starts one session, within the hook's limits. See "Outcomes" in docs/reference/webhooks.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class DeliveryTests(ApiFixture fixture)
 {
@@ -50,7 +50,7 @@ public sealed class DeliveryTests(ApiFixture fixture)
         var tenant = fixture.NewTenant();
         var hook = await HookSource.Add(tenant, await Gated(tenant));
         var session = Only(await hook.Deliver(HookSource.Alerts("firing", "a1"))).GetProperty("session_id").GetInt64();
-        // What is written after the start is lost with the host.
+        // Simulate a crash that loses everything written after the session started.
         await fixture.Host.Execute($"DELETE FROM hook_runs WHERE session_id = {session}");
         await fixture.Host.Execute($"DELETE FROM hook_deliveries WHERE tenant_id = '{tenant.Name}'");
 
@@ -193,7 +193,7 @@ public sealed class DeliveryTests(ApiFixture fixture)
         (await hook.Deliver("""{"alerts": []}""")).Status.ShouldBe(202);
     }
 
-    /// <summary>A runbook that waits for an approver, who is known.</summary>
+    /// <summary>Creates a runbook that requires approval and makes an approver known to the server.</summary>
     private static async Task<string> Gated(Tenant tenant)
     {
         await tenant.Approver.Get("/api/v1/executions");

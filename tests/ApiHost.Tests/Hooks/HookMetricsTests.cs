@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/reference/observability.md: what comes to a hook is counted by its name.</summary>
+/// <summary>Tests that deliveries and alerts are counted per hook name. See docs/reference/observability.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class HookMetricsTests(ApiFixture fixture)
 {

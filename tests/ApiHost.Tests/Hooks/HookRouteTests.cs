@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/guides/webhooks.md: admins change hooks, and everybody who may read runs reads them.</summary>
+/// <summary>Tests that admins manage hooks and that anyone who can read runs can read them. See docs/guides/webhooks.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class HookRouteTests(ApiFixture fixture)
 {

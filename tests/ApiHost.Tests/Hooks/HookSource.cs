@@ -4,14 +4,14 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>A hook of a tenant, and what delivers to it.</summary>
+/// <summary>Sends deliveries to one hook of a tenant, as an alert provider would.</summary>
 internal sealed class HookSource(Tenant tenant, string name, string path, string secret)
 {
     public string Secret { get; set; } = secret;
 
     public string Path => path;
 
-    /// <summary>Adds a hook with one rule for a runbook.</summary>
+    /// <summary>Creates a hook with one rule that starts the given runbook.</summary>
     public static async Task<HookSource> Add(
         Tenant tenant, string runbook, string kind = "alertmanager", string ticket = "INC-{{/fingerprint}}",
         string onResolved = "note", int starts = 10, int live = 20)
@@ -22,7 +22,7 @@ internal sealed class HookSource(Tenant tenant, string name, string path, string
         return new(tenant, kind, saved["hook"].GetProperty("path").GetString()!, saved["secret"].GetString()!);
     }
 
-    /// <summary>A delivery of Alertmanager.</summary>
+    /// <summary>Builds an Alertmanager payload with one alert for each fingerprint.</summary>
     public static string Alerts(string status, params IEnumerable<string> fingerprints) => JsonSerializer.Serialize(new
     {
         version = "4",
@@ -37,17 +37,17 @@ internal sealed class HookSource(Tenant tenant, string name, string path, string
         }),
     });
 
-    /// <summary>Delivers with the secret as a bearer token.</summary>
+    /// <summary>Posts the body with the secret as a bearer token.</summary>
     public Task<ApiAnswer> Deliver(string body) => Send(body, ("Authorization", "Bearer " + Secret));
 
-    /// <summary>Delivers under a signature of the time and the body.</summary>
+    /// <summary>Posts the body with a signature over the timestamp and the body.</summary>
     public Task<ApiAnswer> DeliverSigned(string body, DateTimeOffset at)
     {
         var time = at.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         return Send(body, ("X-Cavra-Timestamp", time), ("X-Cavra-Signature", "v1=" + Hmac(time + "." + body)));
     }
 
-    /// <summary>Delivers with these headers only.</summary>
+    /// <summary>Posts the body with only the given headers.</summary>
     public Task<ApiAnswer> Send(string body, params (string Name, string Value)[] headers)
     {
         var content = new ByteArrayContent(Encoding.UTF8.GetBytes(body)) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };

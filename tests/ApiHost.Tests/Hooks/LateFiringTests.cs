@@ -2,7 +2,10 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>Deliveries overtake each other: a firing that comes after its own end starts nothing, whatever the source.</summary>
+/// <summary>
+/// Deliveries can arrive out of order. For every provider, a firing notification that arrives after its own resolution must not start a
+/// session.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class LateFiringTests(ApiFixture fixture)
 {

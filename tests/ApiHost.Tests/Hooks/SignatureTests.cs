@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/guides/webhooks.md, "Configure the sender": how each one proves that a delivery is its own.</summary>
+/// <summary>Tests how each provider authenticates its deliveries. See "Configure the sender" in docs/guides/webhooks.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class SignatureTests(ApiFixture fixture)
 {

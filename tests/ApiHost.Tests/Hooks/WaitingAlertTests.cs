@@ -6,7 +6,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/reference/webhooks.md, "Rate limits": what a hook holds back starts later, in order, or ends with a record.</summary>
+/// <summary>
+/// Tests that alerts held back by a hook's limits start later in order, or are dropped with a recorded reason. See "Rate limits" in
+/// docs/reference/webhooks.md.
+/// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class WaitingAlertTests(ApiFixture fixture)
@@ -107,7 +110,7 @@ public sealed class WaitingAlertTests(ApiFixture fixture)
         var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
         await poller.UntilAsync(async () => (await viewer.Get("/api/v1/executions"))["items"].GetArrayLength() >= 2);
 
-        // It is struck off the list once its run is there.
+        // The alert leaves the waiting list only after its session exists.
         await poller.UntilAsync(async () => (await viewer.Get("/api/v1/hooks/alertmanager"))["waiting"].GetInt32() == 0);
         (await viewer.Get("/api/v1/executions"))["items"].GetArrayLength().ShouldBe(2);
     }
@@ -132,7 +135,7 @@ public sealed class WaitingAlertTests(ApiFixture fixture)
         (await tenant.Viewer.Get($"/api/v1/executions/{session}"))["state"].GetString().ShouldBe(state);
     }
 
-    /// <summary>Lets the minute pass in which the hook has started as many runs as it may.</summary>
+    /// <summary>Backdates the hook's session starts so that its per-minute limit resets.</summary>
     private Task Pass(HookSource hook) =>
         fixture.Host.Execute($"UPDATE hook_runs SET started_at = started_at - interval '2 minutes' WHERE {Own(hook)}");
 

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
-/// <summary>A host with the role <c>worker</c> beside a host that has the grains.</summary>
+/// <summary>Tests a server with the <c>worker</c> role in a cluster with a server that hosts the grains.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ClusterWorkerTests
 {
@@ -25,7 +25,7 @@ public sealed class ClusterWorkerTests
         await Poller.UntilAsync(async () => (await own.Get("/readyz")).Status == 200);
         (await tenant.Viewer.Get("/api/v1/workers/engine-a")).Json.GetProperty("transport").GetString().ShouldBe("grain");
 
-        // Stored at the other host, and opened here.
+        // The credential is stored on the other server and decrypted on the worker server.
         var value = new ByteArrayContent("planted-value-0815"u8.ToArray()) { Headers = { ContentType = new("application/octet-stream") } };
         (await tenant.Admin.Send(HttpMethod.Put, "/api/v1/credentials/cred-inside?scope=dev", value)).Status.ShouldBe(201);
         var session = await tenant.Start(

@@ -97,7 +97,7 @@ public sealed class HostTests
         var stopping = host.DisposeAsync();
         while (await reader.Next() is not null)
         {
-            // What was on its way.
+            // Drain the events that were already in flight.
         }
 
         reader.CloseCode.ShouldBe(1001);

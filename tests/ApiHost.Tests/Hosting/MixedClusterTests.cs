@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
-/// <summary>A host of this release beside hosts and workers of release 6e0db432, which say no format level.</summary>
+/// <summary>Tests a current server in a cluster with servers and workers of release 6e0db432, which report no format level.</summary>
 [Trait("Tier", "Slow")]
 public sealed class MixedClusterTests
 {
@@ -20,7 +20,7 @@ public sealed class MixedClusterTests
     public async Task F04_NewFields_AreStoredOnceTheLastHostAndWorkerAreUpgraded()
     {
         await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(2));
-        // All connections of that release have this name.
+        // All database connections of that release use this application name.
         var former = new NpgsqlConnectionStringBuilder(database.OwnerConnectionString) { ApplicationName = "cavra", Pooling = false }.ConnectionString;
         var old = new NpgsqlConnection(former);
         await old.OpenAsync();
@@ -42,7 +42,7 @@ public sealed class MixedClusterTests
 
         await old.DisposeAsync();
         var poller = new Poller(TimeSpan.FromSeconds(150), TimeSpan.FromMilliseconds(500));
-        // The workers in the stored data are silent; this does not wait for their time.
+        // The workers in the stored data send no heartbeats. Mark them offline instead of waiting for their timeout.
         await database.ExecuteAsync("UPDATE agent_workers SET state = 'offline' WHERE worker_id <> 'w-old'");
         await poller.UntilAsync(async () => Older(await admin.Get("/api/v1/cluster")).SequenceEqual(["worker w-old"]));
         (await Store(admin)).ShouldBeProblem(409, "cluster_upgrading");
@@ -59,7 +59,7 @@ public sealed class MixedClusterTests
     private static async Task<JsonElement> Start(TestHost host, string ticket)
     {
         var admin = host.Client(host.Api.DevFile.Tokens["admin"]);
-        // No worker takes it: one that has a run may not leave.
+        // Require a capability that no worker has, because a worker with a session cannot be unregistered.
         const string Plain = """
             runbook_id: rb-plain
             title: Plain

@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
-/// <summary>docs/reference/options.md is made from the settings that the code reads.</summary>
+/// <summary>Generates docs/reference/options.md from the settings that the code reads.</summary>
 public sealed partial class OptionsPageTests
 {
     [Fact]
@@ -88,7 +88,7 @@ public sealed partial class OptionsPageTests
     [Fact]
     public void WhatTheCodeReads_IsOnThePage()
     {
-        // The bench's own switch is refused elsewhere than in a development installation, and no option.
+        // The benchmark switch is not a documented option: only development installations accept it.
         var read = Directory
             .EnumerateFiles(Path.Combine(GeneratedDocument.Root, "src"), "*.cs", SearchOption.AllDirectories)
             .SelectMany(file =>
@@ -103,7 +103,7 @@ public sealed partial class OptionsPageTests
         read.Except(Variables, StringComparer.Ordinal).ShouldBeEmpty();
     }
 
-    // "a duration from 1s to 30d" is "1s to 30d" in a table; that a file has a path needs no words.
+    // Shortens "a duration from 1s to 30d" to "1s to 30d" for the table, and omits obvious bounds such as "a path".
     private static string Short(string bounds) => bounds is "a path" or "text" or "true or false" ? "" : Article().Replace(bounds, "");
 
     private static IEnumerable<string> Variables =>

@@ -47,7 +47,7 @@ public sealed class OutageTests
         var gauges = host.Api.Services.GetRequiredService<DatabaseGaugeCollector>();
         await gauges.RunOnceAndLogFailureAsync(CancellationToken.None);
         (await tenant.Viewer.Get("/metrics")).Text.ShouldContain("\ndatabase_reachable 0\n");
-        // Reported while nothing can be stored: kept, and stored when it can be.
+        // A result reported during the outage is retained and stored when the database returns.
         await worker.Finish(command);
         gate.Open();
         await gauges.RunOnceAndLogFailureAsync(CancellationToken.None);

@@ -9,7 +9,7 @@ using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
-/// <summary>A host as a server runs it: a database and an issuer of its owner's.</summary>
+/// <summary>Tests a production-style server with an operator-provided database and token issuer.</summary>
 [Trait("Tier", "Slow")]
 public sealed class OwnDatabaseTests
 {
@@ -59,7 +59,7 @@ public sealed class OwnDatabaseTests
         await Change("RESET default_transaction_read_only");
         await Until(200, "ready");
 
-        // Its probes have two seconds each, which a busy machine may need.
+        // Each readiness probe times out after two seconds, which a busy machine can reach, so poll.
         async Task Until(int status, string text)
         {
             var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(100));

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
-/// <summary>This release on the data that <c>tests/Stored/record-data</c> recorded of an earlier one.</summary>
+/// <summary>Tests this release against data that <c>tests/Stored/record-data</c> recorded from earlier releases.</summary>
 [Trait("Tier", "Slow")]
 public sealed class RecordedDataTests
 {
@@ -36,7 +36,7 @@ public sealed class RecordedDataTests
             differences.AddRange(FindDifferences(recorded["answer"], JsonNode.Parse((await admin.Get(path)).Text), path));
         }
 
-        // The host polls the source at its start and reports that the recorded repository is gone.
+        // The server polls the source at startup and reports that the recorded repository no longer exists.
         differences.RemoveAll(d => d.Contains("sources/ops.state.problem", StringComparison.Ordinal));
         // This description is computed, not stored, and was reworded.
         differences.RemoveAll(d => d.EndsWith("effect: was \"undo nothing: end here\", is \"end the run without rolling back\"", StringComparison.Ordinal));

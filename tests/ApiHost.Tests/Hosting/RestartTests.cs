@@ -6,7 +6,9 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 [Trait("Tier", "Slow")]
 public sealed class RestartTests
 {
-    /// <summary>A session that wakes gives its worker so many seconds to come back; none may pass before the worker can.</summary>
+    /// <summary>
+    /// A reactivated session gives its worker a limited time to reconnect. That time must not start before the server listens.
+    /// </summary>
     [Fact]
     public async Task B04_StartedHost_ListensBeforeItWakesWhatLived()
     {

@@ -3,11 +3,11 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
-/// <summary>This release on a database of an earlier one, with a run that waits for an approval.</summary>
+/// <summary>Tests this release on the database of an earlier release that has a session waiting for approval.</summary>
 [Trait("Tier", "Slow")]
 public sealed class UpgradeTests
 {
-    /// <summary>What approvals of still older releases lack.</summary>
+    /// <summary>Removes the fields that approvals from even older releases do not have.</summary>
     private const string WithoutLaterMembers =
         "UPDATE approval_tasks SET task = (task::jsonb #- '{request,steps}' #- '{request,rules}' #- '{votes}')::json";
 
@@ -18,7 +18,7 @@ public sealed class UpgradeTests
     {
         await using var database = await StoredFormats.RestoreAsync(StoredFormats.All[0]);
         if (change is not null) await database.ExecuteAsync(change);
-        // The approval's half hour has long passed by the machine's clock.
+        // Set the clock back, because the approval's 30-minute deadline has long passed in real time.
         var offset = (DateTimeOffset.UtcNow - StoredFormats.FirstWrittenAt).TotalSeconds;
         await using var host = await TestHost.Start(
             new() { ["CLOCK_OFFSET"] = string.Create(CultureInfo.InvariantCulture, $"{(offset > 0 ? '-' : '+')}{Math.Abs(offset):0}s") },
@@ -50,7 +50,7 @@ public sealed class UpgradeTests
         taken.ShouldContain("drillschedule/demo/q1 drill-schedule");
         taken.ShouldContain("auditworker/demo audit-worker");
         taken.ShouldContain("breakglass/demo break-glass");
-        // The silo sets this one itself at each start: the same grain, the same row.
+        // The silo also registers this reminder at every start. That must not add a second row.
         taken.Count(r => r == "recovery/all overdue").ShouldBe(1);
         (
             await database.ReadAsync("SELECT remindername FROM orleans.orleansreminderstable WHERE starttime < now() - interval '1 minute'")

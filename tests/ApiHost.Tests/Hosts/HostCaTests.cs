@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosts;
 
-/// <summary>docs/guides/ssh-certificates.md: each tenant has an SSH CA, and two while it is being changed.</summary>
+/// <summary>Tests the tenant's SSH CA, which has two keys during a rotation. See docs/guides/ssh-certificates.md.</summary>
 [Collection(ApiCollection.Name)]
 public class HostCaTests(ApiFixture fixture)
 {

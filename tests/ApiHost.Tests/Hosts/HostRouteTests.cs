@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosts;
 
-/// <summary>docs/guides/hosts.md: admins change the inventory, and everybody who may read runs reads it.</summary>
+/// <summary>Tests that admins manage the host inventory and that anyone who can read runs can read it. See docs/guides/hosts.md.</summary>
 [Collection(ApiCollection.Name)]
 public class HostRouteTests(ApiFixture fixture)
 {

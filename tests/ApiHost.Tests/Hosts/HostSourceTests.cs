@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosts;
 
-/// <summary>docs/guides/importing-hosts.md, "Import on a schedule": from a program, and from a server on this machine.</summary>
+/// <summary>
+/// Tests scheduled host imports from a program and from a local HTTP server. See "Import on a schedule" in docs/guides/importing-hosts.md.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class HostSourceTests : IDisposable
 {
@@ -40,7 +42,7 @@ public sealed class HostSourceTests : IDisposable
 
         await using var host = await TestHost.Start(new() { ["HOSTS:SOURCES"] = sources });
 
-        // One after the other: when the last one is asked, the others are done.
+        // Sources are imported sequentially, so the others are done when the last one is requested.
         await last.Task.WaitAsync(TimeSpan.FromMinutes(1));
         asked.ShouldBe(["/moved", "/hosts Bearer of-the-source", "/last"]);
         var hosts = (await host.Client(host.Token("vera", "t1", "viewer")).Get("/api/v1/hosts"))["items"].EnumerateArray();

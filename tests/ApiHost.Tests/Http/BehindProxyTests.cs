@@ -5,7 +5,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
-/// <summary>The API as people reach it in production: a proxy ends TLS before it.</summary>
+/// <summary>Tests the API behind a TLS-terminating proxy, as in production.</summary>
 [Trait("Tier", "Slow")]
 public sealed class BehindProxyTests(BehindProxyTests.ProxiedHost given) : IClassFixture<BehindProxyTests.ProxiedHost>
 {
@@ -18,7 +18,7 @@ public sealed class BehindProxyTests(BehindProxyTests.ProxiedHost given) : IClas
         using var http = _nginx.Client(from: "127.0.0.77");
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", _host.Token("ann", "acme", "admin"));
 
-        // What the client says of its own address does not count.
+        // An address that the client itself supplies must be ignored.
         (await Put(new ApiClient(http), ("X-Forwarded-For", "203.0.113.9"))).Status.ShouldBe(201);
 
         var audit = await _host.Client(_host.Token("audit", "acme", "auditor")).Get("/api/v1/audit?limit=10");
@@ -80,7 +80,7 @@ public sealed class BehindProxyTests(BehindProxyTests.ProxiedHost given) : IClas
         return client.Send(HttpMethod.Put, "/api/v1/credentials/cred-a?scope=dev", value, headers);
     }
 
-    /// <summary>A host that trusts the proxy before it.</summary>
+    /// <summary>A server behind an nginx proxy that it trusts.</summary>
     public sealed class ProxiedHost : IAsyncLifetime
     {
         internal TestHost Host { get; private set; } = null!;

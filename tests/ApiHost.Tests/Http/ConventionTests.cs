@@ -93,7 +93,7 @@ public sealed class ConventionTests(ApiFixture fixture)
         (await _operator.PostRaw(Create, body)).ShouldBeProblem(413, "body_too_large");
     }
 
-    /// <summary>Most clients write the whole body before they read: they must not find the connection closed instead of the answer.</summary>
+    /// <summary>Most clients write the whole body before they read. They must receive the response instead of a closed connection.</summary>
     [Fact]
     public async Task D11_FiftyMebibytes_WrittenBeforeTheAnswerIsRead_Is413() =>
         (await _operator.PostRaw(Create, $$"""{"ticket_id":"{{new string('x', 50 << 20)}}"}""")).ShouldBeProblem(413, "body_too_large");

@@ -8,8 +8,9 @@ using Cavra.Actors.Testing.Documents;
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
 /// <summary>
-/// What is said of wrong fields is released: clients show it, and scripts look for it. Every field of every body is sent as another kind of value,
-/// beyond its bounds and not at all; the answers are recorded, and stay. <c>CAVRA_WRITE_DOCS=1</c> adds those of new fields.
+/// Field error messages are part of the released API: clients display them and scripts match them. This test sends every body field with
+/// the wrong type, out of bounds and omitted, and compares the responses with a snapshot. <c>CAVRA_WRITE_DOCS=1</c> adds the messages for
+/// new fields.
 /// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class FieldErrorTests(ApiFixture fixture)
@@ -17,7 +18,7 @@ public sealed class FieldErrorTests(ApiFixture fixture)
     private const string Page = "tests/ApiHost.Tests/Http/Snapshots/field-errors.txt";
     private const int Beyond = 70_000;
 
-    /// <summary>Bodies that others define, and YAML.</summary>
+    /// <summary>Routes whose body is YAML or has a format defined by a third party.</summary>
     private static readonly string[] Foreign = ["/mcp", "/api/v1/hooks/{id}/test", "/hooks/{id}", "/pushes/{id}", "/api/v1/runbooks/{id}", "/api/v1/runbooks/validate"];
 
     [Fact]
@@ -100,7 +101,10 @@ public sealed class FieldErrorTests(ApiFixture fixture)
 
     private sealed record Route(ApiClient Client, string Method, string Address)
     {
-        /// <summary>What is said of a body, by field; under no name where errors have none. It is refused in any case.</summary>
+        /// <summary>
+        /// Sends the body and returns the error messages by field, with an empty key for an error that names no field. An unknown field is
+        /// added so that the request is always rejected.
+        /// </summary>
         public async Task<SortedDictionary<string, string>> Send(JsonObject body)
         {
             const string Strange = "no_such_field";

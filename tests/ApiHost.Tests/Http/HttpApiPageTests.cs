@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
-/// <summary>docs/reference/http-api.md is made from the route table, which the gate goes by, and from the table of codes.</summary>
+/// <summary>Generates docs/reference/http-api.md from the route table, which also drives authorization, and from the error codes.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class HttpApiPageTests(ApiFixture fixture)
 {
@@ -119,7 +119,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
         GeneratedDocument.Difference("docs/reference/http-api.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
-    /// <summary>The rest of a summary is for the OpenAPI document.</summary>
+    /// <summary>Returns the first sentence or clause. The full summary appears only in the OpenAPI document.</summary>
     private static string Beginning(string summary) => summary.Split(". ")[0].Split("; ")[0];
 
     private static string Who(EndpointAuthorizationSummary access)

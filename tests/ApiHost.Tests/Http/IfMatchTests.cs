@@ -2,11 +2,11 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
-/// <summary>What has a version is changed only by whom has seen it, where he says so.</summary>
+/// <summary>Tests optimistic concurrency: a request with <c>If-Match</c> changes a versioned resource only if the version matches.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class IfMatchTests(ApiFixture fixture)
 {
-    /// <summary>Things with a version: their list, a body, and a word of it with its successor.</summary>
+    /// <summary>For each versioned resource: its collection, a valid body, a value in that body and a replacement for the value.</summary>
     public static TheoryData<string, string, string, string> Kinds => new()
     {
         { "hosts", """{"address":"192.0.2.1","user":"deploy","environment":"dev"}""", "deploy", "root" },
@@ -41,7 +41,7 @@ public sealed class IfMatchTests(ApiFixture fixture)
         (await Send(HttpMethod.Delete, first)).ShouldBeProblem(404, "not_found");
     }
 
-    /// <summary>The version is looked at where it is written: what is removed is never a change that nobody has seen.</summary>
+    /// <summary>The version is checked atomically with the write, so a delete never discards a change that the caller has not seen.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task ChangesOfOneVersionAtOnce_OneIsMade(string kind, string body, string word, string changed)

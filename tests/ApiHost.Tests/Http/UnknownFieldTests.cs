@@ -8,11 +8,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
-/// <summary>A misspelt field must not leave a request with its default: every route that takes JSON refuses it by name.</summary>
+/// <summary>
+/// Tests that every JSON route rejects an unknown field by name, so that a misspelled field cannot silently fall back to its default.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class UnknownFieldTests(ApiFixture fixture)
 {
-    /// <summary>Bodies that others define: JSON-RPC, and alerts as their sources send them.</summary>
+    /// <summary>Routes whose body format is defined by a third party: JSON-RPC and webhook payloads.</summary>
     private static readonly string[] Foreign = ["POST /mcp", "POST /api/v1/hooks/{id}/test", "POST /hooks/{id}", "POST /pushes/{id}"];
 
     [Fact]
@@ -34,7 +36,7 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
             var body = RouteAccessTests.Bodies.GetValueOrDefault(route) ?? example ?? "{}";
             body = body[..^1] + (body == "{}" ? "" : ",") + "\"no_such_field\":1}";
             var answer = await everybody.Send(new HttpMethod(method), path, new StringContent(body, Encoding.UTF8, "application/json"));
-            // A runbook is validated with 200, and its problems say where.
+            // Check the text instead of the status, because runbook validation returns 200 with a list of problems.
             if (!answer.Text.Contains("no_such_field", StringComparison.Ordinal) || !answer.Text.Contains("nown field", StringComparison.Ordinal))
                 taken.Add($"{route}: {answer.Status} {answer.Text}");
         }

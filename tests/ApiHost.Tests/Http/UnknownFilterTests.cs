@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
-/// <summary>A misspelt filter must not answer with everything.</summary>
+/// <summary>Tests that a misspelled filter is rejected instead of returning unfiltered results.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class UnknownFilterTests(ApiFixture fixture)
 {
@@ -23,7 +23,7 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
         {
             var refused = await everybody.Get(path + "?no_such_filter=1");
             (refused.Status, refused.Text.Contains("no_such_filter", StringComparison.Ordinal)).ShouldBe((400, true), $"{path}: {refused.Text}");
-            // A stream of events has no end that a client could wait for.
+            // The event stream never ends, so a successful request would not complete.
             if (path == "/api/v1/events") continue;
             var taken = await everybody.Get(path + "?_=1");
             taken.Text.ShouldNotContain("\"_\"", customMessage: path);
@@ -31,7 +31,7 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
         }
     }
 
-    // Lists, dashboards, and whatever else says that it takes parameters.
+    // Returns the paths of lists, dashboards and every other GET route that documents query parameters.
     private IEnumerable<string> Paths(long session) =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }

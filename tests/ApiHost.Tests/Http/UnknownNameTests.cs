@@ -7,11 +7,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
-/// <summary>A command about something that does not exist must do nothing and say so.</summary>
+/// <summary>Tests that a command on a nonexistent resource changes nothing and returns an error.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class UnknownNameTests(ApiFixture fixture)
 {
-    // These store what they name.
+    // These routes create the resource if it does not exist.
     private static readonly string[] Creating =
     [
         "PUT /api/v1/accounts/{id}", "PUT /api/v1/runbooks/{id}", "PUT /api/v1/hosts/{id}", "PUT /api/v1/hooks/{id}", "PUT /api/v1/sources/{id}", "PUT /api/v1/credentials/{id}",

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;
 
-/// <summary>Access tokens of the shapes that common issuers make, as docs/guides/identity-providers.md sets the host up for them.</summary>
+/// <summary>Tests access tokens in the formats of common identity providers, configured as in docs/guides/identity-providers.md.</summary>
 [Trait("Tier", "Slow")]
 public sealed class IssuerTokenTests : IAsyncLifetime
 {
@@ -119,7 +119,7 @@ public sealed class IssuerTokenTests : IAsyncLifetime
         foreach (var text in new[] { answer.Text, log }) text.ShouldNotContain(token[..30]);
     }
 
-    // Lines are written behind the answer's back.
+    // Log lines are written asynchronously and can appear after the response.
     private static async Task<string> ReadLog(TestHost host)
     {
         var poller = new Poller(TestHost.Patience, TimeSpan.FromMilliseconds(20));

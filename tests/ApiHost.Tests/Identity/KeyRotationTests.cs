@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;
 
-/// <summary>An issuer that changes its keys while the host runs, asked over HTTP as a real one is.</summary>
+/// <summary>Tests key rotation against a stand-in issuer that serves its keys over HTTP.</summary>
 public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
 {
     private readonly ManualTimeProvider _time = new();
@@ -35,7 +35,7 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
         await _keys.LoadInitialKeysAsync(CancellationToken.None);
         (await Subject(first)).ShouldBe("s");
 
-        // Twice: the second look fails in other ways than the first.
+        // Rotate twice, because the second refresh can fail in different ways than the first.
         for (var rotation = 0; rotation < 2; rotation++)
         {
             using var next = Publish();
@@ -69,7 +69,7 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
 
         await _keys.FindSigningKeyAsync(withdrawn.KeyId, CancellationToken.None);
 
-        // The look goes on in the background; one for the new key waits for it.
+        // The refresh runs in the background. A lookup of the new key waits for it to finish.
         (await _keys.FindSigningKeyAsync(next.KeyId, CancellationToken.None)).ShouldNotBeNull();
         (await Subject(withdrawn)).ShouldBeNull();
     }

@@ -7,11 +7,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;
 
-/// <summary>Generated from the route table (D01): a route without an entry here fails.</summary>
+/// <summary>Tests access to every route in the route table (D01). A route without an entry here fails the tests.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class RouteAccessTests(ApiFixture fixture)
 {
-    /// <summary>A good body for each route.</summary>
+    /// <summary>A valid request body for each route.</summary>
     internal static readonly Dictionary<string, string?> Bodies = new()
     {
         ["POST /api/v1/executions"] = """{"ticket_id":"INC-D01","environment_profile":"dev-flex","runbook_id":"rb-none"}""",

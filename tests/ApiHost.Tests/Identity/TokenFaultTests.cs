@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;
 
-/// <summary>What a refused token's owner is told, and which keys of an issuer count.</summary>
+/// <summary>Tests the error messages for rejected tokens, and which of an issuer's keys are accepted.</summary>
 public sealed class TokenFaultTests : IDisposable
 {
     private static readonly DevelopmentTokenRequest Good = new() { Subject = "s", Tenant = "t" };
@@ -39,7 +39,7 @@ public sealed class TokenFaultTests : IDisposable
         (await Fault(Mint(Good with { Audience = "cavra/" }))).ShouldBe(
             "its claim aud is \"cavra/\", but the server expects 'cavra' (CAVRA_AUDIENCE)");
         (await Fault(Mint(Good with { ExpiresIn = TimeSpan.Zero }))).ShouldBe($"its claim exp shows that it expired at {_time.GetUtcNow():u}");
-        // Clocks differ: a minute early is no fault, a second late is one.
+        // To allow for clock skew, a token can be used up to a minute early, but never after it expires.
         (await Fault(Mint(Good with { NotBefore = TimeSpan.FromSeconds(59) }))).ShouldBeNull();
         (await Fault(Mint(Good with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldBe("its claim nbf is in the future or is not a timestamp");
     }

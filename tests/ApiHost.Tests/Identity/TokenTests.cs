@@ -150,7 +150,7 @@ public sealed class TokenTests(ApiFixture fixture)
 
     private string Header(string algorithm = "ES256") => $$"""{"alg":"{{algorithm}}","kid":"{{fixture.Host.Issuer.KeyId}}"}""";
 
-    // The good claims, with one member replaced.
+    // Returns valid claims, optionally with one member replaced.
     private static string Claims(string? instead = null)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();

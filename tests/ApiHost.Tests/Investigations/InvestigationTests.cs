@@ -4,7 +4,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.ApiHost.Tests.Investigations;
 
-/// <summary>docs/guides/investigations.md: people look into a ticket; each command is a run of its own below the investigation.</summary>
+/// <summary>Tests investigations of a ticket, in which each command runs as a child session. See docs/guides/investigations.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class InvestigationTests(ApiFixture fixture)
 {
@@ -161,7 +161,7 @@ public sealed class InvestigationTests(ApiFixture fixture)
 
     private static async Task<(long Investigation, string Commands)> Open(Tenant tenant, string? page = null)
     {
-        // Only who called once is known to be there to decide.
+        // An approver becomes known to the server after their first request.
         await tenant.Approver.Get(Path);
         var answer = await tenant.Operator.Post(
             Path, new { ticket_id = "INC-1", environment_profile = "dev-flex", reason = "checkout is slow", page, page_name = page is null ? null : "disk.md" });

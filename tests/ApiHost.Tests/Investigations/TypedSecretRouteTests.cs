@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Investigations;
 
-/// <summary>Secrets that people type into commands and reasons are never stored.</summary>
+/// <summary>Tests that secrets that users type into commands and reasons are never stored.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class TypedSecretRouteTests(ApiFixture fixture)
 {
@@ -95,7 +95,7 @@ public sealed class TypedSecretRouteTests(ApiFixture fixture)
         return $"/api/v1/investigations/{opened["investigation_id"].GetInt64()}";
     }
 
-    /// <summary>Returns the names of the tables that contain a text, separated by commas.</summary>
+    /// <summary>Returns the comma-separated names of the tables that contain the text.</summary>
     private Task<string> FindTablesAsync(string text) => fixture.Host.Read($"""
         SELECT coalesce(string_agg(tablename, ','), '') FROM pg_tables
         WHERE schemaname = current_schema()

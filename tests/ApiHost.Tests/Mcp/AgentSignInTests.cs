@@ -9,7 +9,10 @@ using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Tests.Mcp;
 
-/// <summary>People sign their AI agent in at the organisation's issuer, with the protocol's own client; what comes of it names both.</summary>
+/// <summary>
+/// Uses the official MCP client to sign an AI agent in at the organization's identity provider. The agent's actions must identify both the
+/// user and the agent.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class AgentSignInTests : IAsyncLifetime
 {
@@ -65,10 +68,10 @@ public sealed class AgentSignInTests : IAsyncLifetime
         requests[1].GetProperty("run").GetProperty("session_id").GetInt64().ShouldBe(run);
         (await person.Get("/api/v1/account-requests?outcome=refused"))["items"].GetArrayLength().ShouldBe(1);
 
-        // The agent holds the person's token; it opens no way round the rule that people decide.
+        // The AI agent holds the user's token, but still cannot approve by calling the API directly.
         var direct = host.Client(token!);
         (await direct.Post($"/api/v1/executions/{run}/approve", new { step_number = 1, approved = true })).ShouldBeProblem(403, "person_required");
-        // The host records a refusal after it has sent the response.
+        // The server records a refusal after it has sent the response.
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
         await poller.UntilAsync(async () => (await person.Get("/api/v1/account-requests?outcome=refused"))["items"].GetArrayLength() >= 2);
         var own = (await person.Get("/api/v1/account-requests"))["items"][0];
@@ -120,7 +123,7 @@ public sealed class AgentSignInTests : IAsyncLifetime
         },
         http));
 
-    /// <summary>What the person's browser does: it goes to the issuer and comes back with a code.</summary>
+    /// <summary>Simulates the user's browser: requests the authorization URL and returns the code from the redirect.</summary>
     private static async Task<AuthorizationResult?> Browse(AuthorizationCallbackContext asked, CancellationToken stop)
     {
         using var browser = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });

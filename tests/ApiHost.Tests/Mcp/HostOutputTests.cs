@@ -6,7 +6,7 @@ using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Tests.Mcp;
 
-/// <summary>An agent that looks at several hosts at once sees which of them said what.</summary>
+/// <summary>Tests that an AI agent that runs a command on several hosts can tell which host printed each line.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class HostOutputTests(ApiFixture fixture)
 {

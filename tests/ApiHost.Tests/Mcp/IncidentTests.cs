@@ -8,7 +8,10 @@ using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Tests.Mcp;
 
-/// <summary>An agent works off an incident that no runbook fits: a model pays for each call, and for each letter of an answer.</summary>
+/// <summary>
+/// Tests that an AI agent can resolve an incident that matches no runbook with few calls and little output, because every call and response
+/// byte costs model tokens.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class IncidentTests(ApiFixture fixture)
 {
@@ -59,7 +62,7 @@ public sealed class IncidentTests(ApiFixture fixture)
         work.IsFaulted.ShouldBeFalse();
     }
 
-    /// <summary>The runbooks that every installation begins with: an agent has to find its way among them.</summary>
+    /// <summary>Stores the sample runbooks that every installation starts with, so that the AI agent has to search among them.</summary>
     private static async Task Store(Tenant tenant)
     {
         foreach (var file in Directory.EnumerateFiles(Path.Combine(GeneratedDocument.Root, "runbooks"), "*.yaml").Order(StringComparer.Ordinal))

@@ -6,7 +6,9 @@ using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Tests.Mcp;
 
-/// <summary>An AI agent at <c>/mcp</c>, with the protocol's own client: it asks as everybody does, and decides nothing.</summary>
+/// <summary>
+/// Tests <c>/mcp</c> with the official MCP client. An AI agent follows the same rules as any other requester and cannot approve.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class McpTests(ApiFixture fixture)
 {

@@ -4,7 +4,9 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
-/// <summary>docs/guides/email-notifications.md: a recipient who has to wait gets the mail later, and nobody else a second time.</summary>
+/// <summary>
+/// Tests that a greylisted recipient gets the email on a retry and that no one else gets it twice. See docs/guides/email-notifications.md.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class GreylistTests
 {
@@ -32,7 +34,7 @@ public sealed class GreylistTests
 
         await poller.UntilAsync(async () => (await Notification(tenant)).Status is 450);
         (await Notification(tenant)).ShouldBe(("pending", 450, "will retry for new@ops.example (450 4.2.0 greylisted)"));
-        // The next attempt is a minute away.
+        // Skip the one-minute retry delay.
         await host.Execute("UPDATE outbox SET next_attempt_at = now()");
         await poller.UntilAsync(async () => (await Notification(tenant)).State == "delivered");
 

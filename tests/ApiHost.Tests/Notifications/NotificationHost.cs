@@ -3,7 +3,10 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
-/// <summary>A host whose connectors talk to stand-ins; each test has a tenant of its own and looks for what tells of its runs.</summary>
+/// <summary>
+/// A server whose notification providers send to stand-ins. Each test uses its own tenant and checks only the notifications for its own
+/// sessions.
+/// </summary>
 public sealed class NotificationHost : IAsyncLifetime
 {
     private TestHost? _host;
@@ -14,7 +17,7 @@ public sealed class NotificationHost : IAsyncLifetime
 
     internal StandInReceiver Receiver { get; private set; } = null!;
 
-    /// <summary>Its answers are scripted.</summary>
+    /// <summary>A receiver whose responses the tests script.</summary>
     internal StandInReceiver Flaky { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()

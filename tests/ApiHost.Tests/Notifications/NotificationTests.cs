@@ -5,7 +5,7 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
-/// <summary>The outbox with its sender, on a real host, against stand-ins that judge like Slack and PagerDuty.</summary>
+/// <summary>Tests the outbox and its sender on a real server, against stand-ins that validate requests as Slack and PagerDuty do.</summary>
 public sealed class NotificationTests(NotificationHost host) : IClassFixture<NotificationHost>
 {
     private const string Path = "/api/v1/notifications";
@@ -43,7 +43,7 @@ public sealed class NotificationTests(NotificationHost host) : IClassFixture<Not
             seen.Add((got.Path, wanted.First(e => got.Body.Contains(e, StringComparison.Ordinal))));
         }
 
-        // Someone can still decide, on the successor.
+        // The escalated approval can still be approved.
         var waiting = await tenant.Viewer.Until(id, "waiting_for_approval");
         waiting.GetProperty("approvals").EnumerateArray().Last().GetProperty("escalated_from").GetString().ShouldNotBeNull();
         (await tenant.Approver.Post($"/api/v1/executions/{id}/approve", new { step_number = 1, approved = true })).Status.ShouldBe(200);
@@ -169,7 +169,8 @@ public sealed class NotificationTests(NotificationHost host) : IClassFixture<Not
         notice.Body.Contains($"/executions/{session}\"", StringComparison.Ordinal)
         || notice.Body.Contains($"/executions/{session}?step=", StringComparison.Ordinal);
 
-    // With `told` it waits until nothing of it is on its way to the receiver whose answers another test scripts.
+    // With told, also waits for delivery to the flaky receiver, so that the notification cannot consume responses that another test
+    // scripts.
     private static async Task<long> Fail(Tenant tenant, bool told = false)
     {
         await tenant.HarmlessRunbook();

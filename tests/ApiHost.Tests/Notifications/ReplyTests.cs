@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
-/// <summary>An issue's webhook starts a run, and the issue is told what becomes of it.</summary>
+/// <summary>Tests that an issue's webhook starts a session and that the issue receives comments on its progress.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ReplyTests
 {

@@ -4,19 +4,21 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
-/// <summary>A label that no series has, or a value that it never takes, makes a panel that is always empty and an alert that never fires.</summary>
+/// <summary>
+/// Tests the labels used in rules and dashboards. A label or value that no series has makes a panel always empty and an alert never fire.
+/// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed partial class LabelTests(ApiFixture fixture)
 {
-    // Prometheus' own, the rules' own, and the histograms'.
+    // Labels added by Prometheus, by the recording rules and by histograms.
     private static readonly string[] Others = ["job", "instance", "slo", "le"];
 
     [Fact]
     public async Task RulesAndDashboards_AskForLabelsAndValuesThatExist()
     {
         var metrics = Documented();
-        // Orleans gives series of one metric different labels, and the page does not list them.
+        // Orleans uses different labels for series of the same metric, and the documentation does not list them.
         var documented = metrics.Keys.ToHashSet(StringComparer.Ordinal);
         foreach (var series in Series().Matches((await fixture.Host.Client(null).Get("/metrics")).Text).Cast<Match>())
         {
@@ -71,7 +73,10 @@ public sealed partial class LabelTests(ApiFixture fixture)
         text.ShouldContain("\njournal_append_duration_seconds_count{outcome=\"unavailable\"} 0\n");
     }
 
-    /// <summary>The table of docs/reference/observability.md: labels are quoted there, and their values are words beside them.</summary>
+    /// <summary>
+    /// Parses the metrics table in docs/reference/observability.md, where labels are in backticks and their values are plain words beside
+    /// them.
+    /// </summary>
     private static Dictionary<string, (HashSet<string> Labels, HashSet<string> Values)> Documented()
     {
         var metrics = new Dictionary<string, (HashSet<string> Labels, HashSet<string> Values)>(StringComparer.Ordinal);

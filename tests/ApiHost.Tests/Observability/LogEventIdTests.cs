@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
-/// <summary>Operators alert on <c>event_id</c>: one number means one thing in the logs of all processes.</summary>
+/// <summary>Operators alert on <c>event_id</c>, so each ID must have one meaning across the logs of all processes.</summary>
 public sealed class LogEventIdTests
 {
     private const BindingFlags Declared =
@@ -22,7 +22,7 @@ public sealed class LogEventIdTests
         shared.Select(same => $"{same.Key}: {string.Join(", ", same.Select(m => m.Method))}").ShouldBeEmpty();
     }
 
-    // The host refers to every part that logs, the worker's included.
+    // The server references every assembly that logs, including the worker's.
     private static Assembly[] Product()
     {
         var (found, open) = (new Dictionary<string, Assembly>(StringComparer.Ordinal), new Queue<Assembly>([typeof(ApiServer).Assembly]));

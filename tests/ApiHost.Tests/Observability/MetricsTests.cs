@@ -11,7 +11,7 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
-/// <summary>The metrics on <c>/metrics</c>, as promtool and a real Prometheus see it.</summary>
+/// <summary>Tests <c>/metrics</c>, including with promtool and a real Prometheus.</summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class MetricsTests(ApiFixture fixture)
@@ -65,7 +65,7 @@ public sealed class MetricsTests(ApiFixture fixture)
         ];
         foreach (var line in expected)
             metrics.Split('\n').ShouldContain(l => Regex.IsMatch(l, line, RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(10)), line);
-        // The names of Orleans' own labels are Orleans'.
+        // Skip Orleans' metrics, because Cavra does not control their label names.
         var ours = string.Join('\n', metrics.Split('\n').Where(l => !l.Contains("orleans_", StringComparison.Ordinal)));
         (await Prometheus.Promtool("/", ours, "check", "metrics")).ShouldBeEmpty();
     }
@@ -181,7 +181,7 @@ public sealed class MetricsTests(ApiFixture fixture)
             }
             catch (HttpRequestException)
             {
-                // It starts.
+                // Prometheus is still starting.
                 return false;
             }
         }, $"the expected response from {path}");

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
-/// <summary>The real promtool and Prometheus (Debian's package; <c>./cavra test --slow</c> installs it).</summary>
+/// <summary>Runs the real promtool from Debian's Prometheus package, which <c>./cavra test --slow</c> installs.</summary>
 internal static class Prometheus
 {
-    /// <summary>Runs promtool; empty when all is well, else what it says.</summary>
+    /// <summary>Runs promtool and returns an empty string on success, or its exit code and output on failure.</summary>
     public static async Task<string> Promtool(string folder, string? input, params string[] arguments)
     {
         using var tool = Process.Start(new ProcessStartInfo("promtool", arguments)

@@ -4,17 +4,16 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
-/// <summary>What deploy/observability asks Prometheus.</summary>
-/// <param name="Text">PromQL.</param>
-/// <param name="Legend">How a panel names the answer's series; empty for a rule.</param>
+/// <summary>A PromQL query from the rules or dashboards in deploy/observability.</summary>
+/// <param name="Text">The PromQL expression.</param>
+/// <param name="Legend">The panel's legend format, or empty for a rule.</param>
 internal sealed partial record Query(string Text, string Legend)
 {
     private static readonly string Folder = Path.Combine(GeneratedDocument.Root, "deploy", "observability");
 
-    /// <summary>The folder of the rules.</summary>
     public static string Rules { get; } = Path.Combine(Folder, "prometheus");
 
-    /// <summary>All queries of rules and dashboards.</summary>
+    /// <summary>Returns all queries in the rules and dashboards.</summary>
     public static IEnumerable<Query> All()
     {
         foreach (var file in new[] { "alerts.rules.yaml", "recording.rules.yaml" })

@@ -5,8 +5,8 @@ using Cavra.Actors.Testing.Documents;
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
 /// <summary>
-/// deploy/observability: every alert has a situation in which it fires and a page that says what to do; rules and dashboards ask for what the host
-/// has.
+/// Tests deploy/observability. Every alert needs a test in which it fires and a link to troubleshooting steps. Rules and dashboards must
+/// use only metrics that the server exposes.
 /// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
@@ -53,7 +53,7 @@ public sealed partial class RulesTests(ApiFixture fixture)
         questions.Count.ShouldBeGreaterThan(80);
         foreach (var question in questions)
         {
-            // Labels, ranges and groupings say nothing of metrics.
+            // Strip labels, ranges and groupings, which contain no metric names.
             var bare = Aside().Replace(question, " ");
             foreach (var name in Metric().Matches(bare).Select(m => m.Value))
             {
@@ -80,7 +80,7 @@ public sealed partial class RulesTests(ApiFixture fixture)
     [GeneratedRegex(@"\{[^}]*\}|\[[^]]*\]|\b(?:by|on|group_left)\s*\([^)]*\)", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Aside();
 
-    // The product's names all have an underscore or a colon, PromQL's functions that have one are few.
+    // Every Cavra metric name contains an underscore or a colon. Few PromQL functions do, so the one in use is excluded by name.
     [GeneratedRegex(@"\b(?!histogram_quantile\b)[a-z]\w*[_:][\w:]*", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Metric();
 }

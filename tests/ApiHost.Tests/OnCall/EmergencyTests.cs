@@ -2,7 +2,9 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.OnCall;
 
-/// <summary>One person at night: the change runs at once, others are told, and an auditor reviews it.</summary>
+/// <summary>
+/// Tests emergency changes by the on-call engineer: the change runs immediately, others are notified, and an auditor reviews it.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class EmergencyTests(EmergencyTests.Installation shared) : IClassFixture<EmergencyTests.Installation>, IAsyncLifetime
 {
@@ -74,7 +76,7 @@ public sealed class EmergencyTests(EmergencyTests.Installation shared) : IClassF
         "/api/v1/executions",
         new { ticket_id = "INC-1", runbook_id = "rb-change", environment_profile = "dev-flex", emergency = "the shop is down" });
 
-    /// <summary>A host that has a tenant for each test, with somebody on call.</summary>
+    /// <summary>A server with one tenant per test, each with a user on call.</summary>
     public sealed class Installation : IAsyncLifetime
     {
         private readonly string _folder = Directory.CreateTempSubdirectory("cavra-emergency-").FullName;

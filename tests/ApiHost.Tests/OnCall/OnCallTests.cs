@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.OnCall;
 
-/// <summary>Whoever is on call by PagerDuty decides, also while PagerDuty is silent.</summary>
+/// <summary>Tests that the user who is on call in PagerDuty can approve, even while PagerDuty is unavailable.</summary>
 [Trait("Tier", "Slow")]
 public sealed class OnCallTests : IAsyncLifetime
 {
@@ -31,7 +31,7 @@ public sealed class OnCallTests : IAsyncLifetime
         _pagerDuty = await PagerDutyOnCalls.Start("u+key");
         var now = DateTimeOffset.UtcNow;
         _pagerDuty.Entries.Add(("PI7DH85", "anna@example.com", now.AddHours(-1), now.AddHours(8)));
-        // The same shift by another escalation policy, and the next one.
+        // The same shift through a second escalation policy, followed by the next shift.
         _pagerDuty.Entries.Add(("PI7DH85", "anna@example.com", now.AddHours(-1), now.AddHours(8)));
         _pagerDuty.Entries.Add(("PI7DH85", "abel@example.com", now.AddHours(8), now.AddHours(16)));
         await File.WriteAllTextAsync(Path.Combine(_folder, "key"), "u+key\n");
@@ -69,7 +69,7 @@ public sealed class OnCallTests : IAsyncLifetime
         asked.GetProperty("quorum").GetString().ShouldBe("1 of on-call(payments)");
         asked.GetProperty("may_decide").EnumerateArray().Select(p => p.GetString()).ShouldBe(["anna"]);
 
-        // What a token says of duties is no duty.
+        // An on-call role that only appears in a token must be ignored.
         var pretender = _tenant.As("abel", "approver", "on-call(payments)");
         (await Vote(pretender, id)).ShouldBeProblem(403, "not_eligible");
         (await Vote(_tenant.Approver, id)).Status.ShouldBe(200);

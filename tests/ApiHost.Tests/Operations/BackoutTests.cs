@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Operations;
 
-/// <summary>The flag toggled back and forth with sessions in every state and others starting meanwhile.</summary>
+/// <summary>Toggles worker orchestration on and off while sessions are in every state and new ones are starting.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class BackoutTests(ApiFixture fixture)
 {
@@ -52,7 +52,7 @@ public sealed class BackoutTests(ApiFixture fixture)
             (await tenant.Viewer.Get($"/api/v1/workers/{worker.Id}"))["state"].GetString().ShouldBe("draining");
         }
 
-        // Every ticket is free again, and no place at a worker is left over.
+        // Every ticket and every worker slot must have been released.
         (await tenant.Viewer.Get("/api/v1/executions?limit=200"))["items"]
             .EnumerateArray()
             .Select(s => s.GetProperty("state").GetString())
@@ -85,7 +85,7 @@ public sealed class BackoutTests(ApiFixture fixture)
         (await tenant.Viewer.Until(waiting, "completed")).GetProperty("transport_channel").GetString().ShouldBe("websocket");
         (await tenant.Admin.Post(Backout, new { reason = "r", mode = "explode" })).ShouldName("mode");
 
-        // The next one runs inside the host, in each state that a session has there.
+        // The next session runs in the server process. Take it through every state that it can have there.
         var inside = await tenant.Start("rb-gated", "INC-I");
         var paused = await tenant.Viewer.Until(inside, "waiting_for_approval");
         paused.GetProperty("transport_channel").GetString().ShouldBe("in_process");
@@ -153,7 +153,10 @@ public sealed class BackoutTests(ApiFixture fixture)
         }
     }
 
-    /// <summary>Events 1, 2, 3, ..., the last one the only end, and the state is that of the last move.</summary>
+    /// <summary>
+    /// Asserts that event IDs are consecutive, that only the last event is final, and that each state transition starts where the previous
+    /// one ended.
+    /// </summary>
     private static async Task IsWhole(Tenant tenant, long session)
     {
         var page = await tenant.Viewer.Get($"/api/v1/executions/{session}/events?limit=1000");

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Operations;
 
-/// <summary>The Orleans dashboard: administrators only, by token or by the cookie that stands for it.</summary>
+/// <summary>Tests that only admins can open the Orleans dashboard, using a token or the cookie issued for it.</summary>
 [Trait("Tier", "Slow")]
 public sealed class DashboardTests
 {
@@ -37,7 +37,7 @@ public sealed class DashboardTests
         var counters = await nobody.Get("/orleans/DashboardCounters", cookie);
         counters.Status.ShouldBe(200, counters.Text);
         counters.Text.ShouldContain("hosts");
-        // The log stream has every tenant's lines, and asking for a grain's state calls its methods.
+        // These routes are blocked: the log stream contains every tenant's logs, and reading a grain's state calls its methods.
         (await nobody.Get("/orleans/Trace", cookie)).Status.ShouldBe(403);
         (await nobody.Get("/orleans/GrainState?grainId=1&grainType=x", cookie)).Status.ShouldBe(403);
         (await nobody.Get("/api/v1/workers", cookie)).ShouldBeProblem(401, "unauthorized");
@@ -59,7 +59,7 @@ public sealed class DashboardTests
             new RequestRateLimiterCache(time, 1, 1).GetOrCreateLimiter("demo", "ada")
         );
         var answer = new DefaultHttpContext();
-        // More than one cookie can hold.
+        // The token is too large for a single cookie.
         var token = new string('t', 6000);
 
         cookie.IssueCookie(answer, caller, token).ShouldBe(time.Start.AddMinutes(minutes));

@@ -6,7 +6,8 @@ using Npgsql;
 namespace Cavra.Actors.ApiHost.Tests.Operations;
 
 /// <summary>
-/// docs/guides/backup.md, with a database of one's own: pg_dump while it runs, pg_restore into another.
+/// Tests the backup procedure for an external database: <c>pg_dump</c> while the server runs, then <c>pg_restore</c> into another database.
+/// See docs/guides/backup.md.
 /// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
@@ -31,7 +32,7 @@ public sealed class RestoreTests(ApiFixture fixture)
         (await same.Start("rb-gated", "INC-AFTER")).ShouldBeGreaterThan(session);
     }
 
-    // The tools speak libpq, our strings are Npgsql's.
+    // Converts the Npgsql connection string in the arguments to the libpq settings that the PostgreSQL tools expect.
     private static async Task Run(string tool, params string[] arguments)
     {
         var at = new NpgsqlConnectionStringBuilder(

@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.People;
 
-/// <summary>Who may do what, and what others lack.</summary>
+/// <summary>Tests the endpoints that list users' permissions and the requests made by service accounts.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class PeopleTests(ApiFixture fixture)
 {

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>The change record is read again right before a run's first change.</summary>
+/// <summary>Verifies that the change record is fetched again just before a run's first mutating step.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ChangeRecheckTests(ChangeRecordTests.Installation shared) : IClassFixture<ChangeRecordTests.Installation>
 {

@@ -3,7 +3,9 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>A run starts for an approved change in its window, and its result stands under the change.</summary>
+/// <summary>
+/// Verifies that a run starts only for an approved change record within its window, and that the result is posted to the record.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class ChangeRecordTests(ChangeRecordTests.Installation shared) : IClassFixture<ChangeRecordTests.Installation>
 {
@@ -51,7 +53,7 @@ public sealed class ChangeRecordTests(ChangeRecordTests.Installation shared) : I
         refused["detail"].GetString()!.ShouldContain("cannot be reached");
     }
 
-    /// <summary>A host with the two systems that hold changes.</summary>
+    /// <summary>A server connected to ServiceNow and Jira stand-ins that hold change records.</summary>
     public sealed class Installation : IAsyncLifetime
     {
         private readonly string _folder = Directory.CreateTempSubdirectory("cavra-changes-").FullName;

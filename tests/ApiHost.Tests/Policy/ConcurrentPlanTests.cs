@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>A plan that takes long does not hold up the tenant's catalog.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class ConcurrentPlanTests(ApiFixture api)
 {

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
 /// <summary>
-/// A stand-in for an Open Policy Agent: its REST API as documented (POST /v1/data/{path}, <c>{"result": ...}</c>, no result for what is undefined,
-/// provenance, error objects), with decisions by a function instead of Rego.
+/// A stand-in for Open Policy Agent (OPA) that makes decisions with a delegate instead of Rego. It implements the documented REST API:
+/// <c>POST /v1/data/{path}</c>, <c>{"result": ...}</c> (omitted for an undefined decision), provenance and error objects.
 /// </summary>
 internal sealed class OpaStandIn : IAsyncDisposable
 {
@@ -18,19 +18,19 @@ internal sealed class OpaStandIn : IAsyncDisposable
 
     public string Url => _app.Urls.First();
 
-    /// <summary>Paths with their queries, as they were asked.</summary>
+    /// <summary>The path and query string of each request received.</summary>
     public ConcurrentQueue<string> Asked { get; } = new();
 
-    /// <summary>Documents that were asked about.</summary>
+    /// <summary>The input document of each request received.</summary>
     public ConcurrentQueue<JsonElement> Inputs { get; } = new();
 
-    /// <summary>The decision as JSON text; null for undefined.</summary>
+    /// <summary>Returns the decision for an input document as JSON, or null if the decision is undefined.</summary>
     public Func<JsonElement, string?> Decide { get; set; } = static _ => Allowed;
 
-    /// <summary>Answers something else, if set.</summary>
+    /// <summary>If set, handles requests in place of the default handler.</summary>
     public Func<HttpContext, Task>? Instead { get; set; }
 
-    /// <summary>As it was at its start.</summary>
+    /// <summary>Clears the recorded requests and restores the default behavior.</summary>
     public void Forget()
     {
         Asked.Clear();

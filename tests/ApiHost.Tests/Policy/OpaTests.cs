@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>An OPA judges beside the built-in evaluator; the stricter decision counts, and no clear answer is a denial.</summary>
+/// <summary>
+/// Verifies that OPA is evaluated alongside the built-in policy. The stricter decision wins, and an unclear OPA response is a denial.
+/// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLifetime
@@ -33,7 +35,7 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
         await using var worker = await _tenant.Worker();
         _ = worker.RunAll();
         await _tenant.Viewer.Until(id, "completed");
-        // The decision names the bundle that made it.
+        // The recorded decision includes the OPA bundle name and revision.
         (await _tenant.Viewer.Get($"/api/v1/executions/{id}/events?since=0&limit=1000")).Text.ShouldContain("+opa:cavra=rev-42");
     }
 
@@ -194,7 +196,7 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
         tenant.Operator.Post("/api/v1/executions", new { ticket_id = "INC-1", runbook_id = runbook, environment_profile = "dev-flex" });
 }
 
-/// <summary>One host whose policy an OPA judges too.</summary>
+/// <summary>A server that also evaluates policy with an OPA stand-in.</summary>
 public sealed class OpaHost : IAsyncLifetime
 {
     internal OpaStandIn Opa { get; private set; } = null!;

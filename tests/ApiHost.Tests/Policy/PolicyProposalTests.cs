@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>Two admins change a tenant's policy; until then, and for everybody else, nothing changes.</summary>
+/// <summary>Verifies that a policy change takes effect only after a second admin accepts it, and only for that tenant.</summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class PolicyProposalTests(ApiFixture fixture)
@@ -143,9 +143,9 @@ public sealed class PolicyProposalTests(ApiFixture fixture)
         var tenant = fixture.NewTenant();
         await tenant.Runbook("rb-touch", Touch);
         var id = await Propose(tenant, Data);
-        // As a host of another release may have left it, before this one first looked.
+        // Simulate a policy that a server on another release accepted before this server first loaded it.
         await AcceptElsewhere(tenant, id, "version: 99");
-        // An accepted change of another tenant makes the host look at once.
+        // Accepting another tenant's proposal makes the server reload policies immediately.
         var other = fixture.NewTenant();
         await Second(other).Post($"{Path}/{await Propose(other, Data)}/accept", new { });
 

@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>A policy file is tried on the runs that were, before it counts.</summary>
+/// <summary>Tests evaluating a policy file against past runs before it is activated.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class PolicyTrialTests(ApiFixture fixture)
 {

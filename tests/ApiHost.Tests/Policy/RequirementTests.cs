@@ -2,7 +2,9 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
-/// <summary>What an organisation requires of changes holds for every way to a run, and people are told how to go on.</summary>
+/// <summary>
+/// Verifies that an organization's change requirements apply to every way of starting a run, and that denials explain how to proceed.
+/// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class RequirementTests : IAsyncLifetime

@@ -10,7 +10,7 @@ using ObjectStore = Cavra.Actors.ApiHost.Tests.Support.ObjectStore;
 
 namespace Cavra.Actors.ApiHost.Tests.Retention;
 
-/// <summary>Old runs on a host with a real database: archived, cut, held (docs/guides/retention.md).</summary>
+/// <summary>Tests archiving, data removal and holds for old runs against a real database. See docs/guides/retention.md.</summary>
 [Trait("Tier", "Slow")]
 public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixture<RetentionTests.UsualHost>, IDisposable
 {
@@ -134,7 +134,7 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         var (location, sha256) = (noted.Split(' ')[0], noted.Split(' ')[1]);
         Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(location))).ShouldBe(sha256);
 
-        // A copy of the database from the moment before the bundle was recorded; both know the same archive.
+        // Simulate a database copy taken just before the bundle was recorded. The copy shares the archive with the original.
         await host.Execute($"INSERT INTO archive_attempts (location, began_at) VALUES ('{location}', now())");
         await archiver.DeleteOrphanedBundlesAsync(CancellationToken.None);
         File.Exists(location).ShouldBeTrue();
@@ -154,14 +154,14 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         var id = await RunToEnd(tenant, "INC-1");
         await EndedDaysAgo(host, id, 40);
 
-        // To this session it is the same: the bundle is there, and its row never comes.
+        // Revoking INSERT has the same effect as a crash: the bundle is written but its row is not.
         await host.Execute("REVOKE INSERT ON session_archives FROM cavra_writer");
         var archiver = host.Api.Services.GetRequiredService<SessionArchiver>();
         await Should.ThrowAsync<Exception>(() =>
             archiver.TryArchiveSessionAsync(new("t-died"), new DueSession(new(id), "INC-1", DateTimeOffset.UtcNow), CancellationToken.None));
         await host.Execute("GRANT INSERT ON session_archives TO cavra_writer");
         var left = Bundles().ShouldHaveSingleItem();
-        // One that died earlier still left half of a file.
+        // Simulate a partial file left by an even earlier crash.
         if (!isObjectStore) await File.WriteAllTextAsync(left + ".part", "half");
 
         (await Sweep(host)).ShouldBeTrue();
@@ -298,7 +298,7 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         EvidenceVerifier.Verify(new MemoryStream(bundle), [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
-    /// <summary>A host for tests that look at runs of their own tenant alone.</summary>
+    /// <summary>A server shared by tests that inspect only their own tenant's runs.</summary>
     public sealed class UsualHost : IAsyncLifetime
     {
         private readonly string _archive = Directory.CreateTempSubdirectory("cavra-archive-").FullName;

@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
-/// <summary>What a runbook would do while somebody still writes it.</summary>
+/// <summary>Tests previewing the plan of a runbook that has not been saved.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class DraftPreviewTests(ApiFixture fixture)
 {

@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
-/// <summary>What an admin decides about a proposed runbook, whoever else decides at the same moment.</summary>
+/// <summary>Tests accepting, declining and listing runbook proposals, including concurrent reviews.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class ProposalTests(ApiFixture fixture)
 {

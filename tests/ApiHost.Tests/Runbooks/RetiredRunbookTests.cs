@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
-/// <summary>Runbooks that are retired, restored and removed; lists of many.</summary>
+/// <summary>Tests retiring, restoring and deleting runbooks, and paging through the runbook list.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class RetiredRunbookTests(ApiFixture fixture)
 {

@@ -4,7 +4,10 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
-/// <summary>A folder that goes with a runbook's steps: stored before it, kept with it, and left in place by whoever edits the text alone.</summary>
+/// <summary>
+/// Tests the folder that a runbook's steps use. The folder is uploaded first, saved with the runbook version, and retained when only the
+/// source is edited.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public sealed class RunbookFolderTests(ApiFixture fixture)
 {

@@ -143,7 +143,9 @@ public sealed class RunbookTests(ApiFixture fixture)
         (await tenant.Viewer.Get(Path)).ShouldBeProblem(404, "runbook_not_found");
     }
 
-    /// <summary>What sources refuse, editors and people who store runbooks are told with its place.</summary>
+    /// <summary>
+    /// Secrets that a runbook repository would reject are reported, with their location, to users who edit or save a runbook.
+    /// </summary>
     [Fact]
     public async Task SecretInTheText_AndInputForOne_AreRemarksWithTheirPlace()
     {

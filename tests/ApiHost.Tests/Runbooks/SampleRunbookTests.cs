@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
-/// <summary>The sample runbooks of a development installation, over several starts.</summary>
+/// <summary>Tests how a development server updates its sample runbooks across restarts.</summary>
 [Trait("Tier", "Slow")]
 public sealed class SampleRunbookTests
 {
@@ -44,7 +44,7 @@ public sealed class SampleRunbookTests
         await Store("rb-twice", "second");
         await Store("rb-edited", "first");
         await Store("rb-edited", "ours");
-        // That release noted nothing.
+        // The first release did not record which samples it had loaded.
         File.Delete(host.Data.SamplesPath);
         Write(folder, "rb-once", "changed");
         Write(folder, "rb-twice", "second");
@@ -70,7 +70,7 @@ public sealed class SampleRunbookTests
             (await admin.Put($"/api/v1/runbooks/{id}", Text(id, title), "application/yaml")).Status.ShouldBeOneOf(200, 201);
     }
 
-    /// <summary>On a busy machine the first calls after a start can take longer than calls may.</summary>
+    /// <summary>On a busy machine, the first grain calls after startup can time out.</summary>
     [Fact]
     public async Task CatalogThatDoesNotAnswer_DoesNotEndTheHost()
     {

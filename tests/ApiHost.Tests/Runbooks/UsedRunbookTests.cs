@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
-/// <summary>Runbooks that use others: which versions they hold, and who uses one that changes.</summary>
+/// <summary>Tests runbooks that include others with <c>use</c>: version pinning, and reporting the dependents of a changed runbook.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class UsedRunbookTests(ApiFixture fixture)
 {

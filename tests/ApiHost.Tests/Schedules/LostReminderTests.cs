@@ -22,7 +22,7 @@ public sealed class LostReminderTests
 
         await database.ExecuteAsync("DELETE FROM orleans.orleansreminderstable WHERE grainid = 'schedule/demo/nightly'");
 
-        // An hour later by the host's clock.
+        // Restart with the server's clock one hour ahead.
         await using var later = await TestHost.Start(new() { ["CLOCK_OFFSET"] = "+3601s" }, _ => database.OwnerConnectionString);
         var viewer = later.Client(later.Api.DevFile.Tokens["approver"]);
         var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));

@@ -3,7 +3,9 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Schedules;
 
-/// <summary>docs/guides/schedules.md: operators change schedules, everybody who may read runs reads them, and they start their runs.</summary>
+/// <summary>
+/// Tests that operators can edit schedules, anyone who can read runs can read them, and schedules start runs. See docs/guides/schedules.md.
+/// </summary>
 [Collection(ApiCollection.Name)]
 public class ScheduleRouteTests(ApiFixture fixture)
 {
@@ -51,7 +53,7 @@ public class ScheduleRouteTests(ApiFixture fixture)
         await tenant.HarmlessRunbook();
         var cron = new Dictionary<string, object?> { ["cron"] = "0 3 1,15 * 5" };
         (await tenant.Operator.Put($"{Path}/nightly", Body(cron)))["cron_days"].GetString().ShouldBe("either");
-        // As a host of the release before leaves it, which knows nothing of the two readings.
+        // Simulate a write by a server on the previous release, which does not know the `cron_days` field.
         await fixture.Host.Execute($"""
             UPDATE schedules SET schedule = (schedule::jsonb - 'cron_days')::json WHERE tenant_id = '{tenant.Name}'
             """);
@@ -216,7 +218,7 @@ public class ScheduleRouteTests(ApiFixture fixture)
         (await tenant.Viewer.Get($"{Path}/nightly/runs"))["items"][0].GetProperty("by").GetString().ShouldBe("olga");
     }
 
-    // The answer of a run's route is no event, so it is asked for until the run is there.
+    // There is no event to wait for, so poll the schedule's run list until the first run appears.
     private static async Task<JsonElement> FirstRun(Tenant tenant)
     {
         var poller = new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Cavra.Actors.ApiHost.Tests.SignIn;
 
-/// <summary>People sign in at an issuer of the installation's own, as a browser goes there and back.</summary>
+/// <summary>Tests sign-in through an external identity provider by following redirects as a browser does.</summary>
 [Trait("Tier", "Slow")]
 public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClassFixture<IssuerSignInTests.UsualHost>, IDisposable
 {
@@ -18,7 +18,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
     {
         _browser.Dispose();
         Directory.Delete(_folder, recursive: true);
-        // As the next test expects it.
+        // Reset the shared identity provider for the next test.
         (_issuer.Secret, _issuer.TakesSecretInForm, _issuer.Audience) = (null, false, "cavra");
         (_issuer.ClockAhead, _issuer.AccessTokenLasts, _issuer.IsAway) = (TimeSpan.Zero, TimeSpan.FromMinutes(5), false);
     }
@@ -34,7 +34,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
         asked["redirect_uri"].ToString().ShouldBe(new Uri(host.Address, "/auth/callback").AbsoluteUri);
         asked["code_challenge_method"].ToString().ShouldBe("S256");
 
-        // Somebody else's state: the code in it is not for this browser.
+        // A callback with a different `state` value belongs to another browser, so its code is rejected.
         (await Follow(host, "/auth/callback?code=good-code&state=other")).OriginalString.ShouldBe("/?sign_in=refused");
         (await Follow(host, "/auth/callback?error=access_denied&state=" + asked["state"])).OriginalString.ShouldBe("/?sign_in=refused");
         (await SignIn(host, "/auth/issuer?return=//evil.example")).ShouldBe("/");
@@ -75,7 +75,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
         second.ShouldNotBe(first);
         _issuer.Renewals.ShouldBe(renewals + 2);
 
-        // The token that is there counts to its end, whatever the issuer says of the next one.
+        // The current token stays valid until it expires, even if the identity provider refuses to renew it.
         _issuer.EndSessions();
         Token(await Session(host)).ShouldBe(second);
     }
@@ -86,7 +86,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
         var clock = new LaterClock();
         await using var host = await StartHost(clock: clock);
         await SignIn(host);
-        // The lid was closed over lunch.
+        // Simulate a laptop that was asleep for an hour.
         clock.Ahead = _issuer.ClockAhead = TimeSpan.FromHours(1);
         _issuer.IsAway = true;
 
@@ -96,7 +96,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
         _issuer.IsAway = false;
         Token(await Session(host)).ShouldNotBeEmpty();
 
-        // The refresh token is over: asked to sign in, and not kept waiting for the issuer.
+        // The refresh token has expired, so the user must sign in again instead of waiting for the identity provider.
         clock.Ahead = _issuer.ClockAhead = TimeSpan.FromHours(2);
         _issuer.EndSessions();
         var over = await Session(host);
@@ -165,10 +165,10 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
             await File.WriteAllTextAsync(key, evidence.ExportPkcs8PrivateKeyPem());
         await using (var first = await StartHost(new() { ["EVIDENCE:KEY"] = key }, database)) await SignIn(first);
 
-        // Cookies know no ports: the other host, with a data directory of its own, is sent them too.
+        // Cookies are not scoped by port, so the second server receives them too. It has its own data directory.
         await using (var second = await StartHost(new() { ["EVIDENCE:KEY"] = key }, database)) Token(await Session(second)).ShouldNotBeEmpty();
 
-        // Whoever has the database alone, as in a backup, can open no cookie.
+        // The database alone (for example, a backup) is not enough to decrypt a cookie.
         await using var other = await StartHost(null, database);
         (await Session(other))["session"].ValueKind.ShouldBe(System.Text.Json.JsonValueKind.Null);
         (await SignIn(other)).ShouldBe("/");
@@ -190,7 +190,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
 
     private Task<ApiAnswer> Session(TestHost host) => new ApiClient(_browser).Get(At(host, "/auth/session"));
 
-    // To the issuer, back with a code, and on into the console.
+    // Follows the redirects to the identity provider and back to the callback. Returns the final console location.
     private async Task<string> SignIn(TestHost host, string path = "/auth/issuer")
     {
         var back = await Follow(host, (await Follow(host, path)).AbsoluteUri);
@@ -204,7 +204,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClas
         return answer.Headers.Location!;
     }
 
-    /// <summary>The issuer, and a host for tests that need no settings of their own.</summary>
+    /// <summary>An identity provider stand-in and a server, shared by tests that need no custom settings.</summary>
     public sealed class UsualHost : IAsyncLifetime
     {
         internal IssuerStandIn Issuer { get; private set; } = null!;

@@ -4,7 +4,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.SignIn;
 
-/// <summary>A browser's way to a token, and everybody else's way to none.</summary>
+/// <summary>Tests that a browser can sign in to get a token, and that other callers cannot.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class SignInTests(ApiFixture fixture)
 {
@@ -50,7 +50,7 @@ public sealed class SignInTests(ApiFixture fixture)
         var longGroups = Enumerable.Range(0, 60).Select(n => $"group-{n}-{new string('x', 60)}").ToArray();
         var signedIn = await Ask(browser, HttpMethod.Post, new { token = Host.Token("many", "groups", ["viewer", .. longGroups]) });
         signedIn.Status.ShouldBe(200, signedIn.Text);
-        // Its cookie is larger than browsers keep in one piece.
+        // This session exceeds the browser's size limit for a single cookie.
         (await Ask(browser, HttpMethod.Get))["session"].GetProperty("roles").GetArrayLength().ShouldBe(61);
     }
 

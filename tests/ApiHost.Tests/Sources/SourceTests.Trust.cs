@@ -66,7 +66,7 @@ public sealed partial class SourceTests
     {
         Assert.SkipUnless(format == "ssh" || File.Exists("/usr/bin/gpg-agent"), "needs gpg and its agent: apt-get install gnupg");
         var tenant = NewTenant();
-        // Short, because the path of the agent's socket is limited to 108 bytes.
+        // Keep the name short: the path of the gpg-agent socket is limited to 108 bytes.
         var keys = Directory.CreateTempSubdirectory("keys-").FullName;
         try
         {

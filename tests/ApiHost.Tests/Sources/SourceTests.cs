@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Git;
 
 namespace Cavra.Actors.ApiHost.Tests.Sources;
 
-/// <summary>Runbooks that follow a real repository, over HTTPS and SSH.</summary>
+/// <summary>Tests syncing runbooks from a real Git repository over HTTPS and SSH.</summary>
 [Trait("Tier", "Slow")]
 public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<SourceFixture>, IAsyncLifetime
 {
@@ -39,7 +39,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         (await tenant.Admin.Put("/api/v1/runbooks/rb-disk", Runbook("rb-disk", "mine"), "application/yaml")).ShouldBeProblem(409, "runbook_follows_source");
         await tenant.Start("rb-disk");
 
-        // Two good changes and a bad one: none of them counts.
+        // The commit has two valid changes and an invalid one, so none of them is applied.
         var bad = await _git.Push(
             ("runbooks/disk.yaml", Runbook("rb-disk", "changed")), ("runbooks/new.yaml", Runbook("rb-new", "new")),
             ("runbooks/memory.md", null), ("runbooks/all.yaml", "runbook_id: rb-all\ntitle: All\nstepps:\n  - {name: Disk, use: rb-disk}\n"));
@@ -52,7 +52,8 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         (await Ids(tenant)).ShouldBe(["rb-all", "rb-disk", "rb-memory"]);
         (await tenant.Viewer.Get("/api/v1/runbooks/rb-disk"))["version"].GetInt32().ShouldBe(1);
 
-        // Mended: all of it counts, also in the runbook that uses a changed one, and what has no file any more is retired.
+        // After the fix, all changes apply, including in the runbook that uses a changed one. The runbook whose file was deleted is
+        // retired.
         await _git.Push(("runbooks/all.yaml", "runbook_id: rb-all\ntitle: All\nsteps:\n  - {name: Disk, use: rb-disk}\n"));
         (await tenant.Operator.Post(Path + "/look", new { }))["state"].GetProperty("problem").ValueKind.ShouldBe(JsonValueKind.Null);
         (await Ids(tenant)).ShouldBe(["rb-all", "rb-disk", "rb-new"]);
@@ -106,7 +107,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         (await tenant.Auditor.Get("/api/v1/audit?action=source.take")).Text
             .ShouldContain($"the Git history was rewritten and no longer contains {before}");
 
-        // What was fetched goes with the source.
+        // Deleting the source also deletes its local clone.
         string[] Copies() => Directory.GetDirectories(System.IO.Path.Combine(_host.Data.Root, "sources"));
         var copies = Copies().Length;
         (await tenant.Admin.Delete(Path)).Status.ShouldBe(200);
@@ -173,7 +174,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
     {
         Assert.SkipUnless(File.Exists("/usr/bin/gpg-agent"), "needs gpg and its agent: apt-get install gnupg");
         var tenant = NewTenant();
-        // Its agent listens in this folder, and the name of a socket has at most 108 letters.
+        // Keep the name short: gpg-agent creates its socket in this directory, and a socket path is limited to 108 bytes.
         var keys = Directory.CreateTempSubdirectory("pgp-").FullName;
         Task<string> Gpg(params string[] words) => _git.Run("gpg", ["--homedir", keys, "--batch", "--quiet", "--passphrase", "", .. words]);
         try
@@ -265,7 +266,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         (await tenant.As("adam", "admin").Post(proposal + "/accept", new { })).Status.ShouldBe(200);
         (await tenant.Admin.Get("/api/v1/policy"))["data"].GetString().ShouldBe(shipped + "\n# ours\n");
 
-        // One bad line in the policy: the new host does not come either.
+        // An invalid line in the policy rejects the whole commit, so the new host is not imported either.
         await _git.Push(("hosts/dev.ini", Hosts + "web-3 ansible_host=192.0.2.3 ansible_user=deploy\n"), ("policy.yaml", "version: 1\nruless: []\n"));
         var refused = await tenant.Operator.Post(Path + "/look", new { });
         refused["state"].GetProperty("problem").GetProperty("files").ToString().ShouldContain("\"path\":\"policy.yaml\",\"line\":2,\"column\":1");
@@ -332,7 +333,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         [.. (await tenant.Viewer.Get("/api/v1/runbooks"))["items"].EnumerateArray().Select(r => r.GetProperty("runbook_id").GetString())];
 }
 
-/// <summary>A host that may reach a git server.</summary>
+/// <summary>A Git server, and a Cavra server that is allowed to connect to it.</summary>
 public sealed class SourceFixture : IAsyncLifetime
 {
     private TestHost? _host;

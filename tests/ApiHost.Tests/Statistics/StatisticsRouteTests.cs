@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Statistics;
 
-/// <summary>The numbers behind the console's plots, over the wire.</summary>
+/// <summary>Tests the endpoints that provide data for the console's charts.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class StatisticsRouteTests(ApiFixture fixture)
 {

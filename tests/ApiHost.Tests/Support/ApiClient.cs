@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>A caller of the API.</summary>
+/// <summary>An HTTP client for the API that buffers each response.</summary>
 internal sealed class ApiClient(HttpClient http)
 {
     public HttpClient Http => http;
@@ -22,7 +22,7 @@ internal sealed class ApiClient(HttpClient http)
     public Task<ApiAnswer> Put(string path, string text, string type, params (string Name, string Value)[] headers) =>
         Send(HttpMethod.Put, path, new StringContent(text, Encoding.UTF8, type), headers);
 
-    /// <summary>Posts text as it is.</summary>
+    /// <summary>Posts the text without serializing it.</summary>
     public Task<ApiAnswer> PostRaw(string path, string text, string type = "application/json") =>
         Send(HttpMethod.Post, path, new StringContent(text, Encoding.UTF8, type));
 
@@ -42,7 +42,7 @@ internal sealed class ApiClient(HttpClient http)
         );
     }
 
-    /// <summary>Waits until a session has an event of a type.</summary>
+    /// <summary>Waits until the session has an event of the given type.</summary>
     public async Task UntilEvent(long session, string type)
     {
         long since = 0;
@@ -56,7 +56,7 @@ internal sealed class ApiClient(HttpClient http)
         throw new TimeoutException($"session {session} has no {type}");
     }
 
-    /// <summary>Reads a session until it is in one of some states.</summary>
+    /// <summary>Waits until the session is in one of the given states, then returns the session.</summary>
     public async Task<JsonElement> Until(long session, params string[] states)
     {
         var bound = DateTime.UtcNow + TestHost.Patience;
@@ -69,14 +69,14 @@ internal sealed class ApiClient(HttpClient http)
                 return answer.Json;
             if (DateTime.UtcNow > bound)
                 throw new TimeoutException($"session {session} is {answer["state"]}, not {string.Join(" or ", states)}: {answer.Text}");
-            // Waits for the session's next event, not for time.
+            // Long-poll for the session's next event instead of sleeping.
             since = Math.Max(since, answer["last_event_seq"].GetInt64());
             await Get($"/api/v1/executions/{session}/events?since={since}&wait=5&limit=1");
         }
     }
 }
 
-/// <summary>An answer, read.</summary>
+/// <summary>A buffered HTTP response from the API.</summary>
 internal sealed record ApiAnswer(int Status, string Text, string? Type, Dictionary<string, string> Headers)
 {
     private JsonElement? _json;
@@ -87,7 +87,7 @@ internal sealed record ApiAnswer(int Status, string Text, string? Type, Dictiona
 
     public string? Code => Json.TryGetProperty("code", out var code) ? code.GetString() : null;
 
-    /// <summary>Holds that this is a problem document of a code.</summary>
+    /// <summary>Asserts that the response is a problem document with the given status and error code.</summary>
     public ApiAnswer ShouldBeProblem(int status, string code)
     {
         Status.ShouldBe(status, Text);
@@ -101,7 +101,7 @@ internal sealed record ApiAnswer(int Status, string Text, string? Type, Dictiona
         return this;
     }
 
-    /// <summary>Holds that this is a 400 that names a field.</summary>
+    /// <summary>Asserts that the response is a 400 with a validation error for the given field.</summary>
     public ApiAnswer ShouldName(string field)
     {
         ShouldBeProblem(400, "validation_failed");

@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
 /// <summary>
-/// One real host for the tests of this project: Kestrel's sockets, the embedded grains, PostgreSQL. Each test takes a tenant of its own.
+/// A real server shared by this project's tests, with Kestrel, embedded grains and PostgreSQL. Each test uses its own tenant.
 /// </summary>
 public sealed class ApiFixture : IAsyncLifetime
 {
@@ -23,7 +23,7 @@ public sealed class ApiFixture : IAsyncLifetime
 
     public async ValueTask DisposeAsync() => await _host!.DisposeAsync();
 
-    /// <summary>A tenant that no other test uses, with its people.</summary>
+    /// <summary>Creates a tenant that no other test uses.</summary>
     internal Tenant NewTenant() => new(_host!, $"t{Interlocked.Increment(ref _tenants)}");
 }
 
@@ -33,10 +33,10 @@ public sealed class ApiCollection : ICollectionFixture<ApiFixture>
     public const string Name = "api";
 }
 
-/// <summary>A started host on a database of its own.</summary>
+/// <summary>A running API server with its own database.</summary>
 internal sealed class TestHost : IAsyncDisposable
 {
-    /// <summary>How long tests wait for an event on a busy machine; one that comes earlier ends the wait.</summary>
+    /// <summary>The maximum time that tests wait for an event. It is long enough for a busy machine.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly TestDatabase _database;
@@ -54,7 +54,7 @@ internal sealed class TestHost : IAsyncDisposable
 
     public DataDirectory Data => Api.Settings.Data;
 
-    /// <summary>Its database, as its owner sees it.</summary>
+    /// <summary>The connection string for the server's database, using the owner role.</summary>
     public string Database => _database.OwnerConnectionString;
 
     public Uri Address => new(Api.DevFile.Api);
@@ -65,7 +65,7 @@ internal sealed class TestHost : IAsyncDisposable
 
     public WorkerCertificateAuthority Authority => Api.Services.GetRequiredService<WorkerCertificateAuthorityStore>().SigningAuthority;
 
-    /// <summary>Starts one; settings come on top of the tests' own.</summary>
+    /// <summary>Starts a server. The given settings override the test defaults.</summary>
     public static async Task<TestHost> Start(
         Dictionary<string, string?>? settings = null, Func<string, string>? database = null, TimeProvider? clock = null)
     {
@@ -110,12 +110,12 @@ internal sealed class TestHost : IAsyncDisposable
             TimeProvider.System
         );
 
-    /// <summary>Creates the token of an issuer's service account that belongs to a person.</summary>
+    /// <summary>Creates a token for an identity provider's service account that is owned by a person.</summary>
     public string CreateOwnedToken(string subject, string owner, string tenant, params string[] roles) =>
         _issuer.CreateToken(
             new DevelopmentTokenRequest { Subject = subject, Owner = owner, Tenant = tenant, Roles = [.. roles] }, TimeProvider.System);
 
-    /// <summary>Does something to the host's database behind its back.</summary>
+    /// <summary>Executes SQL directly against the database, bypassing the server.</summary>
     public async Task Execute(string sql)
     {
         await using var connection = new Npgsql.NpgsqlConnection(_database.OwnerConnectionString);
@@ -124,7 +124,7 @@ internal sealed class TestHost : IAsyncDisposable
         await command.ExecuteNonQueryAsync();
     }
 
-    /// <summary>Reads one text from the host's database.</summary>
+    /// <summary>Executes a query directly against the database and returns its single string value.</summary>
     public async Task<string> Read(string sql)
     {
         await using var connection = new Npgsql.NpgsqlConnection(_database.OwnerConnectionString);
@@ -155,7 +155,7 @@ internal sealed class TestHost : IAsyncDisposable
     }
 }
 
-/// <summary>A tenant's people and things.</summary>
+/// <summary>A tenant on a test server, with API clients for its users and helpers that create runbooks, sessions and workers.</summary>
 internal sealed class Tenant(TestHost host, string name)
 {
     public string Name => name;
@@ -174,10 +174,10 @@ internal sealed class Tenant(TestHost host, string name)
 
     public ApiClient Auditor => As("audrey", "auditor");
 
-    /// <summary>A person of this tenant.</summary>
+    /// <summary>Creates an API client for a user of this tenant.</summary>
     public ApiClient As(string subject, params string[] roles) => host.Client(host.Token(subject, name, roles));
 
-    /// <summary>Stores a runbook of some steps; <paramref name="head"/> are further lines before them.</summary>
+    /// <summary>Saves a runbook with the given steps. <paramref name="head"/> is additional YAML to insert before the steps.</summary>
     public async Task<string> Runbook(string id, string steps, string head = "")
     {
         var answer = await Admin.Put($"/api/v1/runbooks/{id}", $"runbook_id: {id}\ntitle: Test {id}\n{head}steps:\n{steps}", "application/yaml");
@@ -185,20 +185,19 @@ internal sealed class Tenant(TestHost host, string name)
         return id;
     }
 
-    /// <summary>A runbook of n harmless steps that need nobody.</summary>
+    /// <summary>Saves a runbook whose steps do nothing and need no approval.</summary>
     public Task<string> HarmlessRunbook(int steps = 1) =>
         Runbook(
             "rb-harmless",
             string.Concat(Enumerable.Range(1, steps).Select(n => $"  - name: Step {n}\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n"))
         );
 
-    /// <summary>A runbook with one critical step, which one approver decides.</summary>
+    /// <summary>Saves a runbook with one critical step that needs one approval.</summary>
     public Task<string> GatedRunbook() => Runbook("rb-gated", "  - name: Gated\n    command: [\"/bin/true\"]\n    critical: true\n");
 
-    /// <summary>Starts a session.</summary>
     public async Task<long> Start(string runbook, string ticket = "INC-1", string profile = "dev-flex")
     {
-        // The directory counts whose token was seen; a quorum needs somebody.
+        // The user directory lists only users whose token it has seen, and a quorum needs known approvers.
         await Approver.Get("/api/v1/executions");
         await Approver2.Get("/api/v1/executions");
         var answer = await TryStart(runbook, ticket, profile);
@@ -206,10 +205,10 @@ internal sealed class Tenant(TestHost host, string name)
         return answer["session_id"].GetInt64();
     }
 
-    /// <summary>Asks for a session, whatever the answer is.</summary>
+    /// <summary>Requests a session and returns the response without checking its status.</summary>
     public Task<ApiAnswer> TryStart(string runbook, string ticket = "INC-1", string profile = "dev-flex") =>
         Operator.Post("/api/v1/executions", new { ticket_id = ticket, runbook_id = runbook, environment_profile = profile });
 
-    /// <summary>A worker of this tenant, registered and connected.</summary>
+    /// <summary>Registers and connects a worker for this tenant.</summary>
     public Task<TestWorker> Worker(string? id = null) => TestWorker.Connect(host, id ?? $"w-{name}", name);
 }

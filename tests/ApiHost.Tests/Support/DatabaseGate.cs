@@ -4,7 +4,9 @@ using Npgsql;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>A door between the host and PostgreSQL: shut, the server cannot be reached and what was connected is cut off.</summary>
+/// <summary>
+/// A proxy between the server and PostgreSQL that simulates outages. Closing it drops existing connections and refuses new ones.
+/// </summary>
 internal sealed class DatabaseGate : IDisposable
 {
     private readonly ConcurrentDictionary<Socket, Socket> _pairs = new();
@@ -14,7 +16,7 @@ internal sealed class DatabaseGate : IDisposable
     private string _address = "";
     private Socket? _listener;
 
-    /// <summary>The connection string through the gate.</summary>
+    /// <summary>Starts the proxy and returns a connection string that connects through it.</summary>
     public string Through(string connectionString)
     {
         var builder = new NpgsqlConnectionStringBuilder(connectionString);
@@ -73,7 +75,7 @@ internal sealed class DatabaseGate : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Shut.
+            // The listener was closed.
         }
     }
 
@@ -87,7 +89,7 @@ internal sealed class DatabaseGate : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Cut off.
+            // The connection was dropped.
         }
 
         from.Dispose();

@@ -2,7 +2,7 @@ using System.Net.WebSockets;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>A client of the event socket.</summary>
+/// <summary>A client for a session's event WebSocket.</summary>
 internal sealed class EventReader : IDisposable
 {
     private readonly ClientWebSocket _socket;
@@ -36,7 +36,7 @@ internal sealed class EventReader : IDisposable
         return new EventReader(socket);
     }
 
-    /// <summary>The next event; null when the host has closed.</summary>
+    /// <summary>Returns the next event, or null if the server has closed the socket.</summary>
     public async Task<JsonElement?> Next()
     {
         using var bound = new CancellationTokenSource(TestHost.Patience);
@@ -51,7 +51,7 @@ internal sealed class EventReader : IDisposable
         }
     }
 
-    /// <summary>Ids of all events until the host closes.</summary>
+    /// <summary>Reads events until the server closes the socket, and returns their IDs.</summary>
     public async Task<List<long>> Rest()
     {
         var ids = new List<long>();

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>A run whose step is out at a worker and keeps files.</summary>
+/// <summary>A session with one step that is running on a worker and uploads artifacts.</summary>
 internal sealed class KeptFileRun : IAsyncDisposable
 {
     public required Tenant Tenant { get; init; }

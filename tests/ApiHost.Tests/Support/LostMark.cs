@@ -1,8 +1,8 @@
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
 /// <summary>
-/// A crash between what a request does and the mark of its key: until this is disposed the database takes no mark of the key, and what was committed
-/// before stays.
+/// Simulates a crash between a request's effects and the recording of its idempotency key. Until this object is disposed, inserting the key
+/// fails, while earlier commits remain.
 /// </summary>
 internal sealed class LostMark : IAsyncDisposable
 {

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
 /// <summary>
-/// Stands in for an S3-compatible store: a real server on loopback that keeps objects, and refuses requests that are not signed with its secret or
-/// whose content is not what was signed.
+/// A stand-in for an S3-compatible store, served on loopback. It rejects requests that are not signed with its secret or whose content does
+/// not match the signed hash.
 /// </summary>
 internal sealed class ObjectStore : IAsyncDisposable
 {
@@ -22,10 +22,10 @@ internal sealed class ObjectStore : IAsyncDisposable
 
     public Uri Address => new(_app.Urls.Single());
 
-    /// <summary>What it holds, by path.</summary>
+    /// <summary>The stored objects, keyed by path.</summary>
     public ConcurrentDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Refuses everything, as a store that is full or being moved.</summary>
+    /// <summary>Whether every request fails with 503, as when a store is full or being migrated.</summary>
     public bool IsAway { get; set; }
 
     public static async Task<ObjectStore> Start()
@@ -62,7 +62,7 @@ internal sealed class ObjectStore : IAsyncDisposable
         var scope = parts["AWS4-HMAC-SHA256 Credential"][(KeyId.Length + 1)..];
         var names = parts["SignedHeaders"];
         var lines = string.Concat(names.Split(';').Select(n => $"{n}:{request.Headers[n]}\n"));
-        // As it was sent: read and written again, a name with a percent sign is another.
+        // Use the raw request target: decoding and re-encoding changes a name that contains a percent sign.
         var target = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         var canonical = $"{request.Method}\n{target}\n\n{lines}\n{names}\n{request.Headers["x-amz-content-sha256"]}";
         var text =

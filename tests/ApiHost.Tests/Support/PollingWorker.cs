@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>A worker made of requests that poll: real TLS with a certificate of the host's CA, and no steps behind it.</summary>
+/// <summary>
+/// A fake worker that uses HTTP long polling and runs no steps. It connects over real TLS with a certificate from the server's CA.
+/// </summary>
 internal sealed class PollingWorker : IDisposable
 {
     private readonly Queue<JsonObject> _received = new();
@@ -26,20 +28,20 @@ internal sealed class PollingWorker : IDisposable
         return worker;
     }
 
-    /// <summary>Opens a channel, which replaces the one before.</summary>
+    /// <summary>Opens a channel, replacing the previous one.</summary>
     public async Task Open(params JsonObject[] frames)
     {
         (Channel, Since) = ("", 0);
         Take(await Poll("", frames));
     }
 
-    /// <summary>One request on the channel.</summary>
+    /// <summary>Sends one poll request on the channel and returns the raw response.</summary>
     public Task<ApiAnswer> Ask(long since, int wait, params JsonObject[] frames) => Poll($"?channel={Channel}&since={since}&wait={wait}", frames);
 
-    /// <summary>Sends frames and keeps what comes back.</summary>
+    /// <summary>Sends frames and queues the frames received in the response.</summary>
     public async Task Send(params JsonObject[] frames) => Take(await Ask(Since, 0, frames));
 
-    /// <summary>The next frame of a type; others are passed over.</summary>
+    /// <summary>Returns the next frame of the given type, discarding other frames.</summary>
     public async Task<JsonObject> Next(string type)
     {
         for (var round = 0; round < 40; round++)

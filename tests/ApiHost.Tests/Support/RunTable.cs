@@ -2,10 +2,10 @@ using System.IO.Compression;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>The table of runs that an auditor takes away.</summary>
+/// <summary>Reads <c>runs.csv</c> from the evidence archive that auditors download.</summary>
 internal static class RunTable
 {
-    /// <summary>Its lines: all runs of a tenant.</summary>
+    /// <summary>Returns the CSV lines for all of the tenant's runs.</summary>
     public static async Task<string[]> Of(Tenant tenant)
     {
         using var answer = await tenant.Auditor.Http.GetAsync(new Uri("/api/v1/evidence/archive?since=2026-01-01T00:00:00Z", UriKind.Relative));

@@ -2,7 +2,7 @@ using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
-/// <summary>A cluster format level that a test sets.</summary>
+/// <summary>A cluster format whose level a test can set.</summary>
 internal sealed class SettableFormat : IClusterFormat
 {
     public int Level { get; set; }

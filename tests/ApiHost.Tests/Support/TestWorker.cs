@@ -8,7 +8,8 @@ using Cavra.Actors.Installation.Keys;
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
 /// <summary>
-/// A worker made of frames: real TLS with a certificate of the host's CA, a real socket, and no steps behind it. The test says what it answers.
+/// A fake worker that runs no steps and sends the frames that the test chooses. It uses a real WebSocket over TLS with a certificate from
+/// the server's CA.
 /// </summary>
 internal sealed class TestWorker : IAsyncDisposable
 {
@@ -29,7 +30,7 @@ internal sealed class TestWorker : IAsyncDisposable
 
     public ClientWebSocket Socket => _socket;
 
-    /// <summary>A client of the agent port with a worker's certificate, without registering.</summary>
+    /// <summary>Creates a client for the worker port with a worker certificate, without registering the worker.</summary>
     public static HttpClient Client(TestHost host, string id, string tenant)
     {
 #pragma warning disable CA2000 // The client owns its handler.
@@ -42,10 +43,10 @@ internal sealed class TestWorker : IAsyncDisposable
 #pragma warning restore CA2000
     }
 
-    /// <summary>TLS options that trust the host's CA and show a certificate.</summary>
+    /// <summary>Creates TLS options that trust the server's CA and present the given certificate.</summary>
     public static SslClientAuthenticationOptions TlsOf(TestHost host, IssuedCertificate? issued) => TlsOf(host.Authority, issued);
 
-    /// <summary>TLS options that trust a CA and show a certificate.</summary>
+    /// <summary>Creates TLS options that trust the given CA and present the given certificate.</summary>
     public static SslClientAuthenticationOptions TlsOf(WorkerCertificateAuthority authority, IssuedCertificate? issued)
     {
         var root = X509Certificate2.CreateFromPem(authority.CertificatePem);
@@ -78,12 +79,12 @@ internal sealed class TestWorker : IAsyncDisposable
         string[]? capabilities = null
     )
     {
-        // One certificate for both: a worker's key is its identity.
+        // Use one certificate for both HTTP and the WebSocket, because a worker's key is its identity.
         var tls = TlsOf(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow));
         return await Open(host, id, tls, protocol, Registration(concurrency, hasSsh, capabilities));
     }
 
-    /// <summary>The same worker, by the same certificate, once more.</summary>
+    /// <summary>Connects a worker again with the same ID and certificate.</summary>
     public static Task<TestWorker> Reconnect(TestHost host, TestWorker before) =>
         Open(host, before.Id, before.Tls, "cavra.agent.batch.v1", Registration());
 
@@ -120,7 +121,7 @@ internal sealed class TestWorker : IAsyncDisposable
         sandbox = new[] { "prod-critical", "prod-standard", "staging-standard", "dev-flex" },
     };
 
-    /// <summary>The next frame of a type; others are passed over.</summary>
+    /// <summary>Returns the next frame of the given type, discarding other frames.</summary>
     public async Task<JsonObject> Next(string type)
     {
         using var bound = new CancellationTokenSource(TestHost.Patience);
@@ -128,13 +129,14 @@ internal sealed class TestWorker : IAsyncDisposable
         {
             var frame = await _received.Reader.ReadAsync(bound.Token);
             if (frame["type"]!.GetValue<string>() == type) return frame;
-            // On a slow machine an acknowledgement comes too late, and the session is assigned again: no command follows until that is answered.
+            // On a slow machine the acknowledgement can arrive too late, and the session is reassigned. No command is sent until the new
+            // assignment is accepted.
             if (frame["type"]!.GetValue<string>() == "session.assign" && _taken.Contains(Session(frame))) await Accept(frame);
         }
     }
 
-    /// <summary>Takes an assignment: acknowledges it and reports a good pre-flight.</summary>
-    /// <param name="after">What it waits for before it acknowledges.</param>
+    /// <summary>Receives the next assignment, acknowledges it and reports a successful preflight.</summary>
+    /// <param name="after">A callback to await before acknowledging.</param>
     public async Task<JsonObject> TakeAssignment(Func<Task>? after = null)
     {
         var assignment = await Next("session.assign");
@@ -144,7 +146,7 @@ internal sealed class TestWorker : IAsyncDisposable
         return assignment;
     }
 
-    /// <summary>Says that a commanded step runs.</summary>
+    /// <summary>Reports that the command's step has started.</summary>
     public Task Start(JsonObject command) =>
         Send(
             About(
@@ -156,12 +158,12 @@ internal sealed class TestWorker : IAsyncDisposable
             )
         );
 
-    /// <summary>Says how a commanded step ended.</summary>
+    /// <summary>Reports the result of the command's step.</summary>
     public Task Finish(JsonObject command, string status = "succeeded", int exitCode = 0, long lastStreamSeq = 0) =>
         Send(Result(command, status, exitCode, lastStreamSeq));
 
-    /// <summary>Runs whatever is commanded until disposed of, with good ends.</summary>
-    /// <param name="prints">What a command prints; nothing when null.</param>
+    /// <summary>Accepts every assignment and reports success for every command until the worker is disposed.</summary>
+    /// <param name="prints">Returns the output for a command. If null, commands produce no output.</param>
     public async Task RunAll(Func<string, string>? prints = null)
     {
         await foreach (var frame in _received.Reader.ReadAllAsync())
@@ -209,7 +211,7 @@ internal sealed class TestWorker : IAsyncDisposable
             ("data", data)
         );
 
-    /// <summary>A frame about the same assignment as another.</summary>
+    /// <summary>Creates a frame for the same session and assignment as <paramref name="frame"/>.</summary>
     public static JsonObject About(JsonObject frame, string type, params (string Name, JsonNode? Value)[] members)
     {
         var made = new JsonObject
@@ -249,7 +251,7 @@ internal sealed class TestWorker : IAsyncDisposable
         _sending.Dispose();
     }
 
-    /// <summary>Completes when the host has closed the channel.</summary>
+    /// <summary>Waits for the server to close the WebSocket, and returns the close code and reason.</summary>
     public async Task<(int? Code, string? Reason)> Closed()
     {
         await _reading.WaitAsync(TestHost.Patience);
@@ -288,7 +290,7 @@ internal sealed class TestWorker : IAsyncDisposable
         }
         catch (Exception e) when (e is WebSocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // Ended by either side.
+            // Either side closed the connection.
         }
 
         _received.Writer.TryComplete();

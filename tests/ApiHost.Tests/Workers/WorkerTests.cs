@@ -87,7 +87,7 @@ public sealed class WorkerTests(ApiFixture fixture)
         await worker.Next("session.cancel");
         await worker.DisposeAsync();
 
-        // The machine was replaced, and its key with it.
+        // Simulate a replacement machine with a new key.
         using var http = TestWorker.Client(fixture.Host, worker.Id, tenant.Name);
         var newcomer = new ApiClient(http);
         (await newcomer.Post("/api/v1/agent/register", TestWorker.Registration())).ShouldBeProblem(403, "worker_mismatch");

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Completion;
 
-/// <summary>What shells offer at the tabulator key.</summary>
+/// <summary>Tests shell tab completion.</summary>
 public sealed class CompletionTests
 {
     private const string Runs = """

@@ -32,7 +32,7 @@ public sealed class ApiTargetTests
         api.Requests.Select(r => r.Token).Distinct().ShouldBe(["token-" + identity]);
     }
 
-    /// <summary>The client would resolve it, and ask for the removal of something else.</summary>
+    /// <summary>The HTTP client would normalize the dot segment and send the DELETE to a different resource.</summary>
     [Theory]
     [InlineData("..")]
     [InlineData("%2e%2e")]

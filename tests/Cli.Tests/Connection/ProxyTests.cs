@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Cli.Tests.Connection;
 
-/// <summary>The client as a process of its own, for the proxy is the environment's.</summary>
+/// <summary>Runs the CLI as a separate process, because proxy settings come from the process environment.</summary>
 public sealed class ProxyTests
 {
     [Theory]
@@ -13,7 +13,7 @@ public sealed class ProxyTests
     public async Task ACompanysProxyIsSet_AnApiOnLoopback_IsReachedDirectly(string variable)
     {
         await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions?limit=1&steps=false", """{"items":[]}""");
-        // Nothing listens there: whatever went to the proxy would fail.
+        // Nothing listens on the proxy port, so any proxied request would fail.
         var (code, error) = await Run(api.Address, variable, "http://127.0.0.1:1");
 
         code.ShouldBe(0, error);
@@ -23,7 +23,7 @@ public sealed class ProxyTests
     private static async Task<(int Code, string Error)> Run(string api, string variable, string proxy)
     {
         var dotnet = Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";
-        // From its own folder: that of the tests lacks what their runtime has.
+        // Run the CLI from its own output directory. The test directory lacks assemblies that the tests get from their shared framework.
         var client = Path.Combine(RunningCluster.Programs, "Cli", RunningCluster.Configuration, "Cavra.Actors.Cli.dll");
         var start = new ProcessStartInfo(dotnet, [client, "run", "list", "-n", "1"])
         {

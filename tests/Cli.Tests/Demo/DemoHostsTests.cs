@@ -76,7 +76,7 @@ public sealed class DemoHostsTests
         DemoHostNetwork.FindByDirectory(data.DemoDirectory).ShouldBeNull();
     }
 
-    // Longer than other commands may take: five machines start.
+    // Use a longer timeout than other commands, because five demo hosts must start.
     private static Task<int> Run(CliRun cli, params string[] args) => CliApplication.RunAsync(args, cli.Context()).WaitAsync(TimeSpan.FromMinutes(5));
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class SshHostsTests
     {
         var abandoned = Path.Combine(Path.GetTempPath(), "cavra-hosts-" + Guid.NewGuid().ToString("N")[..6]);
         var group = new DemoHostGroup(abandoned);
-        // As a killed run leaves it: its hosts are there, and nobody holds the folder's lock any more.
+        // Simulate a killed test run: its hosts are still running, but no process holds the directory's lock.
         using (DemoHostFileLock.TryAcquire(abandoned + ".lock")) await group.StartAsync([new DemoHostOptions("old", 11)], CancellationToken.None);
 
         await using var hosts = await SshHosts.Start(1);

@@ -4,7 +4,7 @@ using Cavra.Actors.Evidence.Tests;
 
 namespace Cavra.Actors.Cli.Tests.Evidence;
 
-/// <summary>The evidence of a month as an auditor fetches it.</summary>
+/// <summary>Tests downloading the evidence archive for a period with <c>cavra evidence archive</c>.</summary>
 public sealed class EvidenceArchiveTests : IDisposable
 {
     private const string November = "/api/v1/evidence/archive?since=2026-11-01T00%3A00%3A00.000Z&until=2026-12-01T00%3A00%3A00.000Z";

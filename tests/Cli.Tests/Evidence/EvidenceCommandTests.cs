@@ -4,7 +4,10 @@ using Cavra.Actors.Evidence.Tests;
 
 namespace Cavra.Actors.Cli.Tests.Evidence;
 
-/// <summary>The exit codes are part of the contract (details, "Evidence zip"): 0 intact, 1 tampered, 2 usage, 3 key not trusted.</summary>
+/// <summary>
+/// Verifies the exit codes, which are part of the public contract (see "Evidence zip" in the details): 0 intact, 1 tampered, 2 usage error,
+/// 3 key not trusted.
+/// </summary>
 public sealed class EvidenceCommandTests : IDisposable
 {
     private readonly Given _given = new();

@@ -4,7 +4,9 @@ using Cavra.Actors.Evidence.Tests;
 
 namespace Cavra.Actors.Cli.Tests.Evidence;
 
-/// <summary>Answers for scripts: 0 yes, 1 exceptions, 2 usage, 3 key not trusted, 4 no whole evidence.</summary>
+/// <summary>
+/// Verifies the exit codes that scripts rely on: 0 yes, 1 exceptions found, 2 usage error, 3 key not trusted, 4 evidence not intact.
+/// </summary>
 public sealed class EvidenceControlTests : IDisposable
 {
     private const string Created = """{"ticket_id":"INC-1","requested_by":"otto","runbook_id":"rb-web","environment":"prod"}""";

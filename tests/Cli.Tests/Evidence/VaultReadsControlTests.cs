@@ -7,7 +7,7 @@ using Cavra.Actors.Testing.Vault;
 
 namespace Cavra.Actors.Cli.Tests.Evidence;
 
-/// <summary><c>cavra evidence control vault-reads</c> on logs that real Vault wrote.</summary>
+/// <summary>Tests <c>cavra evidence control vault-reads</c> against audit logs written by a real Vault server.</summary>
 [Trait("Tier", "Slow")]
 public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<RealVault>, IDisposable
 {
@@ -196,7 +196,7 @@ public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<Real
     private async Task<string> ReadSecretAsync(string? correlationId) =>
         (string)(await vault.SendAsync(HttpMethod.Get, Secret, correlationId: correlationId)).Body!["request_id"]!;
 
-    /// <summary>Writes an archive of run 7, with one lease per request id. Null stands for a lease that Vault refused.</summary>
+    /// <summary>Writes an archive of run 7 with one lease per request ID. A null ID represents a lease that Vault denied.</summary>
     private async Task WriteArchiveAsync(params string?[] requestIds)
     {
         _given.Leases = [.. requestIds.Select((id, index) => Given.Lease($"cred-{index}") with

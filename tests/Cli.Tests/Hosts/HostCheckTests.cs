@@ -3,7 +3,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.Cli.Tests.Hosts;
 
-/// <summary><c>cavra host check</c> on a real host with the real sudo.</summary>
+/// <summary>Tests <c>cavra host check</c> against a real SSH host with real sudo.</summary>
 [Trait("Tier", "Slow")]
 public sealed class HostCheckTests
 {
@@ -39,7 +39,7 @@ public sealed class HostCheckTests
 
             """.ReplaceLineEndings("\n"));
 
-        // What it prints is what a host takes.
+        // The output must be a valid sudoers file.
         await File.WriteAllTextAsync(Path.Combine(hosts["web-1"].Root, "etc/sudoers"), cli.Out);
         using var again = new CliRun(api);
         (await again.RunAsync("host", "check", "web-1", "--for", "rb-x", "--identity", hosts.KeyFile)).ShouldBe(0, again.Out);

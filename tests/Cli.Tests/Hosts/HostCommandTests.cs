@@ -125,7 +125,7 @@ public sealed class HostCommandTests
 
     private static StandInApi Scanned(StandInApi api) => api.On("GET /api/v1/hosts/web-1", Host).On("PUT /api/v1/hosts/web-1", Host);
 
-    // In place of OpenSSH's program, with what it prints.
+    // Replaces OpenSSH's `ssh-keyscan` with a script that prints output in the same format.
     private static CliRun WithScanner(CliRun cli)
     {
         var program = cli.File("ssh-keyscan", $"""

@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Tests.Investigations;
 
-/// <summary><c>cavra do</c> delivers input and output intact, or says that it cannot.</summary>
+/// <summary>Verifies that <c>cavra do</c> passes input and output through unchanged, or reports that it cannot.</summary>
 public sealed class DoStreamsTests
 {
     private const string Commands = "/api/v1/executions/3/commands";

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Investigations;
 
-/// <summary>docs/guides/investigations.md: `cavra investigate` and `cavra do`.</summary>
+/// <summary>Tests <c>cavra investigate</c> and <c>cavra do</c>. See docs/guides/investigations.md.</summary>
 public sealed class InvestigationCommandTests
 {
     private const string Root = "/api/v1/investigations";

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.OnCall;
 
-/// <summary><c>cavra on-call check</c> needs no installation.</summary>
+/// <summary>Tests <c>cavra on-call check</c>, which works without a server.</summary>
 public sealed class OnCallCheckTests
 {
     [Theory]

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks;
 
-/// <summary>docs/guides/markdown-runbooks.md: `cavra runbook check` needs no API.</summary>
+/// <summary>Tests <c>cavra runbook check</c>, which works without a server. See docs/guides/markdown-runbooks.md.</summary>
 public sealed class PageCheckTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cavra-pages-");

@@ -55,7 +55,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "apply", "b.yaml", "a.yaml", "c.json")).ShouldBe(0, cli.Error);
 
-        // They go in a circle, which is for the server to refuse.
+        // The files form a cycle. The CLI leaves it to the server to reject that.
         cli.Out.ShouldBe("rb-c: version 1\nrb-a: version 1\nrb-b: version 1\n");
     }
 
@@ -257,7 +257,7 @@ public sealed class RunbookCommandTests
     private const string Used = "runbook_id: rb-used\ntitle: U\ninputs: [{name: host, pattern: '[a-z]+'}]\nsteps: [{name: S, command: [ls, '{{inputs.host}}']}]\n";
     private const string User = "runbook_id: rb-user\ntitle: T\nsteps:\n  - {name: Use, use: rb-used, with: {host: HOST}}\n";
 
-    /// <summary>Nobody has to store the used runbook first to see whether its user is good.</summary>
+    /// <summary>A runbook can be validated before the runbook that it uses has been saved.</summary>
     [Fact]
     public async Task Validate_UserOfAFile_TakesItFromThoseGivenOrFromItsFolder()
     {
@@ -323,7 +323,7 @@ public sealed class RunbookCommandTests
     [InlineData("http://127.0.0.1:{0}/mcp", 1, "could not list the tools of")]
     public async Task Tools_OfNoServer_SaysSoInOneLine(string address, int code, string said)
     {
-        // Held, and never listening.
+        // Bind the port to reserve it, but do not listen, so that connections are refused.
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         using var cli = new CliRun();

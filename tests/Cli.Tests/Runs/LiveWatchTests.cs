@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 
-/// <summary>What a terminal shows of a run while it goes on.</summary>
+/// <summary>Tests the live terminal view of a run in progress.</summary>
 public sealed class LiveWatchTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 
-/// <summary>Kept files on the disk of who asks: whole and right, or not there under their name.</summary>
+/// <summary>Verifies that a downloaded artifact appears under its final name only if it is complete and matches its digest.</summary>
 public sealed class RunFilesTests
 {
     private const string Files = "/api/v1/executions/17/files";

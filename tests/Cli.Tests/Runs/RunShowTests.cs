@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 
-/// <summary>Whoever reads who approved reads by which right, when that was not the usual quorum.</summary>
+/// <summary>Verifies that <c>cavra run show</c> states the authority for an approval that did not come from the usual quorum.</summary>
 public sealed class RunShowTests
 {
     [Theory]

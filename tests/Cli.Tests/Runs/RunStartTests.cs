@@ -134,7 +134,9 @@ public sealed class RunStartTests
         cli.Error.ShouldStartWith("cavra: ");
     }
 
-    /// <summary>What <c>@</c> and a repeated name mean is the runbook's to say: a text that begins with @ stays one.</summary>
+    /// <summary>
+    /// The runbook's input types determine what <c>@</c> and a repeated name mean. For a string input, a leading <c>@</c> is literal.
+    /// </summary>
     [Fact]
     public async Task Inputs_OfFilesAndLists_AreSentAsTheRunbookTakesThem()
     {
@@ -231,7 +233,7 @@ public sealed class RunStartTests
         cli.Out.ShouldBeEmpty();
     }
 
-    /// <summary>The API without its database says 503, and may start the run all the same.</summary>
+    /// <summary>The API returns 503 when it cannot reach its database, but the run may still have started.</summary>
     [Fact]
     public async Task Start_NoVerdictForAMoment_IsAskedAgainUnderTheSameKey()
     {

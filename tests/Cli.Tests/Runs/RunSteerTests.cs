@@ -187,7 +187,7 @@ public sealed class RunSteerTests
         cli.Out.ShouldContain("[red]x[/]\\x1b[2J\\u202e");
     }
 
-    /// <summary>The step itself has succeeded, so its state alone would look as if all were well.</summary>
+    /// <summary>The step itself succeeded, so its state alone would hide the failed rollback.</summary>
     [Theory]
     [InlineData("unknown", "null", "step 2 was not rolled back: its rollback was interrupted")]
     [InlineData("failed", "3", "step 2 was not rolled back: its rollback failed with exit code 3")]
@@ -235,7 +235,7 @@ public sealed class RunSteerTests
         cli.Out.ShouldContain("people: approval a-1");
     }
 
-    /// <summary>Each line works as it stands there.</summary>
+    /// <summary>Each printed line must work when copied into a shell.</summary>
     [Fact]
     public async Task Paused_ShowAndWhy_NameEachAcceptedChoiceWithWhatItDoes()
     {

@@ -147,7 +147,7 @@ public sealed class RunWatchTests
         cli.Out.Split('\n').Count(l => l.Contains("run directive 7 retry    --reason TEXT   # run step 1 again")).ShouldBe(1);
     }
 
-    /// <summary>The API refuses a directive while a question is open.</summary>
+    /// <summary>The API rejects a directive while a question is waiting for an answer.</summary>
     [Theory]
     [InlineData("""{"to":"paused"}""", "\"ask\"", "null")]
     [InlineData("""{"to":"paused","reason":"step_failed","is_rollback":true}""", "\"asked\"", "\"pending\"")]
@@ -173,7 +173,9 @@ public sealed class RunWatchTests
         cli.Out.ShouldNotContain("directive");
     }
 
-    /// <summary>Nothing failed and nothing ran again: somebody let the rollout stop between two hosts.</summary>
+    /// <summary>
+    /// A user paused the rollout between two hosts. The events report a failure and a retry, but no step failed or ran again.
+    /// </summary>
     [Fact]
     public async Task Watch_RolloutIsPaused_SaysWhoPausedItAndWhatIsLeft_AndNoFailure()
     {

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 
-/// <summary>What a runbook says of a step is printed wherever the step is.</summary>
+/// <summary>Verifies that every command that shows a step also prints the step's details from the runbook.</summary>
 public sealed class StepSheetTests
 {
     private const string Step =

@@ -6,7 +6,7 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Cli.Tests.SampleRunbooks;
 
-/// <summary>The sample runbooks are good documents; that they do what they say is shown by tests/System.</summary>
+/// <summary>Verifies that the sample runbooks are valid. The tests in tests/System verify that they work.</summary>
 public sealed class SampleRunbookTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Samples");
@@ -41,7 +41,8 @@ public sealed class SampleRunbookTests
     [MemberData(nameof(Names))]
     public void Sample_InEachOfItsEnvironments_CanStart(string name)
     {
-        // No shell runs under prod-critical, nor Ansible, which needs the network: samples with such steps run in prod under prod-standard.
+        // The prod-critical profile allows neither shell steps nor Ansible, which needs the network. Samples with such steps use
+        // prod-standard in prod.
         var needsMore = Load(name).Runbook!.EnumerateAllSteps().Any(s => s.Step.Command.Shell || s.Step.Connector == "ansible");
         var profiles = Enum.GetValues<EnvironmentProfile>().Where(p => !needsMore || p != EnvironmentProfile.ProdCritical);
         foreach (var profile in profiles.Where(p => Load(name).Runbook!.Environments.Contains(EnvironmentProfileCatalog.GetRules(p).Environment)))

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Cli.Tests.StandIn;
 
-/// <summary>Runs the command line in this process and keeps what it wrote.</summary>
+/// <summary>Runs the CLI in the test process and captures its output.</summary>
 internal sealed class CliRun : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-cli-").FullName;
@@ -50,7 +50,7 @@ internal sealed class CliRun : IDisposable
         return path;
     }
 
-    /// <summary>Standard input as a pipe; null for none.</summary>
+    /// <summary>The stream piped to standard input, or null if nothing is piped.</summary>
     internal Stream? Pipe { get; init; }
 
     internal CliContext Context() => new()
@@ -68,7 +68,7 @@ internal sealed class CliRun : IDisposable
         CurrentDirectory = _folder,
         CancellationToken = Stop,
         Time = Time,
-        // Waiting costs no time here; how long it would be is kept.
+        // Record the requested delay instead of waiting.
         Delay = async (wait, stop) =>
         {
             Waits.Add(wait);

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Cli.Tests.StandIn;
 
-/// <summary>Answers in the contract's shapes.</summary>
+/// <summary>Builds sample API responses and events as JSON that matches the API contract.</summary>
 internal static class Samples
 {
     internal static string Session(
@@ -22,7 +22,7 @@ internal static class Samples
              "approvals":{{approvals}},"outputs":{"1":{"stdout_tail":"all is well\n","stderr_tail":"","bytes":12,"truncated":false} } }
             """;
 
-    /// <summary>A run that Olga paused, with what it accepts.</summary>
+    /// <summary>The JSON fields of a run that the user olga paused, including the directives that the run accepts.</summary>
     internal const string Choices = """
         "stopped_by":"olga","detail":"look first","directives":[{"directive":"retry","effect":"run step 1 again","steps":[1]},{"directive":"cancel","effect":"end the run without rolling back","steps":[]}],
         """;

@@ -8,12 +8,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Cli.Tests.StandIn;
 
-/// <summary>What a request carried.</summary>
+/// <summary>An HTTP request that <see cref="StandInApi"/> received.</summary>
 internal sealed record Received(string Method, string Path, string Body, string? Token, string? IdempotencyKey, string? ContentType, string? IfMatch);
 
 /// <summary>
-/// Stands in for the API: a real server on a free port that answers what a test told it to, in the contract's shapes, and keeps what it was
-/// asked. The real API has tests of its own.
+/// A stand-in for the API: a real HTTP server on a free port that returns the responses a test configures and records each request. The
+/// real API has its own tests.
 /// </summary>
 internal sealed class StandInApi : IAsyncDisposable
 {
@@ -43,7 +43,9 @@ internal sealed class StandInApi : IAsyncDisposable
         return api;
     }
 
-    /// <summary>Answers a call; with several answers each one in turn, the last one for good.</summary>
+    /// <summary>
+    /// Adds a response for a request such as <c>GET /api/v1/hosts</c>. Multiple responses are returned in order, and the last one repeats.
+    /// </summary>
     internal StandInApi On(string call, string body, int status = 200)
     {
         lock (_gate)
@@ -55,7 +57,8 @@ internal sealed class StandInApi : IAsyncDisposable
     }
 
     /// <summary>
-    /// Answers a GET with bytes, also from one of them on; or breaks the connection after half of them, as a host does that fails on the way.
+    /// Serves bytes for a GET, with support for range requests. If <paramref name="breaks"/> is true, a download from the start is cut off
+    /// halfway, as when a server fails.
     /// </summary>
     internal StandInApi OnFile(string path, byte[] bytes, bool breaks = false)
     {
@@ -63,7 +66,7 @@ internal sealed class StandInApi : IAsyncDisposable
         return this;
     }
 
-    /// <summary>What happens on the next connection to the event socket.</summary>
+    /// <summary>Queues a script that handles the next connection to the event WebSocket.</summary>
     internal StandInApi OnEvents(Func<EventConnection, Task> script)
     {
         _connections.Enqueue(script);
@@ -103,7 +106,7 @@ internal sealed class StandInApi : IAsyncDisposable
             http.Response.ContentType = "application/zip";
             var from = http.Request.GetTypedHeaders().Range is { } range ? (int)range.Ranges.Single().From! : 0;
             if (from > 0) http.Response.StatusCode = 206;
-            // The server ends the connection when less came than was announced, behind what did come.
+            // If the body is shorter than Content-Length, Kestrel sends what was written and then closes the connection.
             http.Response.ContentLength = bytes.Length - from;
             await http.Response.BodyWriter.WriteAsync(breaks && from == 0 ? bytes.AsMemory(0, bytes.Length / 2) : bytes.AsMemory(from));
             return;
@@ -144,7 +147,7 @@ internal sealed class StandInApi : IAsyncDisposable
     private static string? Bearer(HttpContext http) => http.Request.Headers.Authorization.ToString() is { Length: > 7 } value ? value[7..] : null;
 }
 
-/// <summary>The server's end of one event socket.</summary>
+/// <summary>The server side of one event WebSocket connection.</summary>
 internal sealed class EventConnection(WebSocket socket, string lastEventId, string? token, string path)
 {
     internal string LastEventId { get; } = lastEventId;
@@ -161,7 +164,7 @@ internal sealed class EventConnection(WebSocket socket, string lastEventId, stri
         await UntilClosedAsync();
     }
 
-    /// <summary>The connection breaks without a word.</summary>
+    /// <summary>Drops the connection without a close handshake.</summary>
     internal void Break() => socket.Abort();
 
     internal async Task UntilClosedAsync()
@@ -176,7 +179,7 @@ internal sealed class EventConnection(WebSocket socket, string lastEventId, stri
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException)
         {
-            // The client is gone.
+            // The client disconnected.
         }
     }
 }

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Terminal;
 
-/// <summary>A value that begins with @ is text, and never the name of a file with further arguments.</summary>
+/// <summary>Verifies that a value starting with <c>@</c> is literal text and is never expanded as a response file.</summary>
 public sealed class AtSignTests
 {
     [Theory]

@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Cli.Tests.Terminal;
 
-/// <summary>Whoever copies a command from a page must not be told that an option is missing.</summary>
+/// <summary>Verifies that every command in the documentation parses, so that a copied command does not fail with a missing option.</summary>
 public sealed partial class DocumentedCommandTests
 {
-    // What the script `cavra` does itself.
+    // Commands that the `cavra` script handles itself.
     private static readonly string[] OfTheScript = ["test", "bench", "simulate", "package", "--help"];
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed partial class DocumentedCommandTests
             foreach (var command in Commands(page).Distinct(StringComparer.Ordinal))
             {
                 found++;
-                // Placeholders stand for numbers where a number is asked for; `up --orleans` is the script's.
+                // Replace placeholders with a number so that numeric arguments parse. Drop `--orleans`, which the script handles for `up`.
                 var words = CommandLineParser
                     .SplitCommandLine(command)
                     .Skip(1)
@@ -54,7 +54,7 @@ public sealed partial class DocumentedCommandTests
     [GeneratedRegex("`(?<text>[^`]+)`", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Quoted();
 
-    // At the start or behind a pipe, up to whatever the shell takes for itself.
+    // Matches a command at the start of the text or after a pipe, up to the first shell operator or comment.
     [GeneratedRegex("""(^|\| )\s*(?<command>(\./)?cavra( ("[^"]*"|[^\s"|;&<>#]+))*)""", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Command();
 }

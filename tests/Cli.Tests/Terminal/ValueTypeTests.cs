@@ -3,7 +3,9 @@ using System.Reflection;
 
 namespace Cavra.Actors.Cli.Tests.Terminal;
 
-/// <summary>A value whose type the parser cannot make of a text ends each use of its command with a stack trace.</summary>
+/// <summary>
+/// If the parser cannot convert a string to an option's or argument's type, every use of that command crashes with a stack trace.
+/// </summary>
 public sealed class ValueTypeTests
 {
     private static readonly MethodInfo Value =
@@ -24,7 +26,10 @@ public sealed class ValueTypeTests
         Fault(new Argument<Uri>("ADDRESS")).ShouldNotBeNull("the parser makes addresses now, and this test shows nothing");
     }
 
-    /// <summary>What is thrown for a text; a refusal in words is none.</summary>
+    /// <summary>
+    /// Returns the message of the exception thrown when a value is converted for the symbol, or null if none is thrown. A normal parse
+    /// error does not count.
+    /// </summary>
     private static string? Fault(Symbol symbol)
     {
         var alone = new RootCommand();

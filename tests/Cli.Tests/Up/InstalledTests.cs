@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Up;
 
-/// <summary>The program as it was installed, and as a checkout's script starts it.</summary>
+/// <summary>Tests how the installed CLI differs from the CLI started by a source checkout's script.</summary>
 [Trait("Tier", "Slow")]
 public sealed class InstalledTests
 {

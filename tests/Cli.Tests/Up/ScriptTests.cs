@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Cli.Tests.Up;
 
-/// <summary>What <c>up</c> needs of the system, by the shell that runs it.</summary>
+/// <summary>Tests the shell script that checks the system requirements for <c>cavra up</c>.</summary>
 public sealed class ScriptTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-script-").FullName;
@@ -23,7 +23,7 @@ public sealed class ScriptTests : IDisposable
             File.SetUnixFileMode(path, (UnixFileMode)0b111_101_101);
         }
 
-        // The functions, with the folders of the distribution out of sight.
+        // Load the script's functions with the distribution's PostgreSQL directory hidden.
         const string script = """
             source <(sed 's|/usr/lib/postgresql|/nonexistent|' "$1")
             PATH="$2" has_postgresql

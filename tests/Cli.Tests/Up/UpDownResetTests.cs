@@ -62,7 +62,8 @@ public sealed class UpDownResetTests
             Postgres = Environment.ProcessId,
         }.Write(data.PidsFilePath);
 
-        // This process is a test host: no API, no worker, no PostgreSQL. Had it been taken for one, the test would end here.
+        // The PID file points to the test process itself. If the cleaner mistook it for the API, a worker or PostgreSQL, it would kill this
+        // test.
         PosixProcessHelper.IsRunning(Environment.ProcessId, "Cavra.Actors.ApiHost").ShouldBeFalse();
         await OrphanedProcessCleaner.StopOrphansAsync(cli.Context(), data);
 
@@ -124,7 +125,7 @@ public sealed class UpDownResetTests
         File.Exists(Path.Combine(cli.Folder, "precious", "letter.txt")).ShouldBeTrue();
     }
 
-    /// <summary>Somebody gave the installation a folder that had other things in it.</summary>
+    /// <summary>The user chose a data directory that already contained other files.</summary>
     [Fact]
     public async Task Reset_FolderWithOtherFiles_KeepsAndNamesThem()
     {
@@ -180,7 +181,7 @@ public sealed class UpDownResetTests
         Directory.Exists(database).ShouldBeFalse();
     }
 
-    /// <summary>A copy that was made while the original ran names the original's processes and addresses.</summary>
+    /// <summary>A copy made while the original was running contains the original's process IDs and URLs.</summary>
     [Fact]
     public async Task Down_OfACopy_LeavesTheOriginalsProcessesAndApi()
     {

@@ -39,7 +39,8 @@ public sealed class WatchTests
     }
 
     /// <summary>
-    /// Two died at once: the list of processes that one's watch wrote found the other between two lives, and its program was never watched again.
+    /// Regression test: when two processes died together, one supervisor wrote the PID file while the other process was between restarts.
+    /// The first process was then never supervised again.
     /// </summary>
     [Fact]
     public void Program_BetweenTwoLives_StillHasItsFormerId()
@@ -87,7 +88,7 @@ public sealed class WatchTests
     private static ChildProgramStartInfo Program(CliRun cli, string script) =>
         new("sample", ["/bin/sh", "-c", script], Path.Combine(cli.Folder, "sample.err"));
 
-    // The program says that its trap is set by making a file; the folder's watcher says that it is there.
+    // The child process creates the file to signal that its trap is installed.
     private static async Task FileAsync(string path)
     {
         var made = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

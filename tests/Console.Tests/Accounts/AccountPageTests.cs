@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Accounts;
 
-/// <summary>The page of service accounts: an admin makes one, gives it a token, and stops all agents.</summary>
+/// <summary>Tests the service accounts page: an admin creates an account and a token, then stops all AI agents.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class AccountPageTests(ConsoleFixture fixture)
 {
@@ -11,7 +11,7 @@ public sealed class AccountPageTests(ConsoleFixture fixture)
     public async Task AnAdmin_AddsAnAgent_SeesItsTokenOnce_AndStopsAllAgents()
     {
         await using var admin = await fixture.SignIn("admin", 1400, 900);
-        // The browser notes the refusal that is brought about here.
+        // The browser logs an error for the request that this test deliberately makes invalid.
         admin.Expected = complaint => complaint.Contains("/api/v1/accounts/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/accounts");

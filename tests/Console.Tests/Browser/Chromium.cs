@@ -2,10 +2,10 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Browser;
 
-/// <summary>One real Chromium for the tests of a collection; each person has a profile of their own in it.</summary>
+/// <summary>A real Chromium browser shared by the tests of a collection. Each user gets a separate browser context.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
-    // The shell without windows takes half the processor time of the whole browser.
+    // Prefer the headless shell, which uses half the CPU time of the full browser.
     private static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
     private IPlaywright? _playwright;
     private IBrowser? _browser;
@@ -16,7 +16,7 @@ public sealed class Chromium : IAsyncLifetime
         _browser = await _playwright.Chromium.LaunchAsync(new()
         {
             ExecutablePath = Program(),
-            // Root has no user namespace to put the browser's own sandbox into; the pages are ours.
+            // Chromium's sandbox is unavailable when running as root. It is safe to disable because the tests load only our own pages.
             ChromiumSandbox = !Environment.IsPrivilegedProcess,
             Args = ["--disable-dev-shm-usage", "--font-render-hinting=none"],
         });
@@ -28,13 +28,13 @@ public sealed class Chromium : IAsyncLifetime
         _playwright?.Dispose();
     }
 
-    /// <summary>A profile with nobody signed in, for the console at an address.</summary>
+    /// <summary>Opens a new, signed-out browser context for the console at the given URL.</summary>
     internal async Task<Person> Open(Uri address, int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light)
     {
         var context = await _browser!.NewContextAsync(new()
         {
             BaseURL = address.AbsoluteUri,
-            // That of a proxy on this machine is its own.
+            // A local test proxy uses a self-signed certificate.
             IgnoreHTTPSErrors = address.IsLoopback,
             ViewportSize = new() { Width = width, Height = height },
             ColorScheme = scheme,
@@ -55,7 +55,7 @@ public sealed class Chromium : IAsyncLifetime
         ?? throw new InvalidOperationException("there is no chromium on the PATH; ./cavra test --slow installs it");
 }
 
-/// <summary>Tests that need a browser and not the common installation. They run beside the others.</summary>
+/// <summary>Tests that need a browser but not the shared instance. They run in parallel with the other tests.</summary>
 [CollectionDefinition(Name)]
 public sealed class BrowserCollection : ICollectionFixture<Chromium>
 {

@@ -8,7 +8,8 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Browser;
 
 /// <summary>
-/// One installation of real processes and one real Chromium for all tests here; each test has tickets, and mostly people, of its own.
+/// A Cavra instance of real processes and a real Chromium browser, shared by the console tests. Each test uses its own tickets, and most
+/// use their own users.
 /// </summary>
 public sealed class ConsoleFixture : IAsyncLifetime
 {
@@ -17,11 +18,12 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     internal RunningInstallation Installation { get; private set; } = null!;
 
-    /// <summary>Where the installation's webhook goes, the one provider of release assurance.</summary>
+    /// <summary>The receiver of the instance's webhook, which is the only release assurance provider.</summary>
     internal StandInReceiver Receiver { get; private set; } = null!;
 
     /// <summary>
-    /// Three hosts of the inventory; null where they cannot be made. A browser gives up its requests when they come, so they come first.
+    /// Three SSH hosts in the inventory, or null if this machine cannot create them. They start before the browser, because creating them
+    /// makes a browser abort its requests.
     /// </summary>
     internal SshHosts? Hosts { get; private set; }
 
@@ -55,8 +57,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
     }
 
     /// <summary>
-    /// A browser profile of its own in which somebody is signed in. No page is open yet: a test goes to the one that it is about, and pays for no
-    /// other.
+    /// Opens a new browser context with the given user signed in. No page is loaded, so that a test pays only for the pages that it visits.
     /// </summary>
     internal async Task<Person> SignIn(string subject, int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light)
     {
@@ -66,7 +67,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
         return person;
     }
 
-    /// <summary>The same for somebody whom the development installation does not offer.</summary>
+    /// <summary>Opens a new browser context for a user with the given roles who is not one of the built-in development identities.</summary>
     internal async Task<Person> SignInAs(string subject, params string[] roles)
     {
         var token = TokenOf(subject, roles);
@@ -79,18 +80,18 @@ public sealed class ConsoleFixture : IAsyncLifetime
         return person;
     }
 
-    /// <summary>A token for anybody of the demo tenant.</summary>
+    /// <summary>Creates a token for any user of the demo tenant.</summary>
     internal string TokenOf(string subject, params string[] roles)
     {
         using var issuer = DevelopmentTokenIssuer.LoadOrCreate(Installation.Data);
         return issuer.CreateToken(new() { Subject = subject, Tenant = "demo", Roles = [.. roles] }, TimeProvider.System);
     }
 
-    /// <summary>The same with nobody signed in.</summary>
+    /// <summary>Opens a new browser context with no user signed in.</summary>
     internal Task<Person> Open(int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light) =>
         _browser.Open(Address, width, height, scheme);
 
-    // As people sign in, once for each of them.
+    // Signs in through the UI. This runs once per user, and the cookies are cached.
     private async Task<IEnumerable<Cookie>> CookiesOf(string subject)
     {
         await using var person = await Open();

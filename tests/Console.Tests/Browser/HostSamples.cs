@@ -3,7 +3,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.ConsoleTests.Browser;
 
-/// <summary>Hosts of the inventory, and a runbook that goes from one to the next as a test lets it.</summary>
+/// <summary>Adds SSH hosts to the inventory, and a runbook that waits on each host until the test releases it.</summary>
 internal static class HostSamples
 {
     private const string Runbook = """

@@ -3,8 +3,8 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Browser;
 
 /// <summary>
-/// What is wrong with how a page is laid out, whatever fonts the machine has: no picture is compared, but what a picture would be looked at for. Text
-/// that is cut off without saying so, and controls that something else lies on.
+/// Detects layout problems without comparing screenshots, so results do not depend on the installed fonts. It finds text that is clipped
+/// without an ellipsis and controls that are covered by other elements.
 /// </summary>
 internal static class Layout
 {
@@ -43,6 +43,6 @@ internal static class Layout
         }
         """;
 
-    /// <summary>Each in a line; none is good.</summary>
+    /// <summary>Returns one line per layout problem, or an empty list if there are none.</summary>
     public static async Task<IReadOnlyList<string>> Problems(IPage page) => await page.EvaluateAsync<string[]>(Script);
 }

@@ -4,11 +4,12 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Browser;
 
 /// <summary>
-/// Somebody at a browser. Whatever the page says to its own developer (errors, refused scripts) or asks of other hosts fails the test at the end.
+/// A user with a browser page. Disposing it fails the test if the page logged unexpected errors, including blocked scripts, or sent
+/// requests to another origin.
 /// </summary>
 internal sealed class Person : IAsyncDisposable
 {
-    /// <summary>How long a page may take on a busy machine; nothing waits for it that is there earlier.</summary>
+    /// <summary>The maximum time to wait for a page. It is long enough for a busy machine.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     private readonly IBrowserContext _context;
@@ -26,29 +27,28 @@ internal sealed class Person : IAsyncDisposable
             );
     }
 
-    /// <summary>The page.</summary>
     public IPage Page { get; }
 
-    /// <summary>Complaints that a test brings about itself.</summary>
+    /// <summary>Returns true for browser errors that the test causes deliberately.</summary>
     public Func<string, bool> Expected { get; set; } = _ => false;
 
-    /// <summary>The text of each row of the output that is in sight.</summary>
+    /// <summary>Locates the text of each visible output row.</summary>
     public ILocator Output => Page.Locator(".log-row:not(.step-mark) .log-text");
 
     /// <summary>
-    /// Waits until the output in sight is exactly these lines: rows are drawn a frame after the state or the window's size changed.
+    /// Waits until the visible output is exactly these lines. Rows are rendered one frame after the state or window size changes.
     /// </summary>
     public Task SeesOutput(params IEnumerable<string> lines) =>
         Assertions.Expect(Output).ToHaveTextAsync(lines, new() { UseInnerText = true, Timeout = (float)Patience.TotalMilliseconds });
 
-    /// <summary>Starts a session by the form; answers its number.</summary>
+    /// <summary>Starts a session through the form and returns its ID.</summary>
     public async Task<long> Start(string runbook, string ticket, string profile = "dev-flex")
     {
         await Page.GotoAsync($"/executions/new?runbook={runbook}&profile={profile}");
         await Page.GetByLabel("Ticket", new() { Exact = true }).FillAsync(ticket);
         await Page.Locator("[data-startable=true]").WaitForAsync();
         await Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
-        // Not WaitForURLAsync: it misses an address that changes between its look and its listening.
+        // Avoid WaitForURLAsync: it misses a URL change that occurs between its initial check and its subscription.
         var next = Page.Locator(".workspace-header, form [role=alert]").First;
         await next.WaitForAsync();
         var path = await Page.EvaluateAsync<string>("() => location.pathname");
@@ -57,10 +57,10 @@ internal sealed class Person : IAsyncDisposable
             : throw new ShouldAssertException($"the session did not start: {await next.InnerTextAsync()}");
     }
 
-    /// <summary>Waits until the page has all that it asked for.</summary>
+    /// <summary>Waits until the page has loaded all of its data.</summary>
     public Task Loaded() => Page.Locator("#page[aria-busy=false]:not(:has([aria-busy=true])) h1").First.WaitForAsync();
 
-    /// <summary>Waits until the header says a state.</summary>
+    /// <summary>Waits until the session header shows the given state.</summary>
     public Task SeesState(string word) => Page.Locator(".workspace-header .chip", new() { HasText = word }).First.WaitForAsync();
 
     /// <inheritdoc/>

@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 
 namespace Cavra.Actors.ConsoleTests.Browser;
 
-/// <summary>Runbooks that are quick and show one thing each.</summary>
+/// <summary>Short sample runbooks that each demonstrate one feature, with helpers that save and start them through the API.</summary>
 internal static class Samples
 {
     public static readonly (string Id, string Yaml)[] All =
@@ -65,7 +65,7 @@ internal static class Samples
             """),
     ];
 
-    /// <summary>Starts a session without a browser; answers its number.</summary>
+    /// <summary>Starts a session through the API and returns its ID.</summary>
     public static async Task<long> Start(HttpClient operators, string runbook, string ticket, string profile = "dev-flex")
     {
         using var answer = await operators.PostAsJsonAsync(
@@ -82,7 +82,6 @@ internal static class Samples
         return JsonDocument.Parse(text).RootElement.GetProperty("session_id").GetInt64();
     }
 
-    /// <summary>Stores a runbook.</summary>
     public static async Task Put(HttpClient admin, string id, string yaml)
     {
         using var content = new StringContent(yaml, Encoding.UTF8, "application/yaml");

@@ -9,11 +9,11 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Demo;
 
-/// <summary>What <c>cavra console --static</c> writes, on a server that knows nothing but files, below a folder of it.</summary>
+/// <summary>Tests the output of <c>cavra console --static</c>, served from a subdirectory of a plain static file server.</summary>
 [Collection(BrowserCollection.Name)]
 public sealed class StaticDemoTests(Chromium browser)
 {
-    // Each with something that only stands there when the page has its data.
+    // Each page is paired with text that appears only after its data has loaded.
     private static readonly (string Address, string Shows)[] Pages =
     [
         ("/", "Action required"), ("/executions", "INC-1"), ("/executions/150", "Output"), ("/approvals", "Approve"), ("/workers", "Slots in use"),
@@ -35,7 +35,7 @@ public sealed class StaticDemoTests(Chromium browser)
         var found = new List<string>();
         foreach (var (address, shows) in Pages)
         {
-            // As a link does it: the page that was there before is the same document.
+            // Navigate as a link does, without reloading the document.
             await page.EvaluateAsync("address => { location.hash = address }", address);
             await page.Locator("#page").GetByText(shows).First.WaitForAsync();
             await page.GetByRole(AriaRole.Note).GetByText("Demo").WaitForAsync();
@@ -90,7 +90,7 @@ public sealed class StaticDemoTests(Chromium browser)
     private static Task Write(string folder) => Tools.Run(
         "dotnet", Path.Combine(RunningCluster.Programs, "Cli", RunningCluster.Configuration, "Cavra.Actors.Cli.dll"), "console", "--static", folder);
 
-    /// <summary>A folder that goes with the test.</summary>
+    /// <summary>A temporary directory that is deleted on disposal.</summary>
     private sealed class TemporaryFolder : IDisposable
     {
         public string Path { get; } = Directory.CreateTempSubdirectory("cavra-demo-").FullName;
@@ -98,7 +98,7 @@ public sealed class StaticDemoTests(Chromium browser)
         public void Dispose() => Directory.Delete(Path, recursive: true);
     }
 
-    /// <summary>A web server with the demo in a folder of it.</summary>
+    /// <summary>A static file server that serves the demo from a subdirectory.</summary>
     private sealed class Site(WebApplication app, TemporaryFolder files) : IAsyncDisposable
     {
         public Uri Address => new($"{app.Urls.First()}/products/demo/");

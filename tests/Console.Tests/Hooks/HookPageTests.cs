@@ -6,7 +6,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Hooks;
 
-/// <summary>The page of hooks: from an empty form to an alert's run.</summary>
+/// <summary>Tests the webhooks page, from an empty form to the run that an alert starts.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class HookPageTests(ConsoleFixture fixture)
 {

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Hosts;
 
-/// <summary>The page of the host inventory, and where its hosts are named before a start.</summary>
+/// <summary>Tests the host inventory page, and how hosts are shown before a run starts.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class InventoryTests(ConsoleFixture fixture)
 {
@@ -14,7 +14,7 @@ public sealed class InventoryTests(ConsoleFixture fixture)
     public async Task AnAdmin_AddsAHost_SeesWhatIsWrongAtItsField_AndRemovesIt()
     {
         await using var admin = await fixture.SignIn("admin");
-        // The browser notes the refusal that is brought about here.
+        // The browser logs an error for the request that this test deliberately makes invalid.
         admin.Expected = complaint => complaint.Contains("/api/v1/hosts/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/hosts");

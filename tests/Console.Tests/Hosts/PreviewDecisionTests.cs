@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Hosts;
 
-/// <summary>People decide on what would change on each host, with it in sight.</summary>
+/// <summary>Verifies that approvers see the previewed change for each host when they review a step.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class PreviewDecisionTests(ConsoleFixture fixture)
 {
@@ -44,7 +44,7 @@ public sealed class PreviewDecisionTests(ConsoleFixture fixture)
         started.IsSuccessStatusCode.ShouldBeTrue(await started.Content.ReadAsStringAsync());
         var run = (await started.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("session_id").GetInt64();
         await using var person = await fixture.SignIn("approver");
-        // As when the page asks a moment before the list of approvals has it.
+        // Simulate a page that requests the approval list just before the approval appears in it.
         var isEarly = true;
         await person.Page.RouteAsync("**/api/v1/approvals?*state=all*", async route =>
         {
@@ -56,7 +56,7 @@ public sealed class PreviewDecisionTests(ConsoleFixture fixture)
 
         var asked = person.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
         var change = asked.GetByRole(AriaRole.Group, new() { Name = "Planned changes" });
-        // One for all hosts, and one for each host's own: all that the approval binds.
+        // The page shows everything that the approval covers: one diff shared by all hosts, and one per host.
         await change.GetByText("+welcome").First.WaitForAsync();
         foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await change.GetByText(host).CountAsync()).ShouldBe(1, host);
         (await asked.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
@@ -64,7 +64,7 @@ public sealed class PreviewDecisionTests(ConsoleFixture fixture)
 
         (await asked.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
 
-        // Made anew right before the step, at another time.
+        // The preview is generated again just before the step runs, at a later time, and must still match.
         await asked.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
         await person.SeesState("Completed");
     }

@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Hosts;
 
-/// <summary>A step on hosts, as the API tells of it.</summary>
+/// <summary>Tests how the console shows the per-host status that the API reports for a step.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class StepHostsTests(ConsoleFixture fixture)
 {

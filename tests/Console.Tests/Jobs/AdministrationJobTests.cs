@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Jobs;
 
-/// <summary>What administrators and auditors do, in so many clicks from the first page.</summary>
+/// <summary>Counts the clicks that administration tasks take from the home page.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class AdministrationJobTests(ConsoleFixture fixture)
 {
@@ -83,7 +83,7 @@ public sealed class AdministrationJobTests(ConsoleFixture fixture)
         await Review();
     }
 
-    /// <summary>Settings, the switch, and the word that does it.</summary>
+    /// <summary>The clicks are Settings, the switch and the confirmation button.</summary>
     [Fact]
     public async Task SwitchAFeature_TakesThreeClicks()
     {
@@ -106,7 +106,7 @@ public sealed class AdministrationJobTests(ConsoleFixture fixture)
     private static ILocator Switch(Person person, bool isOn) =>
         person.Page.GetByRole(AriaRole.Switch, new() { Name = "Task workspace", Checked = isOn });
 
-    // No other break-glass starts before this one is closed.
+    // No other break-glass request can start until this one has been reviewed.
     private async Task Review()
     {
         using var auditor = fixture.Installation.Client("auditor");

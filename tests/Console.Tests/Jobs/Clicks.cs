@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Jobs;
 
-/// <summary>Counts what a person has to click for a job, as the browser sees it: one press of the mouse, or one choice in a list.</summary>
+/// <summary>Counts a user's clicks in the browser. Each mouse press and each selection from a dropdown counts as one click.</summary>
 internal sealed class Clicks
 {
     private const string Script = """
@@ -21,7 +21,7 @@ internal sealed class Clicks
 
     private Clicks(IPage page) => _page = page;
 
-    /// <summary>Counts from now on, also over pages that load anew.</summary>
+    /// <summary>Opens the home page and starts counting from zero. The count survives page reloads.</summary>
     public static async Task<Clicks> Begin(Person person)
     {
         await person.Page.AddInitScriptAsync(Script);
@@ -30,19 +30,18 @@ internal sealed class Clicks
         return new(person.Page);
     }
 
-    /// <summary>How many there were.</summary>
     public async Task<int> Count() => int.Parse(await _page.EvaluateAsync<string>("() => sessionStorage.getItem('clicks') ?? '0'"));
 
-    /// <summary>Presses a link of that name; of several the first one.</summary>
+    /// <summary>Clicks the first link with the given name.</summary>
     public Task Link(string name) => _page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).First.ClickAsync();
 
-    /// <summary>Opens a run from the first page, which lists the latest ones.</summary>
+    /// <summary>Opens a run from the list of latest runs on the home page.</summary>
     public Task LatestRun(string ticket) => _page
         .GetByRole(AriaRole.Region, new() { Name = "Latest runs" }).GetByRole(AriaRole.Link).Filter(new() { HasText = ticket }).ClickAsync();
 
-    /// <summary>Presses a button of that name; of several the first one.</summary>
+    /// <summary>Clicks the first button with the given name.</summary>
     public Task Button(string name) => _page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).First.ClickAsync();
 
-    /// <summary>Presses the button that does what an open dialog asked about.</summary>
+    /// <summary>Clicks the confirmation button of the open dialog.</summary>
     public Task Confirm(string verb) => _page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = verb, Exact = true }).ClickAsync();
 }

@@ -5,11 +5,11 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Jobs;
 
-/// <summary>What people want to know of a run that others started, in so many clicks from the first page.</summary>
+/// <summary>Counts the clicks from the home page that it takes to inspect a run that another user started.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class InvestigationJobTests(ConsoleFixture fixture)
 {
-    /// <summary>The run. Its failed step is open and says which rules allowed it.</summary>
+    /// <summary>The one click opens the run. Its failed step is already expanded and lists the rules that allowed it.</summary>
     [Fact]
     public async Task WhyWasItAllowed_TakesOneClick()
     {
@@ -22,14 +22,14 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         await step.GetByText("Allowed by", new() { Exact = true }).WaitForAsync();
         await step.GetByText("auto.confidence").WaitForAsync();
         await step.GetByText("is a number from 0 to 1 that the runbook’s author sets").WaitForAsync();
-        // The output is still that of all steps.
+        // The output pane still shows the output of all steps.
         await person.Output.GetByText("always the same").WaitForAsync();
         (await clicks.Count()).ShouldBe(1);
         await step.GetByRole(AriaRole.Button, new() { Expanded = true }).ClickAsync();
         await step.GetByText("Allowed by", new() { Exact = true }).WaitForAsync(new() { State = WaitForSelectorState.Detached });
     }
 
-    /// <summary>The run, the number of the line, and Copy link.</summary>
+    /// <summary>The clicks are the run, the line number and Copy link.</summary>
     [Fact]
     public async Task ShareALineOfTheOutput_TakesTwoClicks_AndOneToCopy()
     {
@@ -46,7 +46,7 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(3);
     }
 
-    /// <summary>The run, and Evidence beside its link.</summary>
+    /// <summary>The clicks are the run and Download evidence.</summary>
     [Fact]
     public async Task TakeTheEvidenceAway_TakesTwoClicks()
     {
@@ -60,7 +60,9 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(2);
     }
 
-    /// <summary>The run, and a place on the slider, which moves all of the page, by the keyboard too.</summary>
+    /// <summary>
+    /// The clicks are the run and a position on the history slider. The slider updates the whole page and also works with the keyboard.
+    /// </summary>
     [Fact]
     public async Task AnEarlierMoment_TakesTwoClicks_AndMovesHeaderStepsAndOutput()
     {
@@ -86,7 +88,9 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         page.Url.ShouldNotContain("at=");
     }
 
-    /// <summary>Approvals, Reject, and the next one stands there already. Whoever watches opens the run and does nothing more.</summary>
+    /// <summary>
+    /// The approver clicks Approvals, Reject and Approve, because the next approval is already on the page. The watcher only opens the run.
+    /// </summary>
     [Fact]
     public async Task RejectAndDecideTheNext_TakesThreeClicks_AndTheRollbackIsWatchedByOne()
     {
@@ -100,7 +104,7 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("approver");
         var clicks = await Clicks.Begin(person);
 
-        // Its name says how many there are too.
+        // The link's name also includes the number of approvals, so do not match it exactly.
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Approvals" }).First.ClickAsync();
         await Decide(person, "INC-8103", "The replica is behind.", "Reject");
         await Decide(person, "INC-8104", "The replica has caught up.", "Approve");
@@ -114,7 +118,7 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         (await watched.Count()).ShouldBe(1);
     }
 
-    /// <summary>Somebody, and a run of the operator that failed a moment ago.</summary>
+    /// <summary>Creates a failed run as the operator, then signs in as the given user.</summary>
     private async Task<Person> SignIn(string subject, string ticket, string volume)
     {
         await VolumeRunbook.Put(fixture);

@@ -5,11 +5,11 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Jobs;
 
-/// <summary>A change that goes from host to host, on real ones.</summary>
+/// <summary>Counts the clicks that it takes to control a rollout across real SSH hosts.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class RolloutJobTests(ConsoleFixture fixture)
 {
-    /// <summary>The run, Stop after this host and its word, then Continue and its word.</summary>
+    /// <summary>The clicks are Pause after this host and its confirmation, then Resume and its confirmation.</summary>
     [SshHostsFact]
     public async Task StopAfterThisHost_AndContinue_TakeTwoClicksEach_AndNoHostRunsTwice()
     {

@@ -5,12 +5,13 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Jobs;
 
 /// <summary>
-/// What people do every day, in so many clicks from the first page. A limit is what the job needs; a change that makes it longer has to say why here.
+/// Counts the clicks that everyday tasks take from the home page. Each limit is the minimum that the task needs. If a change raises a
+/// limit, explain why here.
 /// </summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class RunJobTests(ConsoleFixture fixture)
 {
-    /// <summary>The runbook, and Start under its plan: nobody starts what was not shown.</summary>
+    /// <summary>The clicks are the runbook and Start below its plan. A user must see the plan before starting a run.</summary>
     [Fact]
     public async Task StartARun_TakesTwoClicks()
     {
@@ -29,7 +30,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(2);
     }
 
-    /// <summary>The run, Run again, and Start under its plan.</summary>
+    /// <summary>The clicks are the run, Run again and Start below the plan.</summary>
     [Fact]
     public async Task RunAgain_KeepsTheInputs_AndTakesThreeClicks()
     {
@@ -50,7 +51,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(3);
     }
 
-    /// <summary>Runs, the state, the day and the person: one for each thing that is asked for.</summary>
+    /// <summary>The clicks are Runs and one for each filter: state, day and user.</summary>
     [Fact]
     public async Task FindOnesFailuresOfADay_TakesFourClicks()
     {
@@ -73,7 +74,9 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(4);
     }
 
-    /// <summary>What waits stands on the first page, and the decision on the run's, in sight on a telephone too.</summary>
+    /// <summary>
+    /// The home page lists pending approvals, and the run's page shows the Approve button without scrolling, even on a phone.
+    /// </summary>
     [Fact]
     public async Task ApproveOnATelephone_TakesTwoClicks_AndNoScrolling()
     {
@@ -93,7 +96,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(2);
     }
 
-    /// <summary>The first page says where and why, and so does the list of runs.</summary>
+    /// <summary>The home page and the run list both show the failed step and the reason.</summary>
     [Fact]
     public async Task FindOutWhyARunFailed_TakesNoClick()
     {
@@ -112,7 +115,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         asked.ShouldBeFalse("the lists have it");
     }
 
-    /// <summary>The run, and Compare: the other run is proposed.</summary>
+    /// <summary>The clicks are the run and Compare, which preselects the other run.</summary>
     [Fact]
     public async Task CompareWithTheLastGoodRun_TakesTwoClicks()
     {
@@ -129,7 +132,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         (await clicks.Count()).ShouldBe(2);
     }
 
-    /// <summary>The run, Comment, and Comment under the text.</summary>
+    /// <summary>The clicks are the run, Comment and the Comment button below the text box.</summary>
     [Fact]
     public async Task Comment_TakesThreeClicks()
     {

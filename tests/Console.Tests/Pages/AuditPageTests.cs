@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>Auditors find an entry among all, and take away what proves the runs of a time.</summary>
+/// <summary>Verifies that auditors can filter the audit log and download the evidence for a period.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class AuditPageTests(ConsoleFixture fixture)
 {

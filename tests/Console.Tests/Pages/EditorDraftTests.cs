@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>A click on the menu by mistake costs nobody the runbook that they are writing.</summary>
+/// <summary>Verifies that navigating away by mistake does not lose an unsaved runbook.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class EditorDraftTests(ConsoleFixture fixture)
 {

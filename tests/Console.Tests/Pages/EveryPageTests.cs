@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>Every page, with data on it: readable for everybody, on three screens, in both themes.</summary>
+/// <summary>Checks the accessibility and layout of every page, with data, on three screen sizes and in both themes.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class EveryPageTests(ConsoleFixture fixture)
 {
@@ -20,7 +20,7 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
         ("/schedules", "schedules"), ("/assurance", "assurance"), ("/assurance?part=handoff", "handoff"),
     ];
 
-    // Others see these without the controls.
+    // Other roles see these pages without the controls.
     private static readonly (string Address, string Name)[] AdminPages =
     [
         ("/runbooks/rb-gated?edit=1", "editor"), ("/hosts", "hosts"), ("/accounts", "accounts"),
@@ -40,7 +40,7 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
         await Samples.Start(operators, "rb-gated", "CHG-2026-production-database-failover-0042");
         (string, string)[] ofRuns = [($"/executions/compare?a={other}&b={session}", "compare"), ($"/executions/{session}?step=2", "run")];
 
-        // Three people at a time: while one page is fetched another one is looked at.
+        // Run three users in parallel, so that one page is checked while another loads.
         var found = await Task.WhenAll(
             Look("operator_approver", [.. Pages, .. ofRuns], LookAtTabs), Look("admin", AdminPages), Look("auditor", AuditorPages));
 
@@ -65,7 +65,7 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
     private async Task<List<string>> Look(string subject, (string, string)[] pages, Func<Person, Task<IEnumerable<string>>>? last = null)
     {
         await using var person = await fixture.SignIn(subject, 1440, 900);
-        // An installation may lack the assurance part; its pages say so, and the browser notes the 404.
+        // An instance may not have release assurance. Its pages then show a notice, and the browser logs the 404.
         person.Expected = complaint =>
             complaint.Contains("/runtime/", StringComparison.Ordinal) || complaint.Contains("/saas/", StringComparison.Ordinal);
         var found = new List<string>();
@@ -80,7 +80,7 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
         return found;
     }
 
-    /// <summary>Accounts with much to say.</summary>
+    /// <summary>Creates service accounts with many details to display.</summary>
     private async Task Fill()
     {
         using var admin = fixture.Installation.Client("admin");

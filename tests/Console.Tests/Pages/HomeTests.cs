@@ -6,7 +6,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>The first page: what one pinned, and how the last days went.</summary>
+/// <summary>Tests the home page, which shows pinned runbooks and the results of recent days.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class HomeTests(ConsoleFixture fixture)
 {
@@ -18,7 +18,7 @@ public sealed class HomeTests(ConsoleFixture fixture)
         var page = person.Page;
         var clicks = await Clicks.Begin(person);
 
-        // The runbook of an alert, by a few of its words.
+        // Find the runbook for an alert by searching for a few of its words.
         await page.GetByLabel("Search runbooks").FillAsync("space volume sre");
         await page.GetByRole(AriaRole.Region, new() { Name = "Start a runbook" })
             .GetByRole(AriaRole.Link, new() { Name = "Free space on a volume", Exact = true }).ClickAsync();

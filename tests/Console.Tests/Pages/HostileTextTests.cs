@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>Text from outside is text, wherever it is shown; and what belongs to one tenant is not there for another.</summary>
+/// <summary>Verifies that untrusted text is always rendered as text, and that one tenant cannot see another tenant's data.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class HostileTextTests(ConsoleFixture fixture)
 {
@@ -23,7 +23,7 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
 
         await approver.Page.GotoAsync("/approvals");
         var item = approver.Page.Locator("article", new() { HasText = Ticket });
-        // The character that turns text around is shown as what it is, so that nobody approves another command than he reads.
+        // The right-to-left override character is shown as its code point, so that the approver reads the command that will really run.
         (await item.Locator(".command").InnerTextAsync()).ShouldContain("U+202Egnp.exe");
         await item.GetByLabel("Comment").FillAsync("<iframe src=javascript:alert(4)>");
         await item.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();

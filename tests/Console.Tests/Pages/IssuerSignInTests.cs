@@ -4,7 +4,9 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>A person signs in at an issuer whose access tokens are good for seconds, and works on.</summary>
+/// <summary>
+/// Verifies that a user can keep working after signing in with an identity provider whose access tokens expire within seconds.
+/// </summary>
 [Collection(BrowserCollection.Name)]
 public sealed class IssuerSignInTests(Chromium browser)
 {
@@ -20,7 +22,7 @@ public sealed class IssuerSignInTests(Chromium browser)
             ["CAVRA_CONSOLE__CLIENT_ID"] = "cavra-console",
         });
         await using var person = await browser.Open(new Uri(installation.Dev.Console));
-        // The way to the issuer and back, and what the page is refused while its token is over.
+        // Expect the requests to the identity provider, and the 401 responses while the token is expired.
         person.Expected = complaint => complaint.Contains(issuer.Address, StringComparison.Ordinal)
             || complaint.Contains("401", StringComparison.Ordinal);
         var navigation = person.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" });
@@ -31,7 +33,7 @@ public sealed class IssuerSignInTests(Chromium browser)
 
         await navigation.EvaluateAsync("shown => { shown.dataset.first = 'yes' }");
         for (var renewal = 0; renewal < 2; renewal++) await issuer.Renewed(Person.Patience);
-        // The very page that was there: it was never taken away.
+        // The marker is still present, so the page was never unmounted or reloaded.
         (await navigation.GetAttributeAsync("data-first")).ShouldBe("yes");
 
         issuer.IsAway = true;

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>The console without a mouse.</summary>
+/// <summary>Tests using the console without a mouse.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class KeyboardTests(ConsoleFixture fixture)
 {

@@ -5,7 +5,8 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Pages;
 
 /// <summary>
-/// 200,000 lines: all of them are there, few are in the document, and the page stays quick (measured, not judged: machines differ).
+/// Verifies that all lines of a 200,000-line log are reachable while only a few are in the DOM. Timings are logged but not asserted,
+/// because they vary by machine.
 /// </summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class LongLogTests(ConsoleFixture fixture, ITestOutputHelper output)
@@ -55,7 +56,7 @@ public sealed class LongLogTests(ConsoleFixture fixture, ITestOutputHelper outpu
         output.WriteLine($"{what} after {clock.ElapsedMilliseconds} ms");
     }
 
-    /// <summary>What the page's scripts hold once everything unused is gone.</summary>
+    /// <summary>Returns the size of the page's JavaScript heap in bytes after garbage collection.</summary>
     private async Task<long> MemoryOf(IPage page)
     {
         var browser = await page.Context.NewCDPSessionAsync(page);

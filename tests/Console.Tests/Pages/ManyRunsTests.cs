@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>An installation that people have worked with: 200 runs, long names, and a tab in every browser.</summary>
+/// <summary>Tests the console on a busy instance: 200 runs, long names and many connected browsers.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class ManyRunsTests(ConsoleFixture fixture)
 {
@@ -29,7 +29,7 @@ public sealed class ManyRunsTests(ConsoleFixture fixture)
                 await person.Page.Locator(rows).Nth(least).WaitForAsync();
                 await person.Loaded();
                 (await InSight(person.Page, rows)).ShouldBeGreaterThanOrEqualTo(least, path);
-                // Tickets of one team differ at their end.
+                // A team's ticket IDs differ only at the end.
                 await person.Page.GetByRole(AriaRole.Link, new() { Name = Long + "7", Exact = true }).First.WaitForAsync();
                 (await PageCheck.Problems(person, path == "/" ? "console-home-full" : "console-runs-full")).ShouldBeEmpty();
             }
@@ -51,7 +51,7 @@ public sealed class ManyRunsTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("viewer");
         await person.Page.GotoAsync("/executions");
         await person.Loaded();
-        // A browser has one such connection for all of its tabs, so these are as many browsers.
+        // A browser shares one event stream among its tabs, so each connection represents a separate browser.
         var tabs = await Task.WhenAll(Enumerable.Range(0, Tabs).Select(n => Open(fixture.TokenOf($"viewer-{n % 20}", "viewer"))));
         try
         {

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>A runbook that is a page is read and written as one, with the plan beside it.</summary>
+/// <summary>Verifies that a Markdown runbook is displayed and edited as a document, with its plan beside it.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed partial class MarkdownRunbookTests(ConsoleFixture fixture)
 {

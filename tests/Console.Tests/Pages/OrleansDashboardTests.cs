@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>The Orleans dashboard as an administrator opens it from the console.</summary>
+/// <summary>Tests opening the Orleans dashboard from the console as an administrator.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class OrleansDashboardTests(ConsoleFixture console)
 {
@@ -15,7 +15,7 @@ public sealed class OrleansDashboardTests(ConsoleFixture console)
 
         var dashboard = await admin.Page.Context.RunAndWaitForPageAsync(
             () => admin.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).ClickAsync());
-        // The new page is empty until the dashboard's address is known.
+        // The new page is blank until the dashboard's URL is known.
         await dashboard.GetByText("Total Activations").First.WaitForAsync();
         var problems = new List<string>();
         dashboard.Console += (_, message) =>

@@ -5,8 +5,8 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Pages;
 
 /// <summary>
-/// Everything that is looked for on any page, while it is open: what axe-core finds in either theme (names, roles, contrast: WCAG 2.2 AA), and
-/// faults of the layout on three screens. Pictures of it are there to be looked at after a run.
+/// Checks an open page for accessibility violations in both themes (axe-core, WCAG 2.2 AA: names, roles and contrast) and for layout
+/// problems on three screen sizes. It also saves screenshots for manual review.
 /// </summary>
 internal static class PageCheck
 {
@@ -16,7 +16,7 @@ internal static class PageCheck
 
     private static readonly (int Width, int Height)[] Screens = [(1440, 900), (1024, 768), (360, 740)];
 
-    /// <summary>What is wrong with the page that is open, each in a line; none is good.</summary>
+    /// <summary>Returns one line per layout or accessibility problem on the open page, or an empty list if there are none.</summary>
     public static async Task<List<string>> Problems(Person person, string name)
     {
         var (page, found) = (person.Page, new List<string>());
@@ -33,11 +33,12 @@ internal static class PageCheck
     }
 
     /// <summary>
-    /// What axe-core finds in a part of the page: everything in the light theme; in the dark one, which has the same markup, the colours.
+    /// Runs axe-core on part of the page. The light theme gets all rules. The dark theme has the same markup, so it gets only the color
+    /// rules.
     /// </summary>
     public static async Task<IEnumerable<string>> Violations(IPage page, string part, string name)
     {
-        // Evaluated by the debugger, which the page's security policy does not bind.
+        // The script is evaluated through the debugger, so the page's Content Security Policy does not apply.
         await page.EvaluateAsync($"if (!window.axe) {{ {Axe} }}");
         var result = await page.EvaluateAsync<JsonElement>($$"""
             async () => {
@@ -59,7 +60,7 @@ internal static class PageCheck
             );
     }
 
-    /// <summary>Takes a picture for whoever looks at it after a run.</summary>
+    /// <summary>Saves a screenshot for manual review after the test run.</summary>
     public static async Task Take(IPage page, string name)
     {
         var path = Path.Combine(GeneratedDocument.Root, "artifacts/console/pictures", name + ".png");

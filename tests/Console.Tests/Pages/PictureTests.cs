@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>What the pages look like, and that what must be in sight without scrolling is.</summary>
+/// <summary>Saves screenshots of key pages and verifies that essential content is visible without scrolling.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class PictureTests(ConsoleFixture fixture)
 {

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>One admin changes the policy's text and sees what that means; another one brings it into force.</summary>
+/// <summary>Tests the policy page: one admin edits the policy and sees the effects, and a second admin activates it.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class PolicyPageTests(ConsoleFixture fixture)
 {
@@ -22,7 +22,7 @@ public sealed class PolicyPageTests(ConsoleFixture fixture)
         await page.GetByText("Did you mean environment?").WaitForAsync();
         await Assertions.Expect(propose).ToBeDisabledAsync();
 
-        // It says nothing new, so that other tests meet the same rules.
+        // Add only a comment, so that the rules stay the same for other tests.
         await text.FillAsync(stored + "\n# reviewed for the auditors\n");
         await page.GetByText("This change would not have affected any of these runs.").WaitForAsync();
         await propose.ClickAsync();

@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>Pages are told what changed: they show it soon, and ask for nothing else.</summary>
+/// <summary>Verifies that pages receive pushed changes promptly and do not poll.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class QuietTests(ConsoleFixture fixture)
 {
@@ -33,7 +33,7 @@ public sealed class QuietTests(ConsoleFixture fixture)
         streams.ShouldBe(1);
     }
 
-    // The page's own clock goes on by half a minute, and with it all that would ask by itself.
+    // Advances the page's clock by 30 seconds, which would trigger any polling timer.
     [Theory]
     [InlineData("/")]
     [InlineData("/executions")]
@@ -41,8 +41,8 @@ public sealed class QuietTests(ConsoleFixture fixture)
     [InlineData("/schedules")]
     public async Task IdleTab_AsksForNothing(string path)
     {
-        // A run of another test may end meanwhile, and the page asks for it; what asks by the clock does so each time. Each try has a page of its
-        // own: a second half minute without a word would make it give up its stream.
+        // Retry, because another test's run may finish meanwhile and cause a request, whereas polling would appear on every attempt. Each
+        // attempt uses a new page, because another 30 seconds of silence would make the page drop its stream.
         var asked = await AskedInHalfAMinute(path);
         for (var tries = 2; tries <= 3 && asked.Count > 1; tries++) asked = await AskedInHalfAMinute(path);
 
@@ -56,7 +56,7 @@ public sealed class QuietTests(ConsoleFixture fixture)
         await person.Page.RunAndWaitForResponseAsync(
             () => person.Page.GotoAsync(path), r => r.Url.EndsWith("/api/v1/events", StringComparison.Ordinal));
         await person.Loaded();
-        // What changed just before the page opened may be asked for once more.
+        // The page may refetch data that changed just before it opened.
         await person.Page.Clock.RunForAsync(5000);
         await person.Loaded();
         var asked = new ConcurrentQueue<string>();

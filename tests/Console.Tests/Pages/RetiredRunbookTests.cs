@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>A retired runbook is marked wherever it still stands, and nothing offers to start it.</summary>
+/// <summary>Verifies that a retired runbook is marked wherever it appears, and that no page offers to start it.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class RetiredRunbookTests(ConsoleFixture fixture)
 {

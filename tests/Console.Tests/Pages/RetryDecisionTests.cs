@@ -34,7 +34,7 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await clicks.Button("Send audit package");
         await clicks.Confirm("Send");
         await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
-        // These two send nothing, so they do not ask.
+        // These two actions send nothing, so they need no confirmation.
         await clicks.Button("Plan retries");
         await person.Page.GetByText("Plan recorded:").WaitForAsync();
         await clicks.Button("Dry-run retries");

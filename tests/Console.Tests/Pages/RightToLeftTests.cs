@@ -5,7 +5,8 @@ using Cavra.Actors.ConsoleTests.Browser;
 namespace Cavra.Actors.ConsoleTests.Pages;
 
 /// <summary>
-/// Names of people, runbooks and hosts that are read from right to left turn nothing around them: "5 min ago by NAME" keeps its order.
+/// Verifies that right-to-left names of users, runbooks and hosts do not reorder the surrounding text. For example, "5 min ago by NAME"
+/// keeps its order.
 /// </summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class RightToLeftTests(ConsoleFixture fixture)
@@ -13,7 +14,7 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
     private const string Person = "ليلى";
     private const string Ticket = "حادثة-12";
 
-    // Text from right to left has to stand alone within what the browser orders by itself: an isolated element, or a block of its own.
+    // Right-to-left text must be alone in its bidirectional context: an isolated element or its own block.
     private const string Turned = """
         () => {
           const found = []
@@ -62,7 +63,7 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
         found.ShouldBeEmpty();
     }
 
-    /// <summary>Things that this person owns, and a run; answers its number.</summary>
+    /// <summary>Creates resources owned by the test user, starts a run and returns its ID.</summary>
     private static async Task<long> Fill(HttpClient api)
     {
         await Samples.Put(api, "rb-rtl", Yaml);

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>What a runbook does and how its runs went can be read without reading YAML.</summary>
+/// <summary>Verifies that users can see a runbook's steps and run history without reading YAML.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class RunbookPageTests(ConsoleFixture fixture)
 {
@@ -33,7 +33,7 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
     {
         await using var admin = await fixture.SignIn("admin");
         var page = admin.Page;
-        // It does not exist yet, which the browser notes.
+        // The runbook does not exist yet, so the browser logs a 404.
         admin.Expected = complaint => complaint.Contains("/api/v1/runbooks/rb-none-yet", StringComparison.Ordinal);
         await page.GotoAsync("/runbooks/rb-none-yet?edit=1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Conditional cleanup" }).ClickAsync();
@@ -45,7 +45,7 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         await page.Keyboard.PressAsync("Control+End");
         await page.Keyboard.TypeAsync("descr");
         await page.GetByRole(AriaRole.Option, new() { Name = "description" }).WaitForAsync();
-        // However late the browser draws, what is typed next comes after it.
+        // Text typed after a completion must follow the completed text, even if the browser renders late.
         await page.EvaluateAsync("() => { window.requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 300) }");
         await page.Keyboard.PressAsync("Enter");
         await page.Keyboard.TypeAsync("Typed", new() { Delay = 100 });

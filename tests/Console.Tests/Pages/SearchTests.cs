@@ -16,7 +16,7 @@ public sealed class SearchTests(ConsoleFixture fixture)
         var search = page.GetByLabel(label, new() { Exact = true });
 
         await search.PressSequentiallyAsync("disk ");
-        // The list searches for the first word by now.
+        // Wait until the list has searched for the first word.
         await page.WaitForFunctionAsync("() => new URLSearchParams(location.search).get('text') === 'disk'");
         await person.Loaded();
         await search.PressSequentiallyAsync("full");

@@ -5,7 +5,10 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>The console below a path of a server that other programs share (<c>CAVRA_PUBLIC_URL=https://tools.example/cavra</c>).</summary>
+/// <summary>
+/// Tests the console under a path prefix on a server that is shared with other applications
+/// (<c>CAVRA_PUBLIC_URL=https://tools.example/cavra</c>).
+/// </summary>
 [Collection(BrowserCollection.Name)]
 public sealed class SharedServerTests(Chromium browser)
 {
@@ -47,7 +50,7 @@ public sealed class SharedServerTests(Chromium browser)
         await using var person = await browser.Open(console);
         person.Expected = complaint => complaint.Contains(issuer.Address, StringComparison.Ordinal);
         var page = person.Page;
-        // An address that somebody was sent, without the slash that other links have.
+        // A shared URL may lack the trailing slash that other links have.
         await page.GotoAsync(console.AbsoluteUri.TrimEnd('/') + "?sign_in=refused");
         await page.GetByRole(AriaRole.Link, new() { Name = "Sign in with" }).WaitForAsync();
         await page.GotoAsync("workers");

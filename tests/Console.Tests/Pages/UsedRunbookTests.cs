@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>The page of a runbook that uses another one says which version it has, and takes the newest.</summary>
+/// <summary>Verifies that the page of a runbook that uses another shows the pinned version and can update it to the latest.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class UsedRunbookTests(ConsoleFixture fixture)
 {
@@ -49,7 +49,7 @@ public sealed class UsedRunbookTests(ConsoleFixture fixture)
         using var http = fixture.Installation.Client("admin");
         await Samples.Put(http, "rb-console-used", Used);
         await using var admin = await fixture.SignIn("admin");
-        // It does not exist yet, which the browser notes.
+        // The runbook does not exist yet, so the browser logs a 404.
         admin.Expected = complaint => complaint.Contains("/api/v1/runbooks/rb-not-written", StringComparison.Ordinal);
         var page = admin.Page;
         await page.RunAndWaitForResponseAsync(

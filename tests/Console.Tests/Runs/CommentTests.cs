@@ -20,7 +20,7 @@ public sealed class CommentTests(ConsoleFixture fixture)
         await author.Page.GetByLabel("Your comment").FillAsync("<img src=x onerror=alert(1)> was it");
         await author.Page.GetByRole(AriaRole.Region, new() { Name = "Comments" }).GetByRole(AriaRole.Button, new() { Name = "Comment" }).ClickAsync();
 
-        // The other browser asks by itself.
+        // The reader's page fetches the comment without a reload.
         await reader.Page.Locator(".comment-text", new() { HasText = "<img src=x onerror=alert(1)> was it" }).WaitForAsync();
         await reader.Page.Locator(".remark").WaitForAsync(new() { State = WaitForSelectorState.Attached });
         (await reader.Page.GetByLabel("Your comment").CountAsync()).ShouldBe(0, "viewers read");

@@ -68,7 +68,9 @@ public sealed class CompareTests(ConsoleFixture fixture)
 
     private static ILocator Region(Person person, string name) => person.Page.GetByRole(AriaRole.Region, new() { Name = name, Exact = true });
 
-    /// <summary>There is no good run to compare with; and what an ended run never came to is not pending.</summary>
+    /// <summary>
+    /// There is no completed run to compare with. A step that a finished run never reached must show as not run instead of pending.
+    /// </summary>
     [Fact]
     public async Task RunbookThatNeverEndedWell_IsComparedWithItsRunBefore()
     {

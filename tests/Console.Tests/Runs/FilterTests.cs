@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Runs;
 
-/// <summary>The list's filters stand in its address: a link shows others the same runs.</summary>
+/// <summary>Verifies that the run list keeps its filters in the URL, so that a shared link shows the same runs.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class FilterTests(ConsoleFixture fixture)
 {
@@ -87,7 +87,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
         var lane = page.GetByRole(AriaRole.Slider, new() { Name = "Select a period" });
         await lane.WaitForAsync();
 
-        // The days before today, in which nothing of it ran.
+        // Select the days before today, which have no matching runs.
         await Drag(page, lane, 0, 0.8f);
         await Sees(person, [], "when=range");
         await page.GetByRole(AriaRole.Button, new() { Name = "Clear time range" }).ClickAsync();
@@ -98,7 +98,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
         await Sees(person, ["INC-7121"], "when=range");
     }
 
-    /// <summary>The page must not take the movement for its own scrolling.</summary>
+    /// <summary>The page must not treat the drag as a scroll gesture.</summary>
     [Fact]
     public async Task ARangeDraggedByTouch_BecomesTheFilter()
     {

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Runs;
 
-/// <summary>Notifications of the browser; a stand-in notes them, for a browser without a screen shows none.</summary>
+/// <summary>Tests browser notifications. A stand-in records them, because a headless browser does not display them.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class FollowTests(ConsoleFixture fixture)
 {

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Runs;
 
-/// <summary>A file that a step kept, saved from the run's page.</summary>
+/// <summary>Tests downloading a step's artifact from the run's page.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class KeptFileTests(ConsoleFixture fixture)
 {

@@ -3,7 +3,7 @@ using Cavra.Actors.ConsoleTests.Browser;
 
 namespace Cavra.Actors.ConsoleTests.Runs;
 
-/// <summary>The list of runs says how far each is and where it failed, and asks for no steps.</summary>
+/// <summary>Verifies that the run list shows each run's progress and failed step without fetching step details.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class ProgressTests(ConsoleFixture fixture)
 {

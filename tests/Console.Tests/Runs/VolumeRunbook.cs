@@ -3,7 +3,7 @@ using Cavra.Actors.ConsoleTests.Browser;
 
 namespace Cavra.Actors.ConsoleTests.Runs;
 
-/// <summary>The runbook of the tests of this folder: what it prints and how it ends follows from its inputs.</summary>
+/// <summary>A test runbook whose output and exit code are determined by its inputs.</summary>
 internal static class VolumeRunbook
 {
     public const string Id = "rb-volume";
@@ -25,14 +25,14 @@ internal static class VolumeRunbook
             confidence_score: 0.99
         """;
 
-    /// <summary>Stores it; the same text again makes no new version.</summary>
+    /// <summary>Saves the runbook. Saving the same source again does not create a new version.</summary>
     public static async Task Put(ConsoleFixture fixture)
     {
         using var admin = fixture.Installation.Client("admin");
         await Samples.Put(admin, Id, Yaml);
     }
 
-    /// <summary>Runs it to its end, or to where it waits for people; answers its number.</summary>
+    /// <summary>Runs the runbook until the session completes, fails or pauses, and returns the session ID.</summary>
     public static async Task<long> Run(ConsoleFixture fixture, string ticket, string volume, int code = 0)
     {
         using var api = fixture.Installation.Client("operator");

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Schedules;
 
-/// <summary>The pages of schedules: dates while one types, and what can be done with a stored one.</summary>
+/// <summary>Tests the schedule pages: the live preview of run times, and the actions on a saved schedule.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class SchedulePageTests(ConsoleFixture fixture)
 {
@@ -11,7 +11,7 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
     public async Task AnOperator_SeesTheDatesWhileTyping_AddsASchedule_PausesAndRemovesIt()
     {
         await using var person = await fixture.SignIn("operator");
-        // The browser notes the refusal that is brought about here.
+        // The browser logs an error for the request that this test deliberately makes invalid.
         person.Expected = complaint => complaint.Contains("/api/v1/schedules/", StringComparison.Ordinal);
         var page = person.Page;
         await page.GotoAsync("/schedules");

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Sessions;
 
-/// <summary>Two runs that want the same host, of which the first is paused.</summary>
+/// <summary>Tests two runs that need the same host while the first run is paused.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class BlockedRunTests(ConsoleFixture fixture)
 {

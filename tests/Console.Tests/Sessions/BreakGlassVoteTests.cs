@@ -4,7 +4,9 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Sessions;
 
-/// <summary>Under break-glass an administrator decides alone; one who is an approver too has to say what the vote is.</summary>
+/// <summary>
+/// With break-glass access, an admin can approve alone. An admin who is also an approver must choose which role the vote uses.
+/// </summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class BreakGlassVoteTests(ConsoleFixture fixture)
 {

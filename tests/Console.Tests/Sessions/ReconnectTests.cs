@@ -3,7 +3,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ConsoleTests.Sessions;
 
-/// <summary>The API goes away under an open page.</summary>
+/// <summary>Tests an open page when the API goes down and comes back.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class ReconnectTests(ConsoleFixture fixture)
 {
@@ -11,7 +11,7 @@ public sealed class ReconnectTests(ConsoleFixture fixture)
     public async Task ApiKilledWhileAStepWrites_ThePageComesBack_WithEachLineOnce()
     {
         await using var person = await fixture.SignIn("operator");
-        // What the browser itself says of connections that were refused meanwhile.
+        // The browser logs errors for the connections that are refused during the outage.
         person.Expected = complaint =>
             complaint.Contains("ERR_", StringComparison.Ordinal) || complaint.Contains("WebSocket connection", StringComparison.Ordinal);
         await person.Start("rb-lines", "INC-3001");

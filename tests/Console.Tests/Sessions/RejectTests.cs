@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Sessions;
 
-/// <summary>A "no", what follows it, and a telephone as the only thing at hand.</summary>
+/// <summary>Tests rejecting an approval on a phone, and the rollback that follows.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class RejectTests(ConsoleFixture fixture)
 {

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Sessions;
 
-/// <summary>The console's main job, by two people at two browsers.</summary>
+/// <summary>Tests the console's main workflow with two users in separate browsers.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class WatchAndApproveTests(ConsoleFixture fixture, ITestOutputHelper output)
 {
@@ -25,8 +25,8 @@ public sealed class WatchAndApproveTests(ConsoleFixture fixture, ITestOutputHelp
         (await banner.Locator(".command").First.InnerTextAsync()).ShouldBe("/bin/echo emptied /srv/db/debug.dump");
         (await banner.InnerTextAsync()).ShouldContain("host:db-1");
         await banner.GetByLabel("Comment").FillAsync("The dump was copied to cold storage.");
-        // Looked for in each frame of the other page, which has the server's clock: the time is that of the way through the WebSocket, not of the
-        // test.
+        // Check on every animation frame in the operator's page, which shares the server's clock. This measures the WebSocket latency
+        // without the test's own overhead.
         var seen = operators.Page.EvaluateAsync<long>("""
             () => new Promise(done => {
               const look = () => document.querySelector('.step[data-step="2"]:not([data-state=awaiting_approval])') ? done(Date.now()) : requestAnimationFrame(look)

@@ -2,7 +2,7 @@ using Cavra.Actors.ConsoleTests.Browser;
 
 namespace Cavra.Actors.ConsoleTests.Source;
 
-/// <summary>The console's own sources: their tests, their size, and their idea of the API.</summary>
+/// <summary>Verifies that the console's source code matches the API and that its bundle stays within the size limit.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class ConsoleSourceTests(ConsoleFixture fixture)
 {

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.ConsoleTests.Source;
 
-/// <summary>The console's logic, by its own tests. They need no installation, so they run while the others' one starts.</summary>
+/// <summary>Runs the console's own unit tests. They need no instance, so they run while the shared instance starts.</summary>
 [Trait("Tier", "Fast")]
 public sealed class LogicTests
 {

@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.ConsoleTests.Source;
 
-/// <summary>What the editor offers to begin with can be stored as it is.</summary>
+/// <summary>Verifies that each of the editor's starter templates can be saved without changes.</summary>
 [Trait("Tier", "Fast")]
 public sealed class TemplateTests
 {

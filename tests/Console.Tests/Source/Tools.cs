@@ -3,7 +3,7 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ConsoleTests.Source;
 
-/// <summary>The console's own tools, run in its folder.</summary>
+/// <summary>Runs command-line tools in the console's source directory.</summary>
 internal static class Tools
 {
     public static readonly string Folder = Path.Combine(GeneratedDocument.Root, "src", "Console");

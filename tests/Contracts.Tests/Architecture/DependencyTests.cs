@@ -8,7 +8,7 @@ namespace Cavra.Actors.Contracts.Architecture;
 /// </summary>
 public class DependencyTests
 {
-    /// <summary>API hosts start the worker program from their own folder, so it must use the same shared framework.</summary>
+    /// <summary>API servers start the worker program from their own directory, so the worker must use the same shared framework.</summary>
     private const string WorkersRuntime = "src/WorkerAgent/WorkerAgent.csproj: Microsoft.AspNetCore.App";
 
     /// <summary>The worker's Orleans client. It is loaded only with <c>--transport orleans</c>, which a system test verifies.</summary>
@@ -47,7 +47,9 @@ public class DependencyTests
             .SelectMany(project => ReadReferences(project).Except(GetAllowed(project), StringComparer.Ordinal).Select(other => $"{project} -> {other}"))
             .ShouldBeEmpty();
 
-    /// <summary>ADR 30: the rules are tested, and the worker and the CLI start, without the Orleans or ASP.NET libraries.</summary>
+    /// <summary>
+    /// ADR 30: the domain rules must be testable, and the worker and the CLI must start, without the Orleans or ASP.NET libraries.
+    /// </summary>
     [Theory]
     [InlineData("Domain")]
     [InlineData("Importers")]

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>The packages and projects that the design requires (docs/internals/architecture.md).</summary>
+/// <summary>Checks that the packages and projects required by docs/internals/architecture.md are in use.</summary>
 public class DesignTests
 {
     [Theory]

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
 /// <summary>
-/// Who may decide an approval is said by src/Core/Runbooks/Approvals/ApprovalEligibilityEvaluator.cs alone, so that no list promises what a
-/// vote is refused.
+/// Only <c>ApprovalEligibilityEvaluator</c> may determine who can vote on an approval, so that approval lists never offer a vote
+/// that would be refused.
 /// </summary>
 public class EligibilityCodeTests
 {

@@ -1,11 +1,13 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>What lets the simulator run the real grains in an order of its own and in virtual time (docs/internals/simulation.md).</summary>
+/// <summary>
+/// Checks the coding rules that let the simulator run the real grains deterministically and in virtual time (docs/internals/simulation.md).
+/// </summary>
 public class GrainCodeTests
 {
     private static readonly string[] Projects = ["Grains", "Grains.Abstractions", "Application", "Core/Domain", "Core/Contracts", "Core/Assurance"];
 
-    // A worker's channel runs beside its connection, never in a grain.
+    // Worker links are exempt: they run alongside the worker's connection, never in a grain.
     private static readonly IReadOnlyList<string> GrainCode =
     [
         .. Projects.SelectMany(project => SourceTree.Files($"src/{project}")).Except(["src/Application/Policy/PolicyTrialRunner.cs"])
@@ -48,7 +50,7 @@ public class GrainCodeTests
             )
             .ShouldBeEmpty();
 
-    /// <summary>One field has one name on every line, so that a search by <c>session_id</c> finds all of them.</summary>
+    /// <summary>A log field has the same name in every message, so a search for <c>session_id</c> finds all of them.</summary>
     [Fact]
     public void LogLines_NameTheSpecsFieldsAsTheSpecDoes() =>
         SourceTree.Mentions(SourceTree.Files("src").Where(f => SourceTree.Lines(f).Any(l => l.Contains("[LoggerMessage(", StringComparison.Ordinal))),

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>The guides are true where a machine can say so: tests that they name exist, links lead somewhere.</summary>
+/// <summary>Checks that the tests named in the guides exist and that links resolve.</summary>
 public partial class GuideTests
 {
     [Fact]
@@ -54,7 +54,7 @@ public partial class GuideTests
         wrong.ShouldBeEmpty();
     }
 
-    // As GitHub makes them: lower case, blanks to hyphens, punctuation gone.
+    // Follows GitHub's anchor rules: lowercase, spaces become hyphens, and punctuation is removed.
     private static IEnumerable<string> Headings(string page) =>
         File.ReadLines(page)
             .Where(l => l.StartsWith('#'))

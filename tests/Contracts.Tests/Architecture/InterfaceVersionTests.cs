@@ -6,8 +6,8 @@ using Orleans.CodeGeneration;
 namespace Cavra.Actors.Contracts.Architecture;
 
 /// <summary>
-/// While a cluster is upgraded host by host, old silos must not be asked for methods that they lack. Orleans sees to it by the interfaces' versions,
-/// so one that has other methods than the last release's needs the next version.
+/// During a rolling upgrade, old silos must not receive calls to methods that they lack. Orleans routes calls by interface version, so an
+/// interface whose methods changed since the last release needs a new version.
 /// </summary>
 public sealed class InterfaceVersionTests
 {

@@ -2,7 +2,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>The polling helper that all test projects share.</summary>
+/// <summary>Tests the polling helper that all test projects share.</summary>
 public sealed class PollerTests
 {
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(20);
@@ -40,7 +40,7 @@ public sealed class PollerTests
         error.Message.ShouldEndWith("while waiting for: a reply");
     }
 
-    // StepHolder is a worker stand-in that sends heartbeats and reconnects. It does not wait for a condition.
+    // The exempt worker stand-in uses its timer to send heartbeats and reconnect, not to wait for a condition.
     [Fact]
     public void Tests_HaveNoOtherPollingTimers() =>
         SourceTree.Mentions(

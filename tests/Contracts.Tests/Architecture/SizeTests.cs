@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>Files that one can read in one go, tests that never sleep.</summary>
+/// <summary>Checks file length, line width and folder names, and that tests never sleep.</summary>
 public class SizeTests
 {
     [Theory]
@@ -10,7 +10,10 @@ public class SizeTests
     public void File_StaysBelowItsHardStop(string folder, int limit) =>
         SourceTree.Files(folder).Select(f => (File: f, SourceTree.Lines(f).Length)).Where(f => f.Length > limit).ShouldBeEmpty();
 
-    /// <summary>The width of .editorconfig, which no analyzer holds. A text may stand on one line, so that it can be searched for.</summary>
+    /// <summary>
+    /// Enforces the line width from .editorconfig, which no analyzer checks. String literals do not count, so they can stay on one line and
+    /// remain searchable.
+    /// </summary>
     [Theory]
     [InlineData("src")]
     [InlineData("bench")]
@@ -45,7 +48,7 @@ public class SizeTests
             .Where(m => !IsVirtual(m))
             .ShouldBeEmpty();
 
-    // A delay on a given clock passes by itself in virtual time.
+    // A delay that takes a time provider elapses in virtual time, so it is allowed.
     private static bool IsVirtual(string mention) =>
         mention.Split(':') is [var file, var line, ..] && SourceTree.Lines(file)[int.Parse(line) - 1] is var code
         && (code.Contains(", time)", StringComparison.OrdinalIgnoreCase) || code.Contains(", host.Time)", StringComparison.Ordinal));

@@ -2,12 +2,12 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>The checkout's own files.</summary>
+/// <summary>Lists and searches the source files of this checkout.</summary>
 internal static class SourceTree
 {
     public static string Root => GeneratedDocument.Root;
 
-    /// <summary>Source files below a folder, as paths relative to the root.</summary>
+    /// <summary>Returns the source files under a folder, as paths relative to the repository root.</summary>
     public static IReadOnlyList<string> Files(string folder, string pattern = "*.cs") =>
         [.. Directory.EnumerateFiles(Path.Combine(Root, folder), pattern, SearchOption.AllDirectories)
             .Select(f => Path.GetRelativePath(Root, f))
@@ -16,7 +16,7 @@ internal static class SourceTree
 
     public static string[] Lines(string file) => File.ReadAllLines(Path.Combine(Root, file));
 
-    /// <summary>Lines with one of the texts, as <c>file:line: text</c>; comments do not count.</summary>
+    /// <summary>Returns each line that contains one of the texts, formatted as <c>file:line: text</c>. Comments are ignored.</summary>
     public static List<string> Mentions(IEnumerable<string> files, params string[] texts) =>
         [.. from file in files
             from line in Lines(file).Index()

@@ -1,11 +1,13 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>What is text on the wire has one form, and that form one home: src/Core/Contracts/Wire.</summary>
+/// <summary>Checks that enums and timestamps are formatted for the wire only in src/Core/Contracts/Wire, so that each has one format.</summary>
 public class WireTextTests
 {
     private const string Home = "src/Core/Contracts/Wire/";
 
-    /// <summary>A log line has values of any type; OpenApi reads names from documentation, not from values.</summary>
+    /// <summary>
+    /// Exempt files: log fields hold values of any type, and the OpenAPI code reads names from documentation instead of from values.
+    /// </summary>
     private static readonly string[] WithoutTypes = ["src/Infrastructure/Telemetry/Logging/LogFieldName.cs", "src/Application/Schemas/WireDocumentationReader.cs"];
 
     private static readonly IReadOnlyList<string> Others = [.. SourceTree.Files("src").Where(f => !f.StartsWith(Home, StringComparison.Ordinal))];

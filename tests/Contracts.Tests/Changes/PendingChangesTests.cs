@@ -2,7 +2,7 @@ using Cavra.Actors.Changes;
 
 namespace Cavra.Actors.Contracts.Changes;
 
-/// <summary>Hints that wait for a slow reader.</summary>
+/// <summary>Tests the buffering of change notifications for a slow reader.</summary>
 public sealed class PendingChangesTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);

@@ -4,7 +4,7 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Contracts.Wire;
 
-/// <summary>Grains that live on a silo of the release before, which does not know each call (docs/guides/cluster.md).</summary>
+/// <summary>Tests calls to grains on a silo of the previous release, which lacks some methods (docs/guides/cluster.md).</summary>
 public sealed class FormerReleaseCallsTests
 {
     [Fact]
@@ -41,7 +41,10 @@ public sealed class FormerReleaseCallsTests
         calls.ShouldBe(["Wake", "Put -1"]);
     }
 
-    /// <summary>A grain that knows some calls from the first and others only after it has moved, which any known call brings about.</summary>
+    /// <summary>
+    /// Creates a fake grain that supports some methods from the start and the rest only after it migrates. Any supported call triggers the
+    /// migration.
+    /// </summary>
     private static (TGrain Grain, List<string> Calls) Former<TGrain>(Dictionary<string, object> known, Dictionary<string, object> afterwards)
         where TGrain : class
     {
@@ -51,7 +54,7 @@ public sealed class FormerReleaseCallsTests
         return (grain, former.Calls);
     }
 
-    /// <summary>Made by <see cref="DispatchProxy"/>, which wants it open.</summary>
+    /// <summary>A fake grain on an old silo. <see cref="DispatchProxy"/> requires the class to be unsealed.</summary>
     public class FormerGrain : DispatchProxy
     {
         private bool _hasMoved;

@@ -12,8 +12,8 @@ using Orleans.Serialization.Buffers;
 namespace Cavra.Actors.Contracts.Wire;
 
 /// <summary>
-/// During an upgrade silos of two releases send each other the same types. <c>tests/Wire</c> has the members that each release knew;
-/// a new one adds its own (delete nothing; set CAVRA_RECORD_WIRE to its format's number and run the test).
+/// During an upgrade, silos of two releases exchange the same types. <c>tests/Wire</c> records the members of each release. To record a new
+/// release, set <c>CAVRA_RECORD_WIRE</c> to its format number and run the tests. Never delete a recorded release.
 /// </summary>
 public sealed class MixedReleaseTests : IDisposable
 {
@@ -70,14 +70,14 @@ public sealed class MixedReleaseTests : IDisposable
         wrong.ShouldBeEmpty("a silo of that release does not send these: let what is missing mean the default");
     }
 
-    /// <summary>The object as it arrives from a silo that knows none of its members.</summary>
+    /// <summary>Deserializes an instance as if it came from a silo that knows none of its members.</summary>
     private object WithoutMembers(Type type)
     {
         using var session = _services.GetRequiredService<Orleans.Serialization.Session.SerializerSessionPool>().GetSession();
         var buffer = new ArrayBufferWriter<byte>();
         var writer = Writer.Create(buffer, session);
         writer.WriteStartObject(0, typeof(object), type);
-        // A base has a section for its constructor's members and one for the others.
+        // Each base type has two sections: one for its constructor parameters and one for its other members.
         for (var of = type.BaseType; of is not null && of.IsDefined(typeof(GenerateSerializerAttribute), inherit: false); of = of.BaseType)
         {
             writer.WriteEndBase();
@@ -89,7 +89,7 @@ public sealed class MixedReleaseTests : IDisposable
         return _services.GetRequiredService<Serializer>().Deserialize<object>(buffer.WrittenMemory)!;
     }
 
-    /// <summary>The object as code makes it that names no optional member.</summary>
+    /// <summary>Constructs an instance that leaves every optional member at its declared default.</summary>
     private static object AsDeclared(Type type)
     {
         var parameters = WireMembers.Parameters(type);
@@ -108,7 +108,7 @@ public sealed class MixedReleaseTests : IDisposable
     private static bool Same(object? one, object? other) => Equals(one, other)
         || (one is IEnumerable a && other is IEnumerable b && !IsUnset(one) && !IsUnset(other) && a.Cast<object>().SequenceEqual(b.Cast<object>()));
 
-    /// <summary>Whether it is an immutable array that nobody may enumerate.</summary>
+    /// <summary>Returns whether the value is a default immutable array, which throws when enumerated.</summary>
     private static bool IsUnset(object value) => value.GetType().GetProperty("IsDefault")?.GetValue(value) is true;
 
     private static string Text(string release) => File.ReadAllText(Path.Combine(GeneratedDocument.Root, Recorded, $"{release}.txt"));

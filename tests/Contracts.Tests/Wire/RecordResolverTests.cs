@@ -8,7 +8,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Contracts.Wire;
 
-/// <summary>Records that older releases wrote, read by this one.</summary>
+/// <summary>Tests that this release can read JSON records written by older releases.</summary>
 public sealed class RecordResolverTests
 {
     [Fact]
@@ -45,7 +45,7 @@ public sealed class RecordResolverTests
     public void RequiredMember_Absent_IsStillRefused()
         => Should.Throw<JsonException>(() => Read<WorkerView>("""{"state":"idle"}"""));
 
-    /// <summary>Digests are made of what is written: the order of members must stay what the generated code made it.</summary>
+    /// <summary>Digests are computed from the serialized JSON, so the member order must match the source-generated serializer.</summary>
     [Fact]
     public void EveryRecord_Members_AreThoseOfTheGeneratedCodeInItsOrder()
     {

@@ -2,10 +2,10 @@ using System.Reflection;
 
 namespace Cavra.Actors.Contracts.Wire;
 
-/// <summary>What silos send each other, member by member: the name on the wire, and how Orleans finds the member there.</summary>
+/// <summary>Describes the types that silos exchange: each type's alias, and the position or ID by which Orleans finds each member.</summary>
 internal static class WireMembers
 {
-    /// <summary>The types that silos send, by the name that they have on the wire.</summary>
+    /// <summary>Returns the types that Orleans serializes, ordered by alias.</summary>
     public static IEnumerable<(string Alias, Type Type)> Types(params Assembly[] assemblies) =>
         from type in assemblies.SelectMany(a => a.GetTypes())
         where type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false) && !type.IsEnum
@@ -13,7 +13,9 @@ internal static class WireMembers
         orderby alias
         select (alias, type);
 
-    /// <summary>The members that a type adds to those of its base: parameters of its constructor by position (<c>p0</c>), others by id.</summary>
+    /// <summary>
+    /// Returns the members that a type declares itself: constructor parameters by position (<c>p0</c>), and other members by ID.
+    /// </summary>
     public static IEnumerable<(string Place, string Name, Type Type)> Of(Type type) => Parameters(type)
         .Select((p, i) => ($"p{i}", p.Name!, p.ParameterType))
         .Concat(type.GetMembers(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
@@ -21,13 +23,13 @@ internal static class WireMembers
             .Select(m => ($"{m.GetCustomAttribute<IdAttribute>()!.Id}", m.Name, m is PropertyInfo property ? property.PropertyType : ((FieldInfo)m).FieldType))
             .OrderBy(m => m.Item1.Length).ThenBy(m => m.Item1, StringComparer.Ordinal));
 
-    /// <summary>The parameters that make a record positional.</summary>
+    /// <summary>Returns the primary constructor parameters of a positional record, or an empty array.</summary>
     public static ParameterInfo[] Parameters(Type type) => type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
         .Select(c => c.GetParameters())
         .Where(p => p.Length > 0 && p.All(one => type.GetProperty(one.Name!)?.PropertyType == one.ParameterType))
         .MaxBy(p => p.Length) ?? [];
 
-    /// <summary>A line for each type: <c>alias: place name type, ...</c>.</summary>
+    /// <summary>Returns one line per type, in the format <c>alias: position name type, ...</c>.</summary>
     public static string Describe(params Assembly[] assemblies) => string.Concat(Types(assemblies)
         .Select(t => $"{t.Alias}: {string.Join(", ", Of(t.Type).Select(m => $"{m.Place} {m.Name} {Name(m.Type)}"))}\n"));
 

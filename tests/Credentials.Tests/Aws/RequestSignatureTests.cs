@@ -1,7 +1,8 @@
 namespace Cavra.Actors.Credentials.Aws;
 
-/// <summary>The signature of requests to an S3-compatible store, by the example of its documentation ("Authenticating Requests: Using the
-/// Authorization Header").</summary>
+/// <summary>
+/// Checks request signing against the example in the S3 documentation ("Authenticating Requests: Using the Authorization Header").
+/// </summary>
 public sealed class RequestSignatureTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Credentials.Memory;
 
-/// <summary>Values in memory only, locked, wiped.</summary>
+/// <summary>Tests that secrets stay in locked memory and are wiped after use.</summary>
 public class SecretBufferTests
 {
     [Fact]

@@ -1,16 +1,16 @@
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>The rows of a database that several hosts share, in memory and with the same fences.</summary>
+/// <summary>An in-memory version of the sealed value table that servers share, with the same concurrency checks as the database.</summary>
 internal sealed class MemoryRows : ISealedRowStore
 {
     private string? _sealing;
 
     public List<SealedRow> Rows { get; } = [];
 
-    /// <summary>Happens once, right before a host names its key.</summary>
+    /// <summary>A callback that runs once, just before a server sets the active key.</summary>
     public Func<Task>? BeforeUse { get; set; }
 
-    /// <summary>How many rows are still replaced before the process dies.</summary>
+    /// <summary>The number of row replacements that succeed before a simulated crash.</summary>
     public int Replacements { get; set; } = int.MaxValue;
 
     public void Clear()

@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>Hazard E09: the database never has a value or a key, and a host without the installation's key says so.</summary>
+/// <summary>
+/// Hazard E09: the database never contains a plaintext value or a key, and a server without the installation key reports an error.
+/// </summary>
 public sealed class SealedValuesTests : IDisposable
 {
     private static readonly SealedValueName Name = SealedValueName.ForCredential("demo", "cred-db", "prod", 7);
@@ -179,7 +181,7 @@ public sealed class SealedValuesTests : IDisposable
 
         (done.ReencryptedCount, done.SkippedValues.Count).ShouldBe((Values - 3, 0));
         _rows.Rows.ShouldAllBe(r => r.KeyId == done.KeyId);
-        // Only the new key stays.
+        // Remove the old key from the file.
         File.WriteAllText(KeyFile("b"), File.ReadAllLines(KeyFile("b"))[^1]);
         await AllOpen(Host("b").Values);
 
@@ -212,7 +214,7 @@ public sealed class SealedValuesTests : IDisposable
         (await values.TryAddValueAsync(Name, "planted-value-456"u8.ToArray())).ShouldBeTrue();
     }
 
-    // As `openssl rand -base64 32 >> FILE`.
+    // Equivalent to `openssl rand -base64 32 >> FILE`.
     private void AppendKey(string host) => File.AppendAllText(KeyFile(host), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n");
 
     private (SealedValueService Values, InstallationKeyRing Key) Host(string name)

@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>The client against real Vault and PostgreSQL.</summary>
+/// <summary>Tests <see cref="VaultClient"/> against a real Vault and PostgreSQL.</summary>
 [Trait("Tier", "Slow")]
 public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVault>
 {

@@ -2,7 +2,7 @@ using Cavra.Actors.VaultStandIn;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>Settings, and faults that one real Vault cannot produce, against the stand-in.</summary>
+/// <summary>Uses the Vault stand-in to test settings, and faults that a single real Vault cannot produce.</summary>
 public sealed class VaultClientTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-vault-").FullName;

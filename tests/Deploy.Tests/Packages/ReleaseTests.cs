@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Deploy.Packages;
 
-/// <summary>What a release has besides its packages (docs/guides/releases.md).</summary>
+/// <summary>Tests a release's checksums, signature and notes (docs/guides/releases.md).</summary>
 public sealed class ReleaseTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-release-").FullName;

@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Deploy.Packages;
 
-/// <summary>Programs as a person starts them who has no checkout: an own home folder, and nothing of this environment's settings.</summary>
-/// <param name="folder">Home and current folder.</param>
-/// <param name="limit">Bound of each command; three minutes when not given.</param>
-/// <param name="path">Where programs are looked for first.</param>
+/// <summary>Runs shell commands as a user without a checkout would: with a separate home folder and no inherited Cavra settings.</summary>
+/// <param name="folder">The home and working directory.</param>
+/// <param name="limit">The timeout of each command. Defaults to three minutes.</param>
+/// <param name="path">A folder to prepend to <c>PATH</c>.</param>
 internal sealed class Shell(string folder, TimeSpan? limit = null, string? path = null)
 {
     private readonly TimeSpan _limit = limit ?? TimeSpan.FromMinutes(3);
 
-    /// <summary>Variables besides the usual ones.</summary>
+    /// <summary>Environment variables to set in addition to the inherited ones.</summary>
     internal Dictionary<string, string> Variables { get; } = new()
     {
         ["HOME"] = folder,
@@ -21,8 +21,8 @@ internal sealed class Shell(string folder, TimeSpan? limit = null, string? path 
         ["PATH"] = (path is null ? "" : path + ":") + Environment.GetEnvironmentVariable("PATH"),
     };
 
-    /// <summary>Runs a command line to its end.</summary>
-    /// <returns>Its exit code, and all that it wrote.</returns>
+    /// <summary>Runs a command and waits for it to exit.</summary>
+    /// <returns>The exit code and the combined stdout and stderr.</returns>
     internal async Task<(int Code, string Output)> Run(string command)
     {
         using var process = Start(command);
@@ -32,7 +32,7 @@ internal sealed class Shell(string folder, TimeSpan? limit = null, string? path 
         return (process.ExitCode, output);
     }
 
-    /// <summary>Starts a command line, and waits until it has written a line that holds a text.</summary>
+    /// <summary>Starts a command and waits until it prints a line that contains <paramref name="text"/>.</summary>
     internal async Task<(Process Process, string Output)> StartUntil(string command, string text)
     {
         var process = Start(command);
@@ -50,7 +50,7 @@ internal sealed class Shell(string folder, TimeSpan? limit = null, string? path 
 
     private Process Start(string command)
     {
-        // exec: what is started gets the signals, and holds the pipe alone.
+        // With `exec`, the started program receives signals directly and is the only holder of the pipe.
         var start = new ProcessStartInfo("bash", ["-c", $"exec 2>&1; {command}"])
         {
             RedirectStandardOutput = true,

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Deploy.Packages;
 
-/// <summary>The NuGet tool, made of this build, installed and used where there is no checkout.</summary>
+/// <summary>Packs this build as a NuGet tool, then installs and uses it outside a checkout.</summary>
 public sealed class ToolTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tool-").FullName;
@@ -10,7 +10,7 @@ public sealed class ToolTests : IDisposable
 
     public ToolTests()
     {
-        // PostgreSQL's user has to pass through.
+        // The PostgreSQL user must be able to traverse this folder.
         File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
         _shell = new Shell(_folder, path: Path.Combine(_folder, "tools")) { Variables = { ["CAVRA_API_PORT"] = "0", ["CAVRA_AGENT_PORT"] = "0" } };
     }
@@ -49,7 +49,7 @@ public sealed class ToolTests : IDisposable
         (await _shell.Run("cavra run list")).Output.ShouldContain("Start one with `cavra up`");
     }
 
-    /// <summary>Debian, NuGet and image registries all order them by number.</summary>
+    /// <summary>Debian, NuGet and image registries all sort versions numerically.</summary>
     [Fact]
     public async Task Version_GrowsWithEachCommit_AndBeginsAnewAfterANumberThatIsSet()
     {
@@ -105,7 +105,7 @@ public sealed class ToolTests : IDisposable
         Directory.Exists(Path.Combine(_folder, "x")).ShouldBeFalse();
     }
 
-    /// <summary>Leaves nothing running, whatever the test has found.</summary>
+    /// <summary>Stops the instance on disposal, even if the test fails.</summary>
     private sealed class Ending(Shell shell, Process up) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
@@ -115,7 +115,7 @@ public sealed class ToolTests : IDisposable
         }
     }
 
-    // What ./cavra package calls once it has built everything, as it is here.
+    // Runs the script that `./cavra package` calls after building. The binaries already exist here.
     private Task<(int Code, string Output)> Build(string arguments) =>
         _shell.Run($"CAVRA_HOME='{DeployFiles.Repository}' '{DeployFiles.At("packages/build")}' {arguments}");
 }

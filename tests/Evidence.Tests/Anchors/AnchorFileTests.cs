@@ -3,7 +3,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Evidence.Tests.Anchors;
 
-/// <summary>The append-only file, and what it proves that no bundle can prove by itself.</summary>
+/// <summary>Tests the append-only anchor file, which detects tampering that a bundle alone cannot reveal.</summary>
 public sealed class AnchorFileTests : IDisposable
 {
     private readonly Given _given = new();
@@ -40,7 +40,7 @@ public sealed class AnchorFileTests : IDisposable
                 )
             );
 
-        // O_APPEND and O_CLOEXEC.
+        // 0x400 is `O_APPEND` and 0x80000 is `O_CLOEXEC`.
         flags.ShouldHaveSingleItem().ShouldSatisfyAllConditions(f => (f & 0x400).ShouldBe(0x400), f => (f & 0x80000).ShouldBe(0x80000));
     }
 
@@ -83,7 +83,7 @@ public sealed class AnchorFileTests : IDisposable
         var whole = Given.History();
         await _given.AnchorAsync([[Given.Head(whole)]], Given.T0);
 
-        // Who owns the database removes the last events and sets the head back; the host signs what it finds.
+        // Simulate a database owner who deletes the last events and resets the head. The server then signs the truncated history.
         var bundle = await _given.Bundle(whole[..9]);
         _given.Verify(bundle).Verdict.ShouldBe(EvidenceVerdict.Intact);
         ShouldFind(bundle, "truncated: event 12 was anchored");

@@ -3,7 +3,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Evidence.Tests.Bundles;
 
-/// <summary>The bundles of a month in one file, and what somebody may do to it.</summary>
+/// <summary>Tests that tampering with an evidence archive, which holds a month of bundles, is detected.</summary>
 public sealed class ArchiveTests : IDisposable
 {
     private readonly Given _given = new();

@@ -6,7 +6,7 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Evidence.Tests.Bundles;
 
-/// <summary>Everything that somebody with the bundle in hand may try.</summary>
+/// <summary>Tests that each way of tampering with an evidence bundle is detected.</summary>
 public sealed class TamperedBundleTests : IDisposable
 {
     private readonly Given _given = new();
@@ -28,7 +28,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var members = Given.Members(await _given.Bundle());
 
-        // Another order and the folder as an entry of its own, as `zip -r` makes it.
+        // Reorder the entries and add a directory entry, as `zip -r` does.
         var packed = Given.Zip(members.OrderByDescending(m => m.Key, StringComparer.Ordinal).Prepend(new("outputs/", [])), level);
         _given.Verify(packed).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
@@ -42,7 +42,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var members = Given.Members(await _given.Bundle()).Select(m => KeyValuePair.Create(folder + m.Key.Replace('/', separator), m.Value)).ToList();
 
-        // What Finder and Explorer add.
+        // Add the metadata files that macOS Finder and Windows Explorer create.
         members.AddRange([new($"{folder}.DS_Store", [1]), new($"__MACOSX{separator}{folder}._manifest.json", [2]), new($"{folder}Thumbs.db", [3])]);
 
         _given.Verify(Given.Zip(members)).Findings.ShouldBeEmpty();
@@ -192,7 +192,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var members = Given.Members(await _given.Bundle());
 
-        // 256 MiB of zeros pack into a quarter of one; reading them would show in what this thread allocated.
+        // 256 MiB of zeros compress to about 256 KiB. Reading them all would show up in this thread's allocations.
         members["outputs/1.stdout"] = new byte[256 << 20];
         var packed = Given.Zip(members);
         members.Clear();
@@ -229,7 +229,7 @@ public sealed class TamperedBundleTests : IDisposable
     [Fact]
     public async Task HeadThatWasNeverAnchored_IsFound()
     {
-        // Signed by the right key, with the checkpoint of another head.
+        // The bundle is signed with the right key but contains the checkpoint of a different chain head.
         var anchor = (await _given.AnchorAsync([[Given.Head(Given.History(words: "other"))]], Given.T0))[0];
         ShouldBeTampered(await _given.Bundle(anchored: anchor), EvidenceMemberNames.Anchor, "is not a signed checkpoint");
     }

@@ -4,7 +4,7 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Evidence.Tests.Controls;
 
-/// <summary>An auditor's questions, asked of an archive alone.</summary>
+/// <summary>Tests the audit controls, which answer an auditor's questions from an archive alone.</summary>
 public sealed class ControlTests : IDisposable
 {
     private const string Sent = """{"verdict":"allow","digest":"d","assignment_id":"a-1","approvals":["ap-1"]}""";

@@ -3,7 +3,7 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Evidence.Tests.Controls;
 
-// No login is missed silently: it is listed, or its line is reported. Lines without a zone are in Berlin time.
+// Every login must be listed, or its line must be reported as unread. Timestamps without a zone are in Berlin time.
 public sealed partial class HostLoginsTests
 {
     private const string Header = "2026-03-01T02:30:00Z web-1 ";

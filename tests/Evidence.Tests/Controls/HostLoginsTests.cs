@@ -4,7 +4,10 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Evidence.Tests.Controls;
 
-/// <summary>Logs as Debian, Red Hat and the journal write them. The archive ends at 03:00, when run 7 acted on web-1 and db-1.</summary>
+/// <summary>
+/// Tests the host logins control with Debian, Red Hat and journald log formats. The archive ends at 03:00, when session 7 ran on web-1 and
+/// db-1.
+/// </summary>
 public sealed partial class HostLoginsTests : IDisposable
 {
     private const string Created = """{"ticket_id":"INC-1","requested_by":"otto","runbook_id":"rb-web","environment":"prod"}""";

@@ -2,7 +2,7 @@ using Cavra.Actors.Evidence.Controls;
 
 namespace Cavra.Actors.Evidence.Tests.Controls;
 
-/// <summary>What the control reports about logs that it cannot use. The archive's period ends on 2026-03-01 at 03:00.</summary>
+/// <summary>Tests how the control reports logs that it cannot use. The archive's period ends on 2026-03-01 at 03:00.</summary>
 public sealed class VaultReadsTests : IDisposable
 {
     private const string Entry = """

@@ -65,7 +65,7 @@ public sealed class EvidenceKeyTests : IDisposable
         Should.Throw<CryptographicException>(() => EvidencePublicKey.FromPem(other.ExportSubjectPublicKeyInfoPem()));
     }
 
-    /// <summary>Whoever trusts no tool of ours uses openssl.</summary>
+    /// <summary>An auditor who does not trust Cavra's tools can verify the signature with openssl.</summary>
     [Fact]
     public async Task Signature_IsWhatOpensslVerifies()
     {

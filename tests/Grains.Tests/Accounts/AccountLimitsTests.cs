@@ -5,14 +5,14 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Grains.Accounts;
 
-/// <summary>Who has seen a token of the account that started a run may not approve it.</summary>
+/// <summary>A person who has seen a token of the service account that started a session cannot approve that session.</summary>
 public sealed class AccountLimitsTests
 {
     private static readonly DateTimeOffset Started = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
     /// <summary>
-    /// Tokens are dated by the wall clock, runs by one that makes good its steps slowly: a token can seem younger than the run that it started, or to
-    /// have ended before.
+    /// Tokens use the wall clock, while sessions use a clock that corrects jumps gradually. A token can therefore appear to be created
+    /// after, or to expire before, the session that it started.
     /// </summary>
     [Theory]
     [InlineData(-1, 24, true)]

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Approvals;
 
-/// <summary>Approval tasks in given situations.</summary>
+/// <summary>Builds approval tasks in known states, and the people who vote on them.</summary>
 internal static class ApprovalGiven
 {
     public static readonly DateTimeOffset T0 = new(2025, 11, 8, 13, 0, 0, TimeSpan.Zero);

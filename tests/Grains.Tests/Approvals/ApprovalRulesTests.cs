@@ -51,7 +51,7 @@ public class ApprovalRulesTests
 
         Open().Decide(Vote(account)).Refusal!.Code.ShouldBe("person_required");
         Open().Decide(new ApprovalCommand.Vote(Glass(account), T0)).Refusal!.Code.ShouldBe("person_required");
-        // Also one that a person signed in, under the person's own name.
+        // The same applies to an account or AI agent that is signed in under a person's own name.
         Open().Decide(Vote(Ann with { Source = source })).Refusal!.Code.ShouldBe("person_required");
     }
 

@@ -69,7 +69,7 @@ public class ApprovalTaskGrainTests
         await host.Approval(Id).OpenApprovalAsync(request);
         host.Time.Advance(TimeSpan.FromMinutes(10) - TimeSpan.FromMilliseconds(1));
 
-        // Opening again changes nothing and comes after what the clock caused.
+        // Opening again changes nothing, and the call runs after any work that the clock change triggered.
         (await host.Approval(Id).OpenApprovalAsync(request)).State.ShouldBe(ApprovalState.Notified);
 
         host.Time.Advance(TimeSpan.FromMilliseconds(1));
@@ -164,7 +164,7 @@ public class ApprovalTaskGrainTests
 
         async Task<ApprovalReply> Vote(ApprovalBallot ballot)
         {
-            // Here the scheduler draws who is first.
+            // Yield so that the seeded scheduler picks which vote runs first.
             await Task.Yield();
             return await task.CastVoteAsync(ballot);
         }

@@ -4,7 +4,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Grains.BreakGlass;
 
-/// <summary>A tenant's break-glasses in given situations.</summary>
+/// <summary>Builds a tenant's break-glass grants in known states.</summary>
 internal static class BreakGlassGiven
 {
     public const string Id = "bg-1";

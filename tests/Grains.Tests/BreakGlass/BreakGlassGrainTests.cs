@@ -24,7 +24,7 @@ public class BreakGlassGrainTests
         host.Time.Advance(TimeSpan.FromHours(2));
         (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBeNull("the clock decides, not the reminder");
         await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.expire"));
-        // Answered when the grain is through with its reminder, and so has set the next one.
+        // This call returns only after the grain has handled its reminder and scheduled the next one.
         (await host.BreakGlass.ReviewGrantAsync(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
         host.Time.Advance(TimeSpan.FromHours(22));
         await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.review_due"));

@@ -4,11 +4,12 @@ using FsCheck.Fluent;
 
 namespace Cavra.Actors.Grains.Clock;
 
-/// <summary>Hazard B03: whatever is done to the wall clock, deadlines are judged by time that went by.</summary>
+/// <summary>Hazard B03: deadlines are measured in elapsed time, regardless of changes to the wall clock.</summary>
 public class SteadyTimeProviderTests
 {
     /// <summary>
-    /// What happens between two looks at the clock: monotonic milliseconds (0 to 100 s) and a step of the wall clock (up to an hour either way).
+    /// Generates what happens between clock reads: a monotonic delay (0 to 100 s) and a wall clock jump (up to an hour in either
+    /// direction).
     /// </summary>
     private static readonly Gen<(int Wait, int StepMs)[]> Histories =
         (from longWait in Gen.Choose(0, 3)

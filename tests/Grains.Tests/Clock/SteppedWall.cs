@@ -2,7 +2,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Grains.Clock;
 
-/// <summary>A wall clock that can be set while monotonic time goes on.</summary>
+/// <summary>A time provider whose wall clock can be changed independently of its monotonic time.</summary>
 internal sealed class SteppedWall : TimeProvider
 {
     public ManualTimeProvider Monotonic { get; } = new();

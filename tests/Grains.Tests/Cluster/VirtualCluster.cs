@@ -21,8 +21,8 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 namespace Cavra.Actors.Grains.Cluster;
 
 /// <summary>
-/// Every grain for real in a virtual silo under virtual time, with scripted workers at the channel and stores in memory. An hour costs a moment; the
-/// same test is the same run.
+/// Runs the real grains in a virtual silo, with virtual time, scripted workers and in-memory stores. Tests are deterministic, and long
+/// waits take almost no real time.
 /// </summary>
 internal sealed class VirtualCluster
 {
@@ -47,7 +47,7 @@ internal sealed class VirtualCluster
     public VirtualSilo Host => _services.GetRequiredService<VirtualSilo>();
     public IReadOnlyList<VirtualWorker> Workers => _workers;
 
-    /// <summary>Plays a scenario from a fresh cluster to its end.</summary>
+    /// <summary>Runs a scenario to completion on a new cluster.</summary>
     public static void Play(Func<VirtualCluster, Task> scenario, int seed = 1, SessionOptions? options = null)
     {
         var time = new ManualTimeProvider(T0);
@@ -61,7 +61,7 @@ internal sealed class VirtualCluster
         cluster.Host.Crash();
     }
 
-    /// <summary>The process is killed and another one takes its place; the stores stay, workers connect anew.</summary>
+    /// <summary>Kills the silo and starts a new one. The stores keep their data, and the workers reconnect.</summary>
     public async Task Crash()
     {
         Host.Crash();
@@ -71,7 +71,7 @@ internal sealed class VirtualCluster
         foreach (var session in Journal.Commits.Select(c => c.Session.Value).Distinct()) await Session(session).RequestReconcileAsync();
     }
 
-    /// <summary>Runs something as no part of the host: a crash of the host does not end it.</summary>
+    /// <summary>Schedules work outside the silo, so that a silo crash does not stop it.</summary>
     public void Outside(Action work) => _executor.Post(_ => work(), null);
 
     public IExecutionSession Session(long number = 1) => Host.GetGrain<IExecutionSession>(number);
@@ -84,7 +84,6 @@ internal sealed class VirtualCluster
         return worker;
     }
 
-    /// <summary>Starts a session.</summary>
     public async Task<SessionReply> Start(SessionPlan plan, long number = 1) =>
         await Session(number)
             .ExecuteCommandAsync(
@@ -114,7 +113,7 @@ internal sealed class VirtualCluster
 
     public async Task<WhyView> Why(long number = 1) => (await Session(number).ExplainWaitAsync())!;
 
-    /// <summary>Goes on until the session is in one of some states, at most for an hour.</summary>
+    /// <summary>Advances virtual time until the session is in one of the states. Times out after one virtual hour.</summary>
     public async Task<SessionView> Until(long number, params SessionState[] states)
     {
         for (var waited = 0; waited < 36_000; waited++)
@@ -130,7 +129,7 @@ internal sealed class VirtualCluster
 
     public Task<SessionView> Until(params SessionState[] states) => Until(1, states);
 
-    /// <summary>Goes on until something holds, at most for an hour.</summary>
+    /// <summary>Advances virtual time until the condition is true. Times out after one virtual hour.</summary>
     public async Task Until(Func<bool> holds, string what)
     {
         for (var waited = 0; !holds(); waited++)
@@ -144,7 +143,7 @@ internal sealed class VirtualCluster
 
     public IEnumerable<string> Names(long number = 1) => Events(number).Select(e => e.EventType);
 
-    /// <summary>When an event of a type was written, the n-th from 1.</summary>
+    /// <summary>Returns the time at which the nth event of a type was written, counting from 1.</summary>
     public DateTimeOffset When(string type, long number = 1, int nth = 1) =>
         Events(number).Where(e => e.EventType == type).ElementAt(nth - 1).CreatedAt;
 
@@ -179,7 +178,7 @@ internal sealed class VirtualCluster
     }
 }
 
-/// <summary>Workers, with the assignments that the sessions' commits have made.</summary>
+/// <summary>A worker store that derives open assignments from the session commits in the journal.</summary>
 internal sealed class WorkerRows(IWorkerStore rows, MemoryJournal journal) : IWorkerStore
 {
     public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => rows.LoadWorkerAsync(id);

@@ -5,7 +5,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Cluster;
 
-/// <summary>How a scripted step goes.</summary>
+/// <summary>The duration, outcome and output that a virtual worker simulates for a step.</summary>
 internal sealed record Scripted(double Seconds = 0.1, StepOutcome Outcome = StepOutcome.Succeeded, StepReason? Reason = null, int Output = 0)
 {
     /// <summary>The results that the worker reports for individual hosts, after the output.</summary>
@@ -14,16 +14,19 @@ internal sealed record Scripted(double Seconds = 0.1, StepOutcome Outcome = Step
     public static Scripted Fails(double seconds = 0.1) => new(seconds, StepOutcome.Failed, StepReason.ExitCode);
 }
 
-/// <summary>What ran, from when to when; the end is null while it runs.</summary>
+/// <summary>One execution of a step on a virtual worker. The end time is null while the step is running.</summary>
 internal sealed record Ran(SessionId Session, int Step, int Attempt, bool IsRollback, DateTimeOffset From)
 {
     public DateTimeOffset? To { get; set; }
 }
 
-/// <summary>A worker of frames alone: answers, beats and runs as the test says. Its processes die with it.</summary>
+/// <summary>
+/// A simulated worker that only exchanges frames: it responds, sends heartbeats and runs steps as the test scripts them. Killing it also
+/// ends its running steps.
+/// </summary>
 internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int room, ImmutableArray<string> capabilities) : IAgentChannel
 {
-    // A host that is killed answers nothing any more.
+    // Calls need a timeout because a killed silo never responds.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<AssignmentId, SessionId> _held = [];
@@ -35,19 +38,17 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
 
     public WorkerId Id => id;
 
-    /// <summary>Says nothing to an assignment.</summary>
+    /// <summary>Whether the worker leaves assignments unacknowledged.</summary>
     public bool IgnoresAssignments { get; set; }
 
-    /// <summary>Takes assignments.</summary>
     public bool Accepts { get; set; } = true;
 
-    /// <summary>Its pre-flight is good.</summary>
     public bool PreflightOk { get; set; } = true;
 
-    /// <summary>Neither beats nor answers pings; what runs goes on.</summary>
+    /// <summary>Whether the worker stops sending heartbeats, pongs and step results. Running steps continue.</summary>
     public bool IsSilent { get; set; }
 
-    /// <summary>How a step goes; 0.1 s and well by default.</summary>
+    /// <summary>Chooses how each step behaves. By default, a step succeeds after 0.1 s.</summary>
     public Func<CommandFrame, Scripted> Script { get; set; } = _ => new();
 
     public List<Ran> Ran { get; } = [];
@@ -56,7 +57,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
 
     public bool IsAlive { get; private set; }
 
-    /// <summary>Registers and opens a channel, as a process that starts.</summary>
+    /// <summary>Registers the worker and opens a channel, as a newly started process does.</summary>
     public async Task Connect()
     {
         var life = ++_life;
@@ -66,7 +67,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         _ = Every(5, life, () => Grain.RecordChannelPongAsync(_channel, 1));
     }
 
-    /// <summary>The same process opens another channel.</summary>
+    /// <summary>Opens a new channel without restarting the worker process.</summary>
     public async Task Reconnect()
     {
         if (!IsAlive) return;
@@ -88,7 +89,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         await Beat();
     }
 
-    /// <summary>kill -9: process, channel and everything that runs are gone at once.</summary>
+    /// <summary>Simulates <c>kill -9</c>: the process, its channel and all running steps end immediately.</summary>
     public async Task Kill()
     {
         IsAlive = false;
@@ -99,7 +100,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         await Grain.CloseChannelAsync(_channel, "killed");
     }
 
-    /// <summary>SIGTERM: leaves if the host lets it go. What it holds stays in its journal.</summary>
+    /// <summary>Simulates SIGTERM: the worker exits if the server lets it unregister. Its assignments stay in its journal.</summary>
     public async Task<bool> Stop()
     {
         await Grain.DrainAsync(Actor.ForWorker(id, new("demo")), "requested by the worker");
@@ -125,7 +126,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
 
     public Task Close(string reason) => Task.CompletedTask;
 
-    /// <summary>Reports frames; again and again while the host is down, as long as the process lives.</summary>
+    /// <summary>Reports frames to a session, retrying while the silo is down for as long as the worker process is alive.</summary>
     public async Task<ImmutableArray<FrameReceipt>> Tell(SessionId session, params SessionFrame[] frames)
     {
         var life = _life;
@@ -138,7 +139,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
             }
             catch (Exception)
             {
-                // The host is down.
+                // The silo is down. Retry.
             }
 
             await cluster.Pass(0.1);
@@ -181,7 +182,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
             }
             catch (Exception)
             {
-                // The host is down; the next beat finds it again.
+                // The silo is down. Try again at the next interval.
             }
         }
     }
@@ -220,7 +221,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
     {
         if (_known.TryGetValue(command.IdempotencyKey!, out var before))
         {
-            // Never twice; what it came to is told again.
+            // Never run a command twice. Resend its result instead.
             if (before is not null) await Tell(command.SessionId, before);
             return;
         }

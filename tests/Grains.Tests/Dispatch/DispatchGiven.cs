@@ -6,7 +6,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
-/// <summary>Requests and workers for the dispatcher's tests.</summary>
+/// <summary>Builds requests and workers for the dispatch tests.</summary>
 internal static class DispatchGiven
 {
     public static readonly DateTimeOffset T0 = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -34,7 +34,7 @@ internal static class DispatchGiven
         Sandbox = ["dev-flex"],
     };
 
-    /// <summary>A registered worker with an open channel; the channel is kept alive by the caller.</summary>
+    /// <summary>Registers a worker and opens its channel. The caller must keep a reference to the returned channel.</summary>
     public static async Task<RecordingChannel> Connect(
         this GrainsHost host,
         string id,
@@ -55,7 +55,7 @@ internal static class DispatchGiven
         });
         await host.Worker(id).OpenChannelAsync("c-" + id, host.Host.CreateObjectReference<IAgentChannel>(channel), TransportChannel.Websocket);
 
-        // The directory hears of it by a one-way message.
+        // The worker directory is updated by a one-way message, so wait for the update.
         await GrainsHost.Poller.UntilAsync(async () =>
             (await host.Directory.WatchWorkersAsync("nobody")).Any(w => w.WorkerId.Value == id && w.Transport is not null));
         return channel;

@@ -23,7 +23,8 @@ public class DispatchGrainTests
     }
 
     /// <summary>
-    /// The first two messages to a grain may change places on a cluster that has just begun: the worker would be without a channel for a minute.
+    /// On a newly started cluster, the first two messages to a grain can be reordered. The worker would then appear to have no channel for
+    /// a minute.
     /// </summary>
     [Fact]
     public async Task WorkersNewsOvertakeEachOther_TheLaterViewCounts()
@@ -155,7 +156,7 @@ public class DispatchGrainTests
         var channel = await host.Connect("w1");
         await host.Dispatch("demo/dev").RequestWorkerAsync(Request(1));
 
-        // Another dispatcher object without any memory of the offer: the reservation is idempotent at the worker.
+        // This dispatcher has no record of the offer. The worker's reservation is idempotent, so the session gets the same slot.
         var reply = await host.Dispatch("demo/dev2").RequestWorkerAsync(Request(1));
 
         reply.Worker!.Value.Value.ShouldBe("w1");

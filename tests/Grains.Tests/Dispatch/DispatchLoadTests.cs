@@ -18,7 +18,7 @@ public class DispatchLoadTests
         var channel = await host.Connect("w1", 4);
         var next = 0;
 
-        // Nothing moves the clock: a place that was forgotten would stay so.
+        // The clock never advances, so housekeeping cannot hide a leaked slot.
         await Task.WhenAll(
                 Enumerable
                     .Range(0, Callers)

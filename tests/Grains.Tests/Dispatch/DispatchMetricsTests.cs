@@ -3,7 +3,7 @@ using static Cavra.Actors.Grains.Dispatch.DispatchGiven;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
-/// <summary>What operators see of a queue: how long, since when, and what keeps the nearest worker from taking its sessions.</summary>
+/// <summary>Tests the queue metrics for operators: length, age, and why the closest matching worker cannot take each session.</summary>
 public class DispatchMetricsTests
 {
     private readonly PendingDispatchQueue _queue = new();

@@ -5,7 +5,7 @@ using static Cavra.Actors.Grains.Dispatch.DispatchGiven;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
-/// <summary>Whole clusters under a seeded scheduler: any failure comes again from its seed.</summary>
+/// <summary>Runs whole clusters under a seeded scheduler, so any failure can be reproduced from its seed.</summary>
 public class DispatchRaceTests
 {
     private const int Sessions = 12;
@@ -26,7 +26,7 @@ public class DispatchRaceTests
             Enumerable.Range(1, Sessions).Select(s => Live(host, s, s % 3 == 0 ? "demo/dev2" : "demo/dev", random.Next(0, 4) == 0))
         );
 
-        // The clock moves only when nothing can run: had anyone been forgotten, the housekeeping would have found him after five seconds.
+        // The clock advances only when nothing can run. A forgotten session would have waited five seconds for housekeeping.
         (host.Time.GetUtcNow() - host.Time.Start).ShouldBeLessThan(TimeSpan.FromSeconds(5), $"seed {seed}");
         foreach (var id in new[] { "w1", "w2" })
         {
@@ -39,7 +39,10 @@ public class DispatchRaceTests
         return served.Length;
     }
 
-    /// <summary>One session: asks until it has a worker, uses it (or withdraws and asks once more), gives it back.</summary>
+    /// <summary>
+    /// Simulates one session: requests a worker until it gets one, optionally withdraws and requests again, then uses and releases the
+    /// slot.
+    /// </summary>
     private static async Task<int> Live(GrainsHost host, int session, string key, bool changesItsMind)
     {
         var fence = 1;
@@ -78,7 +81,7 @@ public class DispatchRaceTests
         }
     }
 
-    /// <summary>Heartbeats and pongs for the virtual minutes that a run may take.</summary>
+    /// <summary>Sends heartbeats and pongs for the virtual time that the scenario can take.</summary>
     private static async Task KeepAlive(GrainsHost host)
     {
         for (var i = 0; i < 20; i++)

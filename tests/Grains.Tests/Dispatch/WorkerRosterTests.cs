@@ -60,7 +60,7 @@ public class WorkerRosterTests
         _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w1");
     }
 
-    /// <summary>The other may be full for as long as people leave an approval open (found by the simulator, seed 935).</summary>
+    /// <summary>The other worker can stay full for as long as an approval is open (found by the simulator, seed 935).</summary>
     [Fact]
     public void WorkerThatFailedTheSession_IsChosenWhenAllOthersAreFull()
     {

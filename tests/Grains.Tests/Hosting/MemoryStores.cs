@@ -9,7 +9,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grains.Hosting;
 
-/// <summary>Stores in memory with the fences of the real ones; they outlive hosts, so a second host is a restart.</summary>
+/// <summary>In-memory stores with the same version checks as the real ones. They outlive the silo, so tests can simulate a restart.</summary>
 internal sealed class MemoryStores : IWorkerStore, IApprovalStore, IFeatureFlagStore, IRecoveryReader, IAuditLog, IBreakGlassStore
 {
     private readonly Lock _gate = new();
@@ -27,10 +27,10 @@ internal sealed class MemoryStores : IWorkerStore, IApprovalStore, IFeatureFlagS
 
     public SortedSet<long> Live { get; } = [];
 
-    /// <summary>What the next writes answer instead of being done.</summary>
+    /// <summary>Outcomes that the next writes return without storing anything.</summary>
     public ConcurrentQueue<AppendOutcome> Faults { get; } = new();
 
-    /// <summary>So many of the next writes are done, and their answers lost.</summary>
+    /// <summary>The number of upcoming writes that commit but report the store as unavailable, as if the response were lost.</summary>
     public int LostAnswers { get; set; }
 
     public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => Task.FromResult(Locked(() => _workers.GetValueOrDefault(id)));

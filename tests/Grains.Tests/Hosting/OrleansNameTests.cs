@@ -4,7 +4,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Hosting;
 
-/// <summary>Reminders store grain type names, and servers of different releases exchange interface names, so neither may follow a C# name.</summary>
+/// <summary>
+/// Reminders store grain type names, and servers of different releases exchange interface names, so neither may change when a C# type is
+/// renamed.
+/// </summary>
 public class OrleansNameTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Hosting;
 
-/// <summary>A channel that keeps what is sent down it.</summary>
+/// <summary>A worker channel that records the frames sent to it.</summary>
 internal sealed class RecordingChannel : IAgentChannel
 {
     public ConcurrentQueue<SessionFrame> Sent { get; } = new();

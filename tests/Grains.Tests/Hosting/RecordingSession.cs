@@ -8,17 +8,17 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Hosting;
 
-/// <summary>What the session grains of a test host were told, in order.</summary>
+/// <summary>Records, in order, the calls that a test host's session grains receive.</summary>
 internal sealed class SessionCalls
 {
     public ConcurrentQueue<string> All { get; } = new();
 
-    /// <summary>Completes a waiting test when something was told.</summary>
+    /// <summary>Released once for each recorded call, so that tests can wait for one.</summary>
     public SemaphoreSlim Told { get; } = new(0);
 
     private readonly ConcurrentDictionary<long, SemaphoreSlim> _nudges = new();
 
-    /// <summary>Counts a session's nudges.</summary>
+    /// <summary>Returns a semaphore that is released each time the session receives a reconcile request or a missed-deadline call.</summary>
     public SemaphoreSlim Nudges(long session) => _nudges.GetOrAdd(session, static _ => new SemaphoreSlim(0));
 
     public async Task<string> Next()
@@ -34,7 +34,7 @@ internal sealed class SessionCalls
     }
 }
 
-/// <summary>A session that only writes down what it is told.</summary>
+/// <summary>A fake session grain that only records the calls it receives.</summary>
 internal sealed class RecordingSessionGrain(SessionCalls calls) : Grain, IExecutionSession
 {
     public Task RequestReconcileAsync()

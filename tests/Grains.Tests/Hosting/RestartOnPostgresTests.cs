@@ -6,7 +6,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains.Hosting;
 
-/// <summary>What must survive a killed process survives it in the real database.</summary>
+/// <summary>Checks against real PostgreSQL that grain state survives a process crash.</summary>
 public sealed class RestartOnPostgresTests : IAsyncLifetime
 {
     private static readonly Actor Admin = new() { Subject = "ada", Tenant = new("demo"), Roles = ["admin"] };

@@ -6,7 +6,9 @@ namespace Cavra.Actors.Grains.Operations;
 
 public class RecoveryGrainTests
 {
-    /// <summary>Found by the simulator: the host died between a session's end and the voiding of its task, and nobody looked at it again.</summary>
+    /// <summary>
+    /// Found by the simulator: the server crashed after a session ended but before its approval task was voided, and the task stayed open.
+    /// </summary>
     [Fact]
     public async Task TaskStillOpenAfterItsSessionEnded_SweepTellsTheSession()
     {

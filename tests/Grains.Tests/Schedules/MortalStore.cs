@@ -6,26 +6,26 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grains.Schedules;
 
-/// <summary>The real store of a process that can die before and after each of its calls: who called then never goes on.</summary>
+/// <summary>Wraps the real schedule store and simulates a process crash before or after a call. The interrupted call never completes.</summary>
 internal sealed class MortalStore(IScheduleStore store) : IScheduleStore
 {
     private int _left = -1;
     private TaskCompletionSource _died = new();
 
-    /// <summary>Completes when the process is dead.</summary>
+    /// <summary>Completes when the simulated crash occurs.</summary>
     public Task Died => _died.Task;
 
-    /// <summary>How many moments at which it could have died have passed since <see cref="DieAfter"/>.</summary>
+    /// <summary>The number of crash points passed since the last call to <see cref="DieAfter"/>.</summary>
     public int Survived { get; private set; }
 
-    /// <summary>Dies after so many moments.</summary>
+    /// <summary>Schedules a crash after this many crash points have been passed.</summary>
     public void DieAfter(int moments) => (_left, Survived, _died) = (moments, 0, new(TaskCreationOptions.RunContinuationsAsynchronously));
 
     public Task<StoredSchedule?> LoadScheduleAsync(TenantId tenant, string name) => store.LoadScheduleAsync(tenant, name);
 
     public Task<int> CountSchedulesAsync(TenantId tenant) => store.CountSchedulesAsync(tenant);
 
-    /// <summary>Notifications that were written.</summary>
+    /// <summary>The notifications passed to the store for the outbox.</summary>
     public List<OutboxRow> Notices { get; } = [];
 
     public async ValueTask<AppendOutcome> SaveScheduleAsync(

@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Schedules;
 
-/// <summary>docs/guides/schedules.md: what a schedule does by itself, over days and over deaths of its host.</summary>
+/// <summary>Tests automatic schedule behavior over long periods and across server crashes (docs/guides/schedules.md).</summary>
 public class ScheduleGrainTests
 {
     [Fact]

@@ -22,12 +22,12 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Schedules;
 
-/// <summary>Schedules and sessions on the real database, with a clock that the test moves, and a catalog that plans what the test says.</summary>
+/// <summary>Hosts the schedule and session grains on the real database, with a manual clock and a scripted runbook catalog.</summary>
 internal sealed class ScheduleHost : StoredSilo
 {
     public static readonly Actor Otto = new() { Subject = "otto", Tenant = Demo, Roles = ["operator"] };
 
-    // Idempotency marks live for a day of the database's time, so the test's day is today.
+    // Idempotency keys expire after one day of database time, so the test clock must start today.
     private ScheduleHost(TestStorage storage)
         : base(storage, new(new DateTimeOffset(DateTime.UtcNow.Date, TimeSpan.Zero))) => Store = new(storage.Stores.Schedules);
 
@@ -41,7 +41,7 @@ internal sealed class ScheduleHost : StoredSilo
 
     public ISchedule Schedule(string name = "nightly") => Grains.GetGrain<ISchedule>(ScheduleGrainKey.Create(Demo, name));
 
-    /// <summary>Stores a schedule of each full hour.</summary>
+    /// <summary>Saves a schedule that runs at the start of every hour.</summary>
     public async Task<Schedule> Put(Func<Schedule, Schedule>? change = null, string name = "nightly")
     {
         var schedule = new Schedule { Name = name, RunbookId = "rb-x", TicketId = "SCHEDULE-" + name, Cron = "0 * * * *" };
@@ -50,7 +50,9 @@ internal sealed class ScheduleHost : StoredSilo
         return reply.Schedule!;
     }
 
-    /// <summary>Lets time pass until the history has so many lines, oldest first.</summary>
+    /// <summary>
+    /// Advances time until the schedule's history has at least <paramref name="count"/> entries, and returns them oldest first.
+    /// </summary>
     public async Task<ImmutableArray<ScheduleRun>> Runs(int count, string name = "nightly")
     {
         using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -63,16 +65,16 @@ internal sealed class ScheduleHost : StoredSilo
         return [.. (await Stores.Schedules.GetHistoryAsync(Demo, name, CancellationToken.None))!.Value.Reverse()];
     }
 
-    /// <summary>Whether the history has so many lines, and the tick that led to them has ended.</summary>
+    /// <summary>Returns whether the history has at least <paramref name="count"/> entries and the tick that wrote them has finished.</summary>
     public async Task<bool> HasRuns(int count, string name) =>
         await Stores.Schedules.LoadScheduleAsync(Demo, name) is { StartingOccurrence: null } stored
         && stored.History.Length >= count
         && await Reminders.ReadDue(Time.GetUtcNow(), 1) is [];
 
-    /// <summary>A second passes, unless something is still under way: the database answers in real time.</summary>
+    /// <summary>Advances the clock by one second, unless a reminder is still being processed. The database responds in real time.</summary>
     public async Task Pass()
     {
-        // A timer that was set for a time that has passed fires when the clock is touched.
+        // Advancing by zero still fires timers that are already overdue.
         Time.Advance(await Reminders.ReadDue(Time.GetUtcNow(), 1) is [] ? TimeSpan.FromSeconds(1) : TimeSpan.Zero);
         await Task.Yield();
     }
@@ -114,7 +116,7 @@ internal sealed class ScheduleHost : StoredSilo
         .AddGrain<FeatureFlagsGrain>();
 }
 
-/// <summary>What the catalog answers.</summary>
+/// <summary>Controls the catalog stand-in's response and records its last request.</summary>
 internal sealed class PlanScript
 {
     public Refusal? Refusal { get; set; }
@@ -122,7 +124,7 @@ internal sealed class PlanScript
     public PlanRequest? Last { get; set; }
 }
 
-/// <summary>Who may start nothing any more.</summary>
+/// <summary>An owner validator that denies the one owner chosen by the test.</summary>
 internal sealed class OwnerScript : IScheduleOwnerValidator
 {
     public string? Lost { get; set; }
@@ -131,7 +133,7 @@ internal sealed class OwnerScript : IScheduleOwnerValidator
         Task.FromResult(owner == Lost ? $"its owner {owner} no longer has the role operator" : null);
 }
 
-/// <summary>No schedule is a service account, so none is asked for.</summary>
+/// <summary>Throws on every call. A schedule is not a service account, so the directory must never be queried.</summary>
 internal sealed class NoAccounts : IAccountDirectory
 {
     public long Version => throw new NotSupportedException();

@@ -6,7 +6,7 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>docs/reference/events.md is made from the records that are written.</summary>
+/// <summary>Generates docs/reference/events.md from the session event types and checks that the page is up to date.</summary>
 public sealed class EventsPageTests
 {
     /// <summary>Descriptions of the fields that have no summary, by field name or by event type and field name.</summary>

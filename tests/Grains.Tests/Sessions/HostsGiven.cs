@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Steps on hosts, and what a worker tells of these.</summary>
+/// <summary>Builds steps that target hosts, and the per-host progress that a worker reports.</summary>
 internal static class HostsGiven
 {
     public static void Told(SessionPlay play, long seq, params (string Host, StepState State, StepOutcome? Outcome)[] hosts)

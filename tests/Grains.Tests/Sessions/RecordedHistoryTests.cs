@@ -9,8 +9,8 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Histories as released versions wrote them, kept in the repository and never rewritten: today's code must read each of them to the view that was
-/// recorded with it. A new version adds its own (delete nothing; set CAVRA_RECORD_HISTORIES to the version and run the test).
+/// Histories written by released versions are kept in the repository and never rewritten. The current code must fold each one to the view
+/// recorded with it. To add a release, set <c>CAVRA_RECORD_HISTORIES</c> to its version and run the test. Never delete a history.
 /// </summary>
 public class RecordedHistoryTests
 {
@@ -45,7 +45,7 @@ public class RecordedHistoryTests
         }
     }
 
-    /// <summary>Later releases may say more, never less or something else.</summary>
+    /// <summary>Asserts that every recorded JSON value is unchanged. Later releases may only add properties.</summary>
     private static void ShouldStillSay(JsonElement now, JsonElement before, string at)
     {
         now.ValueKind.ShouldBe(before.ValueKind, at);

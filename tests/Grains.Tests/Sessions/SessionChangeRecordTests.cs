@@ -9,7 +9,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>The first change waits for a fresh lookup of the ticket's change record.</summary>
+/// <summary>The first mutating step waits for a fresh lookup of the ticket's change record.</summary>
 public class SessionChangeRecordTests
 {
     private const string InWindow = "!(change.approved && change.in_window)";

@@ -11,7 +11,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What steps find for later ones, and conditions.</summary>
+/// <summary>Tests step outputs that later steps use, and step conditions.</summary>
 public class SessionDataTests
 {
     private static readonly PlannedStep Finds = Step(1) with
@@ -36,7 +36,9 @@ public class SessionDataTests
         command.Values.ShouldBe([new NamedValue("steps.find.pid", "4711")]);
     }
 
-    /// <summary>What a step made has a name only then: its rollback removes just that.</summary>
+    /// <summary>
+    /// A resource that a step creates has a name only after the step succeeds. The rollback must remove exactly that resource.
+    /// </summary>
     [Theory]
     [InlineData(StepOutcome.Succeeded, "4711")]
     [InlineData(StepOutcome.Failed, null)]
@@ -61,7 +63,7 @@ public class SessionDataTests
         StepOutputSubstitution.SubstituteOutputs(makes, command.Values, StepOrigin.FromPlan(play.It.Plan)).RollbackDigest.ShouldBe(command.Digest);
     }
 
-    /// <summary>The approval was for the process that was found then.</summary>
+    /// <summary>The approval covered only the process ID that the step output at that time.</summary>
     [Fact]
     public void Approval_OfOtherValues_DoesNotCount()
     {
@@ -112,7 +114,7 @@ public class SessionDataTests
         play.It.Run!.Key.Step.ShouldBe(2);
     }
 
-    /// <summary>A worker that says nothing, too much, or something else than asked has not done the step.</summary>
+    /// <summary>A step fails if the worker reports missing, extra or invalid outputs.</summary>
     [Fact]
     public void Outputs_OtherThanDeclared_FailTheStep()
     {
@@ -143,7 +145,10 @@ public class SessionDataTests
         play.It.Steps[1].Detail.ShouldNotBeNull().ShouldContain("steps.find.pid");
     }
 
-    /// <summary>What an input of a used runbook demands holds for what a step found: nobody is asked, and nothing runs.</summary>
+    /// <summary>
+    /// An included runbook's input constraints also apply to step outputs. An invalid value fails the step before any approval is
+    /// requested.
+    /// </summary>
     [Theory]
     [InlineData("4711", StepState.AwaitingApproval)]
     [InlineData("4711; reboot", StepState.Failed)]
@@ -196,7 +201,7 @@ public class SessionDataTests
         PerHostOutputResolver.GetCommandForHost(good.It.Plan.Steps[1], "web-2", isRollback: false).Argv.ShouldBe(["kill", "22"]);
     }
 
-    /// <summary>Every host takes what was found on it; policy and the worker see the command of each.</summary>
+    /// <summary>Each host uses its own output. Policy and the worker see each host's command.</summary>
     [Fact]
     public void Values_FoundOnHosts_AreEachHostsOwn()
     {
@@ -229,7 +234,7 @@ public class SessionDataTests
         play.It.Steps[1].Detail.ShouldNotBeNull().ShouldContain("not available for web-2");
     }
 
-    /// <summary>The second judge sees the values before anybody is asked, and its denial holds.</summary>
+    /// <summary>The external policy evaluates the substituted values before any approval is requested, and its denial is final.</summary>
     [Theory]
     [InlineData(Verdict.Allow, SessionState.Executing)]
     [InlineData(Verdict.Deny, SessionState.Failed)]
@@ -251,7 +256,6 @@ public class SessionDataTests
         after.Steps[1].AwaitsOpinion.ShouldBeFalse();
     }
 
-    /// <summary>What is known stands in the command of a step that is passed over.</summary>
     [Fact]
     public void SkippedStep_ShowsTheValuesThatAreKnown()
     {
@@ -304,7 +308,7 @@ public class SessionDataTests
 
     private static StepResultFrame Found(SessionPlay play, string pid) => play.Result() with { Outputs = [new("pid", pid)] };
 
-    /// <summary>A step of a used runbook, whose input is what the first step finds.</summary>
+    /// <summary>Creates a step of an included runbook whose input is the first step's output.</summary>
     private static PlannedStep Given(int number) => Uses(number) with
     {
         Template = new StepTemplate

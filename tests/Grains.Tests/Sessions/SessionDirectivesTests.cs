@@ -7,7 +7,9 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What people are told of a stopped run: who stopped it, what each directive does, and what is left undone in the end.</summary>
+/// <summary>
+/// Tests what users see for a paused session: who paused it, the effect of each directive, and which steps remain undone at the end.
+/// </summary>
 public class SessionDirectivesTests
 {
     [Fact]
@@ -99,7 +101,7 @@ public class SessionDirectivesTests
             "step 1 on worker worker-a, which is disconnected; unless it reconnects within 5 s, step 1 will be rolled back");
     });
 
-    /// <summary>Steps 1 and 2 of 3 were rolled back after their worker was lost.</summary>
+    /// <summary>Creates a three-step session whose steps 1 and 2 were rolled back after the worker was lost.</summary>
     private static SessionPlay Undone()
     {
         var play = new SessionPlay(Steps(3, WithRollback)).Ready().Succeed();

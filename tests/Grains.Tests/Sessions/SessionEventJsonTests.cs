@@ -125,7 +125,7 @@ public class SessionEventJsonTests
         );
     }
 
-    /// <summary>A payload as a release wrote it that had none of the members that came later.</summary>
+    /// <summary>Simulates payloads written by an older release, which lack the members added later.</summary>
     [Fact]
     public void F04_ArraysThatCameLater_AreEmpty()
     {
@@ -135,7 +135,7 @@ public class SessionEventJsonTests
         {
             var payload = JsonNode.Parse(stored.Payload)!.AsObject();
             var type = SessionEventSerializer.Deserialize(stored).GetType();
-            // One that is left out when it is empty is none there, and its readers know that.
+            // Skip arrays that are omitted when empty: they deserialize as default, and their readers handle that.
             foreach (var property in type.GetProperties().Where(
                 p => IsArray(p.PropertyType) && !p.IsDefined(typeof(RequiredMemberAttribute)) && !p.IsDefined(typeof(JsonIgnoreAttribute))))
             {
@@ -152,7 +152,7 @@ public class SessionEventJsonTests
         static bool IsArray(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableArray<>);
     }
 
-    /// <summary>The hash chain covers the text: the order of members must stay what the generated code made it.</summary>
+    /// <summary>The hash chain covers the JSON text, so the member order must match the source-generated serializer.</summary>
     [Fact]
     public void EveryEvent_Members_AreThoseOfTheGeneratedCodeInItsOrder()
     {

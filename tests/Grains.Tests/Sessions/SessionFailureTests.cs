@@ -53,7 +53,7 @@ public class SessionFailureTests
         play.Events.Skip(from).OfType<PolicyDecided>().Where(e => e.IsRollback).Select(e => e.Step).ShouldBe([3, 2, 1]);
     }
 
-    /// <summary>The command was lost on its way and sent again (found by the simulator, seed 70008871).</summary>
+    /// <summary>Covers a command that was lost in transit and resent (found by the simulator, seed 70008871).</summary>
     [Fact]
     public void CommandArrivesLate_TheStepHasItsWholeTimeFromItsStart()
     {
@@ -69,7 +69,8 @@ public class SessionFailureTests
     }
 
     /// <summary>
-    /// Its worker may begin it at the moment of the cancel, and nobody else may act on its targets until it must have ended (the same seed).
+    /// The worker may start the step just as it is cancelled, so its targets stay locked for the step's full timeout (simulator seed
+    /// 70008871).
     /// </summary>
     [Fact]
     public void CancelledBeforeItsStartIsKnown_TheRunMayActForItsWholeTimeFromNow()
@@ -83,7 +84,9 @@ public class SessionFailureTests
         play.It.Orphans.ShouldHaveSingleItem().Until.ShouldBe(play.Now + patience);
     }
 
-    /// <summary>What an attempt did is there, however the next one stands (found by the simulator's model, seeds 97 and 199).</summary>
+    /// <summary>
+    /// A failed attempt's changes remain, regardless of the next attempt's state (found by the simulator's model, seeds 97 and 199).
+    /// </summary>
     [Fact]
     public void AnAttemptFailed_TheRetryIsAwaited_RollbackTakesBackWhatItDid()
     {

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Plans and people for tests of sessions.</summary>
+/// <summary>Builds the plans, steps and actors used in session tests.</summary>
 internal static class SessionGiven
 {
     public static readonly DateTimeOffset T0 = new(2025, 11, 8, 13, 0, 0, TimeSpan.Zero);
@@ -51,7 +51,7 @@ internal static class SessionGiven
             Revision = "rev-1",
         };
 
-    /// <summary>A person does it.</summary>
+    /// <summary>Turns the step into a manual step, which a person performs.</summary>
     public static PlannedStep Manual(PlannedStep step) => step with
     {
         Command = new() { Argv = ["false", "Is it up?"] },
@@ -64,7 +64,7 @@ internal static class SessionGiven
         },
     };
 
-    /// <summary>A person does it, and a person takes it back.</summary>
+    /// <summary>Turns the step into a manual step with a manual rollback.</summary>
     public static PlannedStep ManualBothWays(PlannedStep step) => Manual(step) with
     {
         Rollback = new(StepQuestion.CreatePlaceholderCommand("Take it down."), 300, ["failure"]) { Ask = new() { Text = "Take it down." } },
@@ -72,7 +72,7 @@ internal static class SessionGiven
         RollbackDigest = $"back-{step.Number}",
     };
 
-    /// <summary>The step can be taken back, and is when it fails.</summary>
+    /// <summary>Adds a rollback command that runs when the step fails.</summary>
     public static PlannedStep WithRollback(PlannedStep step) => step with
     {
         OnFailure = OnFailure.Rollback,
@@ -103,7 +103,7 @@ internal static class SessionGiven
 
     public static SessionPlan In(this SessionPlan plan, TargetEnvironment environment) => plan with { Environment = environment };
 
-    /// <summary>A human gate before each of the steps.</summary>
+    /// <summary>Adds a gate that requires human approval before each of the steps.</summary>
     public static SessionPlan GatedAt(this SessionPlan plan, params int[] steps) =>
         plan with
         {

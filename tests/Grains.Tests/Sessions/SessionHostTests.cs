@@ -63,7 +63,7 @@ public class SessionHostTests
         play.It.Steps[0].Outcome.ShouldBe(StepOutcome.NotRun);
     }
 
-    /// <summary>A worker that was cut off may have begun the next host after its last word: what is undone is undone there too.</summary>
+    /// <summary>A disconnected worker may have started the next host after its last report, so the rollback includes that host.</summary>
     [Fact]
     public void StepOnHosts_WorkerLost_HostsThatItHadNotBegunAreAhead_AndWhereItMayHaveActedIsUndone()
     {
@@ -77,7 +77,7 @@ public class SessionHostTests
         StepHostFold.SelectHostsForCommand(play.It, play.It.Plan.Steps[0], isRollback: true).ShouldBe(["web-3", "web-2", "web-1"]);
     }
 
-    /// <summary>Between two hosts nobody knows whether the next one was begun.</summary>
+    /// <summary>If the worker is lost between two hosts, the server cannot know whether it started the next one.</summary>
     [Fact]
     public void StepOnHosts_WorkerLostBetweenTwo_TheNextIsUnknown_AndTheRestAhead()
     {
@@ -127,7 +127,7 @@ public class SessionHostTests
         StepHostFold.SelectHostsForCommand(play.It, play.It.Plan.Steps[0], isRollback: false).ShouldBe(["web-2", "web-3"]);
     }
 
-    /// <summary>Its hosts were not lost with a worker.</summary>
+    /// <summary>The interrupted host must be reported as cancelled, not as lost with the worker.</summary>
     [Fact]
     public void StepOnHosts_Cancelled_TheHostWhereItRanSaysSo()
     {
@@ -140,7 +140,7 @@ public class SessionHostTests
         play.It.Steps[0].Hosts["web-1"].Reason.ShouldBe(StepReason.Cancelled);
     }
 
-    /// <summary>A worker that started again has its journal: only what was under way is unknown.</summary>
+    /// <summary>A restarted worker still has its journal, so only the host that was in progress has an unknown outcome.</summary>
     [Fact]
     public void StepOnHosts_WorkerRestarted_KeepsWhatItKnowsOfEachHost()
     {

@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What holds of every session at every moment (docs/internals/invariants.md, I1 to I6).</summary>
+/// <summary>Asserts the invariants that hold for every session at all times (docs/internals/invariants.md, I1 to I6).</summary>
 internal static class SessionInvariants
 {
     public static void Check(SessionPlay play, string context)
@@ -21,7 +21,9 @@ internal static class SessionInvariants
         DirectivesAreAccepted(play, context);
     }
 
-    /// <summary>People are offered exactly what would be accepted, and it runs the steps that it names.</summary>
+    /// <summary>
+    /// Asserts that a paused session offers exactly the directives that it would accept, and that a retry reruns the steps it lists.
+    /// </summary>
     private static void DirectivesAreAccepted(SessionPlay play, string context)
     {
         if (play.State != SessionState.Paused) return;
@@ -37,7 +39,7 @@ internal static class SessionInvariants
         }
     }
 
-    /// <summary>I3, I4: numbers without gap, nothing after the end.</summary>
+    /// <summary>I3, I4: event IDs have no gaps, and no event follows the terminal event.</summary>
     private static void Dense(SessionPlay play, string context)
     {
         for (var at = 0; at < play.Stored.Count; at++) play.Stored[at].EventId.ShouldBe(at + 1, context);
@@ -46,7 +48,7 @@ internal static class SessionInvariants
         play.It.Ended.ShouldBe(end >= 0, context);
     }
 
-    /// <summary>I6 and one live assignment: fences rise, and each ends before the next begins.</summary>
+    /// <summary>I6 and one active assignment: fences increase by one, and a running step belongs to the current assignment.</summary>
     private static void Fences(SessionPlay play, string context)
     {
         var fence = 0;
@@ -59,7 +61,7 @@ internal static class SessionInvariants
         if (play.It.Run is { } run) run.Key.Assignment.ShouldBe(play.It.Placement.Assignment!.Value, context);
     }
 
-    /// <summary>I5: one end for each run.</summary>
+    /// <summary>I5: each step attempt has at most one result.</summary>
     private static void ResultsOnce(SessionPlay play, string context)
     {
         var ends = play.Events.Where(e => e is StepCompleted or StepFailed { Reason: not (StepReason.PolicyDenied or StepReason.Rejected) })
@@ -68,7 +70,9 @@ internal static class SessionInvariants
         foreach (var step in play.It.Steps) step.Settled.Distinct().Count().ShouldBe(step.Settled.Length, context);
     }
 
-    /// <summary>I2: before each start its decision, and where the decision or a retry asks for one, an approval of that very attempt.</summary>
+    /// <summary>
+    /// I2: a policy decision precedes every step start. If a gate or a retry requires approval, the approval covers that exact attempt.
+    /// </summary>
     private static void CommandsDecided(SessionPlay play, string context)
     {
         HashSet<(int?, int, bool)> decided = [];
@@ -103,7 +107,7 @@ internal static class SessionInvariants
         }
     }
 
-    /// <summary>For this attempt, and by people on this very worker (C02).</summary>
+    /// <summary>Returns whether the approval is for this attempt and, unless it was automatic, for the same worker (C02).</summary>
     private static bool Behind((int Step, int Attempt, string? Worker) approval, PolicyDecided decision) =>
         (approval.Step, approval.Attempt) == (decision.Step, decision.Attempt)
             && (approval.Worker is null || approval.Worker == decision.AssignedWorker);
@@ -120,7 +124,7 @@ internal static class SessionInvariants
         if (session.State == SessionState.Paused) session.Placement.Kind.ShouldBeOneOf(PlacementKind.None, PlacementKind.Held);
         if (session.Ended) session.Placement.Kind.ShouldBe(PlacementKind.None, context);
 
-        // A live session always has something that can wake it: a clock, a worker, a person.
+        // An active session must always have a deadline that will wake it.
         if (
             session.State
             is SessionState.Executing

@@ -8,7 +8,7 @@ using static Cavra.Actors.Sessions.StepState;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Pauses in the middle of a step that goes from host to host, and of a group of steps for one host after the other.</summary>
+/// <summary>Tests pausing partway through a multi-host step, and partway through a rolling group of steps.</summary>
 public class SessionPauseTests
 {
     [Fact]

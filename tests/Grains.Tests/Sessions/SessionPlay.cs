@@ -15,7 +15,8 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Plays a session by the machine alone: what comes in is decided, what is decided is kept. Checks at each turn that a replay gives the same.
+/// Drives a session through the state machine alone, without grains. Records the resulting events and asserts after each input that
+/// replaying them gives the same state.
 /// </summary>
 internal sealed class SessionPlay
 {
@@ -33,13 +34,13 @@ internal sealed class SessionPlay
     public PolicyData? Policy { get; set; }
     public DateTimeOffset Now { get; set; } = T0;
 
-    /// <summary>The time of day; that of <see cref="Now"/> unless a clock was set.</summary>
+    /// <summary>The wall clock time, or null if it equals <see cref="Now"/>.</summary>
     public DateTimeOffset? Wall { get; set; }
 
-    /// <summary>Whether its workers can stop a step between its hosts.</summary>
+    /// <summary>Whether the offered workers can pause a step between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
 
-    /// <summary>How it stands with the targets; null when nobody asked.</summary>
+    /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
     public Session? Session { get; private set; }
     public List<SessionEvent> Events { get; } = [];
@@ -57,7 +58,7 @@ internal sealed class SessionPlay
         return decision;
     }
 
-    /// <summary>What would be decided; nothing is kept.</summary>
+    /// <summary>Returns the decision for a command without applying it.</summary>
     public SessionDecision Try(SessionCommand command) =>
         SessionMachine.HandleInput(Session, new SessionInput.CommandReceived(command), Context(command.Actor.Subject));
 
@@ -82,7 +83,7 @@ internal sealed class SessionPlay
         return this;
     }
 
-    /// <summary>A worker is offered, says yes and is ready.</summary>
+    /// <summary>Offers a worker, which acknowledges the assignment and passes its preflight check.</summary>
     public SessionPlay Ready(WorkerId? worker = null)
     {
         Offer(worker);

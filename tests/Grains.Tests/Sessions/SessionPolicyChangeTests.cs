@@ -6,9 +6,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>
-/// Policy data that change while a session runs. What is still to run is judged again before it is dispatched.
-/// </summary>
+/// <summary>Tests policy changes during a session. Remaining steps are evaluated again before they are dispatched.</summary>
 public class SessionPolicyChangeTests
 {
     private static PolicyData Data(string effect) =>

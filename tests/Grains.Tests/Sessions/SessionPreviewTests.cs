@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>People decide on what a preview showed, and on nothing else.</summary>
+/// <summary>Tests that an approval covers exactly what the preview showed.</summary>
 public class SessionPreviewTests
 {
     private const string Found = "steps.preview_1.effect";
@@ -15,7 +15,7 @@ public class SessionPreviewTests
         Outputs = [new StepOutputRule("effect", null, null, null) { Ignore = [] }],
     };
 
-    /// <summary>What each host would get is in place for all steps when people are asked, and nobody is asked between the hosts.</summary>
+    /// <summary>The approval request includes the preview for every host and step, so no further approval is needed between hosts.</summary>
     [Fact]
     public void Group_IsDecidedOnce_WithThePreviewsOfAllItsHosts()
     {
@@ -34,7 +34,7 @@ public class SessionPreviewTests
         (play.It.Run!.Key.Step, play.It.Plan.Steps[2].Digest).ShouldBe((3, digest));
     }
 
-    /// <summary>Something else would happen than people saw. A retry shows it to them first.</summary>
+    /// <summary>The change no longer matches the approved preview, so a retry shows approvers a new preview first.</summary>
     [Theory]
     [InlineData("other", SessionState.WaitingForApproval)]
     [InlineData("same", SessionState.Executing)]
@@ -54,7 +54,7 @@ public class SessionPreviewTests
         play.State.ShouldBe(state);
     }
 
-    /// <summary>Right before the change the preview runs again, so nobody else has to wait until people have decided.</summary>
+    /// <summary>The preview runs again just before the change, so other sessions need not wait for the approval.</summary>
     [Fact]
     public void WhilePeopleDecide_WhatWasOnlyLookedAtIsFree_AndIsTakenAgainBeforeTheChange()
     {
@@ -98,7 +98,8 @@ public class SessionPreviewTests
         Rollout = new Rollout(hosts.Length, 1, 0),
     };
 
-    /// <param name="found">What was found on each host; nothing for an empty text.</param>
+    /// <summary>Reports each host as succeeded, with its preview output.</summary>
+    /// <param name="found">The output for each host name. An empty value reports no output.</param>
     private static void Told(SessionPlay play, params NamedValue[] found) => play.Tell(play.Output(1, "", "hosts") with
     {
         Hosts = [.. found.Select(f => new HostProgress

@@ -14,8 +14,8 @@ namespace Cavra.Actors.Grains.Sessions;
 public class SessionPropertyTests
 {
     /// <summary>
-    /// Any plan, anything that can come, in any order: the invariants hold, and a replay of what was stored is the state (checked by the play
-    /// itself).
+    /// Uses random plans and random input sequences. <see cref="SessionPlay"/> also checks that replaying the stored events reproduces the
+    /// state.
     /// </summary>
     [Fact]
     public void AnyPlan_AnyInputs_KeepTheInvariants() =>
@@ -41,8 +41,8 @@ public class SessionPropertyTests
             }));
 
     /// <summary>
-    /// The state after any event n, rebuilt from the stored events up to n, is the state that the session was in when n was its last one (invariant
-    /// I3, A10; <c>?at=n</c>). Also from what a store hands out: of a run's output events only the last one up to n.
+    /// Replaying the events up to n must give the state that the session had at event n (invariants I3 and A10; <c>?at=n</c>). This must
+    /// also hold when the store returns only a step's last output event.
     /// </summary>
     [Fact]
     public void AnySession_RebuiltAtAnyEvent_IsWhatItWasThen()

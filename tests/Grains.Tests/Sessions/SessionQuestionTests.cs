@@ -5,7 +5,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Manual steps: people answer in the place of a worker.</summary>
+/// <summary>Tests manual steps, which a person answers instead of a worker running them.</summary>
 public class SessionQuestionTests
 {
     private static readonly AnswerStep Yes = new()
@@ -207,7 +207,7 @@ public class SessionQuestionTests
         play.Names().ShouldNotContain("session.queued");
     }
 
-    /// <summary>Step 3 failed, and a person has to take step 2 back before step 1 has its turn.</summary>
+    /// <summary>Creates a session in which step 3 has failed, and a person must roll back step 2 before step 1 is rolled back.</summary>
     private static SessionPlay AskingBack(Func<StepQuestion, StepQuestion>? change = null)
     {
         var manual = ManualBothWays(Step(2));

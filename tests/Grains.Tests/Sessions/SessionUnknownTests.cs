@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>A worker that saw its processes end and does not know what became of the work that they had begun elsewhere.</summary>
+/// <summary>Tests steps whose local processes have ended, but whose remote work has an unknown outcome.</summary>
 public class SessionUnknownTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Steps that are done for some hosts, then for the next ones, and go on without hosts that fail.</summary>
+/// <summary>Tests step groups that run in waves of hosts and continue without the hosts that fail.</summary>
 public class SessionWaveTests
 {
     [Fact]
@@ -72,7 +72,7 @@ public class SessionWaveTests
         SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2"]);
     }
 
-    /// <summary>Two steps for each of three hosts, and one behind them.</summary>
+    /// <summary>Creates two steps for each of three hosts, followed by one step outside the group.</summary>
     private static PlannedStep[] OneByOne(int stopAfter) =>
     [
         .. Enumerable.Range(1, 6).Select(n => Step(n) with { OnFailure = OnFailure.Pause, Wave = new("all", [$"web-{(n + 1) / 2}"], stopAfter) }),

@@ -5,7 +5,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>A time without changes that begins after a run was started: people may take hours to approve it.</summary>
+/// <summary>Tests a change freeze that takes effect after the session has started, since approval can take hours.</summary>
 public class SessionWindowTests
 {
     private static readonly PolicyData Data = PolicyData.Load(

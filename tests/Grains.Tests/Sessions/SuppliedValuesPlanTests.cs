@@ -8,7 +8,7 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>An answer is traced through the plans that the compiler makes of groups, used runbooks and previews.</summary>
+/// <summary>Tests that values from an answer are traced through compiled plans with groups, included runbooks and previews.</summary>
 public sealed class SuppliedValuesPlanTests
 {
     private const string Question = """{name: Which, id: which, ask: Which one, outputs: [{name: unit, pattern: "[a-z]+"}]}""";
@@ -67,7 +67,7 @@ public sealed class SuppliedValuesPlanTests
           - {name: Save, shell: true, command: "echo {{steps.which.unit}} > unit"}
         """).ShouldBe(["Choose: Save", "Deploy"]);
 
-    /// <summary>A preview cannot name the values of earlier steps, but it can read their files.</summary>
+    /// <summary>A preview cannot reference the outputs of earlier steps, but it can read their files.</summary>
     [Theory]
     [InlineData("[cat, unit]")]
     [InlineData("[/usr/local/bin/plan]")]

@@ -7,7 +7,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.SpecTables;
 
-/// <summary>Entities, session flow, worker lifecycle.</summary>
+/// <summary>Tests section 2 of the specification: entities, session flow and worker lifecycle.</summary>
 public class Section2Tests
 {
     private static readonly SpecTable Table = new()

@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.SpecTables;
 
-/// <summary>Approval times, assignment, lost workers, retries: each documented row.</summary>
+/// <summary>Tests sections 4 and 7 of the specification: approval SLAs, assignment, lost workers and retries.</summary>
 public class Sections4And7Tests
 {
     private static readonly SpecTable Table = new()

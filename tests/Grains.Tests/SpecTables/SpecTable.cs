@@ -2,7 +2,7 @@ using Cavra.Actors.Grains.Cluster;
 
 namespace Cavra.Actors.Grains.SpecTables;
 
-/// <summary>Rows of the specification: the section, its sentence, and what the real grains do with it in virtual time.</summary>
+/// <summary>Maps statements from the specification to scenarios that check them against the real grains in virtual time.</summary>
 internal sealed class SpecTable : Dictionary<string, Func<VirtualCluster, Task>>
 {
     public TheoryData<string> Rows => [.. Keys];

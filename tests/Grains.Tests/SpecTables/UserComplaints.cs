@@ -7,8 +7,8 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 namespace Cavra.Actors.Grains.SpecTables;
 
 /// <summary>
-/// What users of systems of this kind complain of, each as a test that the complaint cannot be made here. Secrets in output (encodings, chunk
-/// borders) stand with the redaction, in the tests of WorkerAgent.
+/// Checks that common complaints about runbook automation systems do not apply to Cavra. Secrets in output (encodings, chunk boundaries)
+/// are covered by the worker's redaction tests.
 /// </summary>
 public class UserComplaints
 {
@@ -100,7 +100,7 @@ public class UserComplaints
                 )
                 .ShouldBe("123");
 
-            // Stored, and so told to whoever listens, at once and not with the step's end.
+            // Output is stored, and therefore streamed to subscribers, as it arrives instead of when the step ends.
             output[^1].CreatedAt.ShouldBe(told, TimeSpan.FromMilliseconds(10));
         });
 

@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Targets;
 
-/// <summary>"3 restarts an hour": beyond it a human has to agree.</summary>
+/// <summary>Tests action budgets, such as three restarts per hour. Actions over the budget require approval.</summary>
 public class ActionBudgetTests
 {
     private static readonly SessionPlan Restart = Plan(Step(1, s => s with { Targets = ["host:db-1"], ActionBudget = new(3600, 3) }));

@@ -6,7 +6,7 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Targets;
 
-/// <summary>Locks and actions in memory, as the table keeps them; what it keeps outlives hosts.</summary>
+/// <summary>An in-memory store of target locks and actions that behaves like the database tables. Its data outlives the silo.</summary>
 internal sealed class MemoryTargets : ITargetStore
 {
     private readonly Lock _gate = new();
@@ -18,10 +18,10 @@ internal sealed class MemoryTargets : ITargetStore
 
     private readonly List<(TenantId Tenant, TargetAction Action)> _actions = [];
 
-    /// <summary>While set, the table cannot be reached.</summary>
+    /// <summary>While true, every store call throws <see cref="StoreUnavailableException"/>.</summary>
     public bool Down { get; set; }
 
-    /// <summary>While set, actions cannot be counted.</summary>
+    /// <summary>While true, recording an action throws <see cref="StoreUnavailableException"/>.</summary>
     public bool RecordsDown { get; set; }
 
     public IReadOnlyList<TargetAction> Actions

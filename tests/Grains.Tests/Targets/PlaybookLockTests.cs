@@ -33,7 +33,7 @@ public class PlaybookLockTests
             (await cluster.View(1)).State.ShouldBe(SessionState.Paused);
         });
 
-    /// <summary>Run 1 pauses after web-1, the first of its three hosts. Run 2 needs web-3.</summary>
+    /// <summary>Pauses session 1 after web-1, the first of its three hosts, then starts session 2, which needs web-3.</summary>
     private static async Task PauseAndStartSecondRunAsync(VirtualCluster cluster, string connector, StepOutcome outcome, StepReason reason)
     {
         var worker = await cluster.Worker();

@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Targets;
 
-/// <summary>Two sessions never act on the same declared target at once (docs/guides/targets.md).</summary>
+/// <summary>Two sessions never change the same declared target concurrently (docs/guides/targets.md).</summary>
 public class TargetLockTests
 {
     private static SessionPlan On(params string[] targets) => Plan(Step(1, s => s with { Targets = [.. targets] }));
@@ -96,7 +96,7 @@ public class TargetLockTests
         await c.Pass(1);
         (await c.View(2)).State.ShouldBe(SessionState.Executing);
 
-        // The only worker left is locked by run 2, which waits for session 1, which needs a worker.
+        // Session 2 occupies the only remaining worker while it waits for session 1, which needs a worker.
         (await c.Directive(DirectiveKind.Retry)).Refusal.ShouldBeNull();
         await c.Until(1, SessionState.Completed);
         await c.Until(2, SessionState.Completed);
@@ -169,7 +169,7 @@ public class TargetLockTests
         await c.Until(2, SessionState.Completed);
         a.Ran[0].To.ShouldNotBeNull();
 
-        // 60 s of the step's timeout and 30 s of slack, counted from its start: longer nobody has to wait.
+        // The wait is the step's 60 s timeout plus a 30 s margin, counted from the step's start.
         b.Ran[0].From.ShouldBeInRange(a.Ran[0].From.AddSeconds(90), a.Ran[0].From.AddSeconds(100));
     });
 
@@ -240,7 +240,7 @@ public class TargetLockTests
         ShouldNotOverlap(c);
     });
 
-    /// <summary>As with a host that is switched off, or shows another key: nothing ran there.</summary>
+    /// <summary>For example, the host is powered off or presents a different host key, so no command ran on it.</summary>
     [Fact]
     public void PausedBecauseNothingCouldRun_LetsTheNextPass() => VirtualCluster.Play(async c =>
     {
@@ -277,7 +277,7 @@ public class TargetLockTests
         ShouldNotOverlap(c);
     });
 
-    /// <summary>The next step asks for its targets once more, to see how often others acted on them.</summary>
+    /// <summary>The next step requests its targets again to read their action counts.</summary>
     [Fact]
     public void HolderWithABudget_DoesNotWaitForThoseWhoWaitForIt() => VirtualCluster.Play(async c =>
     {

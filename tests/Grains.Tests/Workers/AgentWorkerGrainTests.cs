@@ -80,12 +80,12 @@ public class AgentWorkerGrainTests
 
         host.Time.Advance(TimeSpan.FromSeconds(5));
 
-        // Had the other session heard of either, its word would stand here or would have come first.
+        // A notification to the other session would appear here, or would have appeared earlier.
         (await host.Sessions.Next()).ShouldBe($"1 lost {First}");
         (await worker.GetWorkerViewAsync())!.CurrentLoad.ShouldBe(2);
     }
 
-    /// <summary>Otherwise a place could be given back twice, the second time another one (docs/internals/simulation.md).</summary>
+    /// <summary>Otherwise a stale cancellation could release a slot that has been reserved again (docs/internals/simulation.md).</summary>
     [Fact]
     public async Task PlaceReservedAgain_GivingTheFirstReservationBack_ChangesNothing()
     {
@@ -101,7 +101,7 @@ public class AgentWorkerGrainTests
         (await worker.GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
     }
 
-    /// <summary>A place whose session has left would be kept for ever when the word of it was lost (docs/internals/simulation.md).</summary>
+    /// <summary>Without reconciliation, a slot would leak if the session's release message were lost (docs/internals/simulation.md).</summary>
     [Theory]
     [InlineData(false, 2)]
     [InlineData(true, 1)]
@@ -144,7 +144,7 @@ public class AgentWorkerGrainTests
         host.Stores.Faults.Enqueue(AppendOutcome.Conflict);
         (await worker.DrainAsync(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
 
-        // Nobody calls the worker any more: it is silent, and no deadline of its session is near.
+        // No further calls reach the worker grain: the worker is silent, and its session has no deadline soon.
         await Task.Delay(TimeSpan.FromSeconds(46), host.Time);
 
         host.Sessions.All.ShouldBe([$"1 lost {First}"]);
@@ -253,7 +253,7 @@ public class AgentWorkerGrainTests
 
         await worker.ReleaseSlotAsync(First);
 
-        // The leave is stored in the background, before the next decision.
+        // The unregistration is saved in the background, before the grain handles its next command.
         (await worker.StopDrainingAsync(Admin, "too late")).Refusal!.Code.ShouldBe("worker_not_registered");
         (await host.Directory.ListWorkersAsync()).ShouldBeEmpty();
     }
@@ -286,7 +286,7 @@ public class AgentWorkerGrainTests
     }
 
     /// <summary>
-    /// Found by the simulator (seed 150002022): an outage kept the row from being read, and the worker got sessions while it drained.
+    /// Found by the simulator (seed 150002022): an outage prevented reloading the row, and the worker received sessions while draining.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -306,7 +306,7 @@ public class AgentWorkerGrainTests
     }
 
     /// <summary>
-    /// A registration that turns out to be stored takes nothing from what was heard since (found by the simulator's model, seed 143).
+    /// Reloading a registration that did commit must not discard later heartbeats (found by the simulator's model, seed 143).
     /// </summary>
     [Fact]
     public async Task B03_RegistrationOfUnknownOutcome_DoesNotTakeBackALaterHeartbeat()
@@ -325,7 +325,7 @@ public class AgentWorkerGrainTests
         (await worker.GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Idle);
     }
 
-    /// <summary>Otherwise the row says offline for as long as nothing else changes (found by the simulator's model, seed 31).</summary>
+    /// <summary>Otherwise the stored state would stay offline until something else changes (found by the simulator's model, seed 31).</summary>
     [Fact]
     public Task WhatWasObserved_CouldNotBeStored_IsStoredWithTheNextHeartbeat() => GrainsHost.Seeded(1, async host =>
     {

@@ -5,7 +5,7 @@ using static Cavra.Actors.Grains.Workers.WorkerGiven;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>Workers of other releases, whose digests of a step may be others than this one's.</summary>
+/// <summary>Tests workers of other releases, which may compute different step digests.</summary>
 public class OutdatedWorkerTests
 {
     private static readonly ImmutableSortedDictionary<string, string> None = ImmutableSortedDictionary<string, string>.Empty;

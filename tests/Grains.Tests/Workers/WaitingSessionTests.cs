@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>A session that waits for people holds no worker: neither its place, nor the worker itself when that is told to stop.</summary>
+/// <summary>A session that waits for a person does not occupy a worker slot and does not prevent the worker from shutting down.</summary>
 public class WaitingSessionTests
 {
     private const int Many = 12;
@@ -115,7 +115,7 @@ public class WaitingSessionTests
         (await worker.Stop()).ShouldBeTrue();
     });
 
-    /// <summary>Its data folder was lost: a command for the old assignment would end as unknown, and a person would have to look.</summary>
+    /// <summary>The worker lost its data folder. A command for the old assignment would have an unknown outcome and need an operator.</summary>
     [Fact]
     public void WorkerIsBackWithoutItsJournal_WaitingSessionIsGivenToItAnew() => VirtualCluster.Play(async c =>
     {

@@ -5,7 +5,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>Workers in given situations, made by the commands that lead there.</summary>
+/// <summary>Builds workers in known states by applying the commands that lead to those states.</summary>
 internal static class WorkerGiven
 {
     public static readonly DateTimeOffset T0 = new(2025, 11, 8, 13, 0, 0, TimeSpan.Zero);

@@ -3,7 +3,7 @@ using static Cavra.Actors.Grains.Workers.WorkerGiven;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>What holds of every worker whatever happened.</summary>
+/// <summary>Asserts the invariants that hold for every worker after any command.</summary>
 internal static class WorkerInvariants
 {
     public static void Check(WorkerStatus status, string context)
@@ -22,7 +22,7 @@ internal static class WorkerInvariants
             status.Slots.Values.All(p => p.IsUsed).ShouldBeTrue(context);
     }
 
-    /// <summary>After a tick nothing is due any more: a timer armed by it cannot spin.</summary>
+    /// <summary>Asserts that no deadline is still due after a tick, which would make the timer fire in a busy loop.</summary>
     public static void CheckTick(WorkerStatus status, DateTimeOffset now, string context)
     {
         var due = WorkerMachine.GetNextDeadline(status, Timing);

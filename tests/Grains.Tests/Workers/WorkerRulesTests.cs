@@ -101,7 +101,8 @@ public class WorkerRulesTests
     }
 
     /// <summary>
-    /// A worker that was frozen is heard again before its session goes on without it: the answer must not let it start what it was told before.
+    /// A frozen worker can send a heartbeat just before its session fails over. The reply must not let it start commands that it received
+    /// earlier.
     /// </summary>
     [Fact]
     public void B05_HeardWithoutAChannel_MayStartNothing_UntilTheChannelIsBack()

@@ -3,7 +3,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Installation.Tests.Files;
 
-/// <summary>A database that lies outside of its data directory, and what copies and moves of that directory make of it.</summary>
+/// <summary>Tests which data directory owns an external database after that directory is copied or moved.</summary>
 public sealed class DatabasePlaceTests : Scratch
 {
     private string Home => At("elsewhere");
@@ -22,7 +22,7 @@ public sealed class DatabasePlaceTests : Scratch
         PrivateDatabaseLocation.FromDataDirectory(At("moved")).ShouldBe(new PrivateDatabaseLocation(Home, null));
         PrivateDatabaseLocation.FromDataDirectory(At("copy")).ShouldBe(new PrivateDatabaseLocation(Home, Data.Root));
 
-        // A person says whose it is.
+        // The user reassigns ownership by editing the owner file.
         File.WriteAllText(Path.Combine(Home, PrivateDatabaseLocation.OwnerFileName), At("copy") + "\n");
         PrivateDatabaseLocation.FromDataDirectory(At("copy")).ShouldBe(new PrivateDatabaseLocation(Home, null));
         PrivateDatabaseLocation.FromDataDirectory(At("moved")).ShouldBe(new PrivateDatabaseLocation(Home, At("copy")));

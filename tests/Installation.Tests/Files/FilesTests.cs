@@ -88,7 +88,7 @@ public sealed class FilesTests : Scratch
         const int Files = 200;
         using var together = new Barrier(4);
 
-        // All of them at one file in the same instant, many times: of two that made it, the second must not replace the first one's.
+        // All threads race to create each file. The loser must not overwrite the winner's content.
         var contents = await Task.WhenAll(Enumerable.Range(0, together.ParticipantCount).Select(n => Task.Factory.StartNew(
             () => Enumerable.Range(0, Files).Select(file =>
             {

@@ -3,7 +3,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Installation.Tests.Files;
 
-/// <summary>A folder as one archive: the same whenever it holds the same, and nothing from outside.</summary>
+/// <summary>Tests that packing a directory is reproducible and includes nothing from outside the directory.</summary>
 public sealed class PackedFolderTests
 {
     private const long Most = 100_000;

@@ -71,7 +71,9 @@ public sealed class KeysTests : Scratch
         Chains(certificate, Path.Combine(folder, "ca.crt"), "1.3.6.1.5.5.7.3.1").ShouldBeFalse();
     }
 
-    /// <summary>The certificate is what the next start looks for: with it, a file that is missing would stay missing.</summary>
+    /// <summary>
+    /// The next start checks only for the certificate. If the certificate existed, the other missing files would never be created.
+    /// </summary>
     [Theory]
     [InlineData("worker.key")]
     [InlineData("ca.crt")]

@@ -3,7 +3,7 @@ using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Installation.Tests.Runtime;
 
-/// <summary>Programs of an installation start each other, however this one was started itself.</summary>
+/// <summary>Tests that Cavra's programs can launch each other, regardless of how the current one was started.</summary>
 public sealed class OwnRuntimeTests
 {
     [Theory]

@@ -7,7 +7,7 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.Notifications.Tests.Egress;
 
-/// <summary>Hazard D10.</summary>
+/// <summary>Hazard D10: outbound notifications must not reach private, loopback or metadata addresses.</summary>
 public sealed class EgressGuardTests
 {
     [Theory]
@@ -76,7 +76,7 @@ public sealed class EgressGuardTests
     [Fact]
     public async Task D10_DnsRebind_WhatWasJudgedIsWhatIsConnectedTo()
     {
-        // The first lookup gives an address that may be reached, all later ones another.
+        // The first lookup returns an allowed address. Later lookups return a forbidden one.
         await using var receiver = await StandInReceiver.Start();
         var port = new Uri(receiver.Address).Port;
         var lookups = 0;

@@ -5,7 +5,7 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.Notifications.Tests.Kinds;
 
-/// <summary>Every type's request, sent as it is, to a receiver that judges like the provider.</summary>
+/// <summary>Sends each provider type's request to a stand-in that validates it as the real service would.</summary>
 public sealed class ProviderTests
 {
     private const string Alert = """

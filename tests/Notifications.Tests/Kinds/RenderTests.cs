@@ -62,7 +62,7 @@ public sealed class RenderTests
         body.ShouldNotContain("<!channel>");
         body.ShouldNotContain("<https://evil");
         body.ShouldContain("http://console");
-        // Without it Slack makes links and mentions of names.
+        // Without `verbatim`, Slack turns names into links and mentions.
         JsonDocument.Parse(body).RootElement.GetProperty("blocks")[0].GetProperty("text").GetProperty("verbatim").GetBoolean().ShouldBeTrue();
     }
 

@@ -4,7 +4,7 @@ using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Tests.Replies;
 
-/// <summary>Which change records of ServiceNow and Jira allow a change.</summary>
+/// <summary>Tests which ServiceNow and Jira change records permit a change.</summary>
 public sealed class ChangeQueryTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 12, 18, 12, 0, 0, TimeSpan.Zero);

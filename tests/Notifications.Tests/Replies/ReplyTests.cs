@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Notifications.Tests.Replies;
 
-/// <summary>Results under the ticket or incident that a run is for, written once.</summary>
+/// <summary>Tests that a session's outcome is posted exactly once to its ticket or incident.</summary>
 public sealed class ReplyTests : IAsyncLifetime
 {
     private const string SysId = "9d385017c611228701d22104cc95c371";

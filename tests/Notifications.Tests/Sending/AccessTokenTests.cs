@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Notifications.Tests.Sending;
 
-/// <summary>A connector that gets its tokens by itself, as Sentinel's has to: they end after an hour.</summary>
+/// <summary>Tests providers that fetch their own OAuth access tokens. Sentinel requires this because its tokens expire after an hour.</summary>
 public sealed class AccessTokenTests : IAsyncLifetime
 {
     private readonly ManualTimeProvider _time = new();

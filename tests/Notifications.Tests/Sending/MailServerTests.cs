@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Notifications.Tests.Sending;
 
-/// <summary>docs/guides/email-notifications.md: each recipient for himself, the reason of each refusal, and never minutes of silence.</summary>
+/// <summary>Tests per-recipient delivery, rejection reasons and timeouts for email (docs/guides/email-notifications.md).</summary>
 public sealed class MailServerTests
 {
     private readonly ManualTimeProvider _time = new();
@@ -85,7 +85,7 @@ public sealed class MailServerTests
         refused.Error.ShouldContain("basic authentication is disabled");
     }
 
-    /// <summary>Lets the clock come to a second at which somebody waits for it.</summary>
+    /// <summary>Waits until a timer is due at the given second, then advances the clock to it.</summary>
     private async Task Pass(int second)
     {
         var due = _time.Start.AddSeconds(second);

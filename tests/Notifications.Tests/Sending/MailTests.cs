@@ -6,7 +6,7 @@ using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Tests.Sending;
 
-/// <summary>Mails through a real SMTP server: a process that the test starts.</summary>
+/// <summary>Sends email through a real SMTP server, which each test starts as a process.</summary>
 public sealed class MailTests
 {
     private const string Server = """
@@ -65,7 +65,9 @@ public sealed class MailTests
         (outcome.Success, outcome.MayRetry).ShouldBe((false, false), outcome.Error);
     }
 
-    /// <summary>A server that thinks for long after the last dot has the mail: whoever gives up then sends it again and again.</summary>
+    /// <summary>
+    /// A server that responds slowly after the end of <c>DATA</c> already has the message. Timing out and retrying would send duplicates.
+    /// </summary>
     [Fact]
     public async Task TheServerAnswersLaterThanConnectorsMay_TheMail_IsNotGivenUp()
     {

@@ -4,7 +4,6 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Accounts;
 
-/// <summary>What accounts may do, and when they may do nothing.</summary>
 public sealed class AccountRulesTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);

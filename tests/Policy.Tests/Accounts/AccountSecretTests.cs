@@ -2,7 +2,7 @@ using Cavra.Actors.Domain.Accounts;
 
 namespace Cavra.Actors.Policy.Tests.Accounts;
 
-/// <summary>The form of a token's text, which scanners of source code know too.</summary>
+/// <summary>Tests the token format, which secret scanners also depend on.</summary>
 public sealed class AccountSecretTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class AccountSecretTests
         secrets.Distinct().Count().ShouldBe(1000);
     }
 
-    // The last six characters are the CRC-32 that zlib gives for all before them, in base 62.
+    // The last six characters are the zlib CRC-32 of all preceding characters, in base 62.
     [Theory]
     [InlineData("cavra_0000000000000000000000000000000000000000000", "0pelFs", true)]
     [InlineData("cavra_0000000000000000000000000000000000000000001", "0pelFs", false)]

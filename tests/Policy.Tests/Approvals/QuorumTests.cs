@@ -118,7 +118,7 @@ public sealed class QuorumTests
             .Check(Reproducible.Cases(500));
     }
 
-    /// <summary>Tries every way to give places to people, without any cleverness.</summary>
+    /// <summary>Evaluates the quorum by trying every assignment of people to required roles.</summary>
     private static bool BruteForce(QuorumExpression quorum, Subject[] people) =>
         quorum.Alternatives.Any(a => Fill([.. a.SelectMany(c => Enumerable.Repeat(c.Role, c.Count))], people));
 

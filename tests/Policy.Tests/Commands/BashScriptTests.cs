@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;
 
-/// <summary>Scripts as people write them for bash: every program is found, and nothing else is taken for one.</summary>
+/// <summary>Tests the analysis of typical bash scripts: every program is detected, with no false positives.</summary>
 public sealed class BashScriptTests
 {
     [Theory]
@@ -44,14 +44,14 @@ public sealed class BashScriptTests
     [Fact]
     public void ScriptWithFirstLine_IsJudgedAsItsInterpreterReadsIt()
     {
-        // Both lines would start reboot in sh, and are harmless to the named interpreter.
+        // Both scripts would run `reboot` under sh, but are harmless under the interpreter in their shebang.
         foreach (var script in new[] { "#!/usr/bin/env python3\nreboot", "#!/bin/bash\n((reboot))" })
             CommandAnalyzer.Analyze(new StepCommand { Argv = [script], Shell = true }).Commands.Any(c => c.Program == "reboot").ShouldBeFalse();
     }
 
     [Fact]
     public void PlainShell_ReadsTestsAsItRunsThem() =>
-        // sh knows no [[ and would start reboot behind the ||.
+        // sh does not support `[[`, so it would run the `reboot` after `||`.
         CommandAnalyzer.Analyze(new StepCommand { Argv = ["[[ a || reboot ]]"], Shell = true }).Commands.ShouldContain(c => c.Program == "reboot");
 
     [Theory]
@@ -109,7 +109,8 @@ public sealed class BashScriptTests
     [InlineData("echo '{{inputs.x}}' ")]
     public void LargeScript_Analyzed_AllocatesNoMoreThanItsSizeAsksFor(string piece)
     {
-        // Twice the text may cost twice the memory, not four times: paths that copy what is left for every piece would.
+        // Allocations must grow linearly with the script size. Code that copies the remaining text for each fragment would grow
+        // quadratically.
         long Allocated(int size)
         {
             var script = "#!/bin/bash\n" + string.Concat(Enumerable.Repeat(piece, size / piece.Length));

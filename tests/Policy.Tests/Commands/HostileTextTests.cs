@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;
 
-/// <summary>Whatever the text, the readers end with an answer: seeded, so that a failure repeats.</summary>
+/// <summary>Fuzz tests: the parsers must return a result for any input. The seeds are fixed so that failures are reproducible.</summary>
 public sealed class HostileTextTests
 {
     private static readonly string[] ShellPieces =

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;
 
-/// <summary>Which scripts are read-only, which ones need approval, and which ones are denied.</summary>
+/// <summary>Tests which scripts are read-only, which need approval and which are denied.</summary>
 public sealed class ReadOnlyProofTests
 {
     private const string Kube = "credentials: [kube]";

@@ -8,7 +8,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;
 
-/// <summary>The read-only subset of SQL. <c>SqlDifferentialTests</c> compares it with real servers.</summary>
+/// <summary>Tests the read-only subset of SQL. <c>SqlDifferentialTests</c> checks the subset against real servers.</summary>
 public sealed class ReadOnlySqlTests
 {
     [Theory]

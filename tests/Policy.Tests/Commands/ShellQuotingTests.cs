@@ -19,7 +19,7 @@ public sealed class ShellQuotingTests
             new StepCommand { Argv = [.. ReadArgv(example)] }.ToString().ShouldBe(example.GetProperty("line").GetString());
     }
 
-    /// <summary>Each program name is a link to a script that prints its own name and arguments.</summary>
+    /// <summary>Each program name is a symlink to a script that prints its own name and arguments.</summary>
     [Theory]
     [InlineData("/bin/bash")]
     [InlineData("/bin/dash")]

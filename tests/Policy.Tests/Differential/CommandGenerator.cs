@@ -6,7 +6,7 @@ namespace Cavra.Actors.Differential;
 /// <summary>Generates scripts from the classifier's own tables, mixed with forms that write or start programs.</summary>
 internal sealed class CommandGenerator(int seed)
 {
-    // These wait, run until they are stopped, or need a server. The SQL clients have their own test.
+    // These programs block, run until stopped or need a server. The SQL clients have their own test.
     private static readonly string[] Skipped = ("yes sleep top iotop vmstat iostat mpstat sar pidstat ping ping6 traceroute traceroute6 tracepath "
         + "psql mysql mariadb pg_dump pg_isready sqlite3 dig host nslookup nc kubectl oc docker podman helm redis-cli apt apt-cache lsof findmnt")
         .Split(' ');
@@ -95,7 +95,7 @@ internal sealed class CommandGenerator(int seed)
 
     private List<string> CreateOptions(string program, ReadOnlyProgramRule rule)
     {
-        // The wider row of the allow-list supplies options that belong to other subcommands.
+        // The allow-list's broader syntax supplies options that belong to other subcommands.
         var syntax = Chance(25) ? ReadOnlyCommandCatalog.GetSyntax(program) : rule.Syntax;
         var options = syntax.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "*").SelectMany(ListForms)
             .Where(o => program is not ("journalctl" or "dmesg" or "ss") || !Waiting.Any(w => o == w || o == "-" + w)).ToList();
@@ -107,7 +107,7 @@ internal sealed class CommandGenerator(int seed)
         return words;
     }
 
-    /// <summary>Lists the ways to write the options of one table entry. A NUL stands for the value.</summary>
+    /// <summary>Lists the spellings of the options in one table entry. A NUL character is the placeholder for the value.</summary>
     private static IEnumerable<string> ListForms(string entry) => entry switch
     {
         ['-', .., '='] => [entry + "\0", entry[..^1] + " \0"],

@@ -6,8 +6,8 @@ namespace Cavra.Actors.Differential;
 internal sealed record SandboxCommand(string Script, IReadOnlyCollection<string> Programs);
 
 /// <summary>
-/// Runs scripts with real programs in a throwaway bubblewrap sandbox: no network, no capabilities, and the machine mounted read-only. It compares
-/// the writable folder before and after, and strace reports every program that starts.
+/// Runs scripts with real programs in a temporary bubblewrap sandbox with no network, no capabilities and read-only system mounts. Compares
+/// the writable folder before and after, and uses strace to record every program that starts.
 /// </summary>
 internal static class CommandSandbox
 {
@@ -20,7 +20,7 @@ internal static class CommandSandbox
         git init -q . && git add a.txt b.txt && git -c user.name=t -c user.email=t@example.com commit -qm first && echo c >> b.txt
         """;
 
-    // A subshell per script is much cheaper than a new shell. The failing cd marks the start of a script in the trace.
+    // A subshell per script is much cheaper than a new shell. The failing `cd` marks the start of each script in the trace.
     private const string Driver = """
         ulimit -f 1024
         for script in "$1"/*; do
@@ -37,7 +37,7 @@ internal static class CommandSandbox
 
     public static bool IsInstalled(string program) => File.Exists("/usr/bin/" + program) || File.Exists("/usr/sbin/" + program);
 
-    /// <summary>Runs the scripts and describes each one that changed a file or started another program.</summary>
+    /// <summary>Runs the scripts and returns a description of each one that changed a file or started an unexpected program.</summary>
     public static async Task<List<string>> FindViolationsAsync(IReadOnlyList<SandboxCommand> commands)
     {
         var root = Directory.CreateTempSubdirectory("cavra-differential-").FullName;
@@ -97,7 +97,10 @@ internal static class CommandSandbox
         return [.. found.Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>git status refreshes the file times that the index caches, so the index is compared by size alone.</summary>
+    /// <summary>
+    /// Returns a snapshot of the working folder. <c>git status</c> refreshes the file times cached in the index, so the index is compared
+    /// by size only.
+    /// </summary>
     private static HashSet<string> ListFiles(string root) =>
     [
         .. new DirectoryInfo(Path.Combine(root, "work")).EnumerateFileSystemInfos("*", new EnumerationOptions

@@ -4,13 +4,16 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Differential;
 
-/// <summary>Runs generated commands that are proven to only read with the real programs. They must change nothing and start nothing else.</summary>
+/// <summary>
+/// Runs generated commands that are classified as read-only against the real programs. The commands must not change files or start other
+/// programs.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
 {
     private const int BatchSize = 1_000;
 
-    // Programs that others start as a fixed part of their work.
+    // Helper programs that each listed program always starts internally.
     private static readonly Dictionary<string, string> Helpers = new(StringComparer.Ordinal)
     {
         ["tar"] = "gzip bzip2 lbzip2 xz lzma zstd compress",
@@ -46,7 +49,9 @@ public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
         executed.ShouldBe(count);
     }
 
-    /// <summary>Earlier releases took these for reads. They show that the sandbox notices both kinds of violation.</summary>
+    /// <summary>
+    /// Earlier releases misclassified these scripts as read-only. They show that the sandbox detects both kinds of violation.
+    /// </summary>
     [Theory]
     [InlineData("action=-delete; find dir -name '*.log' \"$action\"", "changed")]
     [InlineData("mode=-i; sed s/a/b/ \"$mode\" a.txt", "changed")]

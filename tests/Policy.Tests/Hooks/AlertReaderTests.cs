@@ -3,7 +3,9 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Policy.Tests.Hooks;
 
-/// <summary>docs/guides/webhooks.md, "Configure the sender": each one's deliveries become alerts of one shape.</summary>
+/// <summary>
+/// Tests that every provider's deliveries are parsed into the same alert format. See "Configure the sender" in docs/guides/webhooks.md.
+/// </summary>
 public class AlertReaderTests
 {
     [Theory]

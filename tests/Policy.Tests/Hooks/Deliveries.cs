@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Policy.Tests.Hooks;
 
-/// <summary>Deliveries in the shapes that each source's public documentation describes.</summary>
+/// <summary>Sample webhook payloads in the formats that each provider's public documentation describes.</summary>
 internal static class Deliveries
 {
     internal const string Alertmanager = """

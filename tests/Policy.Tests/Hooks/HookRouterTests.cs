@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Hooks;
 
-/// <summary>docs/reference/webhooks.md, "Rules".</summary>
+/// <summary>Tests the behavior described under "Rules" in docs/reference/webhooks.md.</summary>
 public class HookRouterTests
 {
     private static readonly HookRule Disk = new()

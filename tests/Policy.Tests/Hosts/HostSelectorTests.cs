@@ -42,7 +42,7 @@ public sealed class HostSelectorTests
         string.Join(' ', selection.Hosts.Select(h => h.Name)).ShouldBe(names);
     }
 
-    /// <summary>Runbooks may name a machine by any of its names; it is acted on once.</summary>
+    /// <summary>A runbook may refer to a host by any of its aliases. The host is selected only once.</summary>
     [Theory]
     [InlineData("w1", "web-1")]
     [InlineData("w1, web-1, front", "web-1")]

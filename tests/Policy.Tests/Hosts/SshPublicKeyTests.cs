@@ -4,7 +4,7 @@ namespace Cavra.Actors.Hosts;
 
 public sealed class SshPublicKeyTests
 {
-    // Made for this test by ssh-keygen; the fingerprints are those that it shows.
+    // These keys were generated for this test with ssh-keygen, which also printed the expected fingerprints.
     private const string Ed25519 = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc";
 
     private const string Rsa =

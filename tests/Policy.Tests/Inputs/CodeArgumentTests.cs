@@ -9,10 +9,12 @@ using FsCheck.Fluent;
 
 namespace Cavra.Actors.Inputs;
 
-/// <summary>No value of an input changes which commands run, whatever program reads the text around it.</summary>
+/// <summary>
+/// Tests that an input value cannot change which commands run, regardless of the interpreter that parses the surrounding code.
+/// </summary>
 public sealed class CodeArgumentTests
 {
-    // Code that a template may stand in; whether one is refused there is up to the language.
+    // Code snippets with a placeholder for an input template. The language determines whether a template is allowed in each position.
     private static readonly string[] Texts = ["a {0} b", "a '{0}' b", "a \"{0}\" b", "a \"$(b {0})\"", "s/a/{0}/g", "select 'x{0}y' from t",
         ".a == \"{0}\"", "# {0}", "a\\{0}", "a ${0}"];
 

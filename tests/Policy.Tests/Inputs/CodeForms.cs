@@ -2,7 +2,7 @@ using Cavra.Actors.CommandAnalysis.Code;
 
 namespace Cavra.Actors.Inputs;
 
-/// <summary>Every way in which a row of the table takes code, as argument vectors with a text in that place.</summary>
+/// <summary>Builds an argument vector for each way that an interpreter accepts code, with the given text as the code.</summary>
 internal static class CodeForms
 {
     public static IEnumerable<string[]> Of(string program, InterpreterSyntax row, string text)

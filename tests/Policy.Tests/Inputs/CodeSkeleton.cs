@@ -4,8 +4,8 @@ using Cavra.Actors.CommandAnalysis.Code;
 namespace Cavra.Actors.Inputs;
 
 /// <summary>
-/// The words of shell code, and of other code what is left without its texts: one value put in for another may change it in the place of the value
-/// only.
+/// Reduces code to its structure: the words of shell code, or other code without its string literals. Substituting a different input value
+/// may change the result only at the value's position.
 /// </summary>
 internal static class CodeSkeleton
 {
@@ -22,7 +22,7 @@ internal static class CodeSkeleton
         return parsed.Error + string.Join(';', parsed.Commands.Select(c => string.Join(' ', c.Words.Select(w => "<" + w.Text + ">"))));
     }
 
-    /// <summary>Without strings; a backslash joins with what follows it where the language says so.</summary>
+    /// <summary>Removes the contents of string literals. A backslash escapes the next character in the languages that support it.</summary>
     private static string Strings(string text, CodeLanguage language)
     {
         var rest = new StringBuilder();
@@ -43,7 +43,7 @@ internal static class CodeSkeleton
         return rest.ToString();
     }
 
-    /// <summary>The parts of an s command, of which the second is data.</summary>
+    /// <summary>Replaces the replacement text of a sed <c>s</c> command, which is data, with a fixed placeholder.</summary>
     private static string Delimited(string text)
     {
         var parts = new List<StringBuilder> { new() };

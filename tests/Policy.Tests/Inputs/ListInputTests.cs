@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Inputs;
 
-/// <summary>An input of type list: each item an argument of its own, whatever it holds.</summary>
+/// <summary>Tests list inputs: each item becomes a separate argument, regardless of its content.</summary>
 public sealed class ListInputTests
 {
     private const string Declared = "inputs: [{name: files, type: list}, {name: host, default: web}]";
@@ -115,7 +115,7 @@ public sealed class ListInputTests
     public void Condition_ReadsItsItems(string when, bool runs) =>
         (Plan($"[ls]\n    when: \"{when}\"", """["a", "b"]""").Steps[1].Omitted is null).ShouldBe(runs);
 
-    /// <summary>The word between two statements, as a value, begins no statement.</summary>
+    /// <summary>A value that equals the statement separator must not start a new statement.</summary>
     [Theory]
     [InlineData(";")]
     [InlineData("\\;")]

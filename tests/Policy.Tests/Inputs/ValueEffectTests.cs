@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Inputs;
 
-/// <summary>A value is a name where the author wrote one: no option that writes, no file to write, no way out of a folder.</summary>
+/// <summary>Tests that an input used as a name cannot become a mutating option, an output file or a path traversal.</summary>
 public sealed class ValueEffectTests
 {
     [Theory]

@@ -2,7 +2,10 @@ using Cavra.Actors.Domain.OnCall;
 
 namespace Cavra.Actors.Policy.Tests.OnCall;
 
-/// <summary>Each problem in the on-call file is reported with its place, its value and the fix. Single quotes stand for double quotes.</summary>
+/// <summary>
+/// Tests that each problem in the on-call file is reported with its location, its value and the fix. In the test data, single quotes
+/// replace JSON's double quotes.
+/// </summary>
 public sealed class OnCallFileTests
 {
     private const string Rotation = "'rotation': ['x'], 'start': '2026-01-01T09:00'";

@@ -5,13 +5,13 @@ using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.OnCall;
 
-/// <summary>Turns by the clocks of a zone, and quorums that name a schedule.</summary>
+/// <summary>Tests rotation shifts in a local time zone, and quorums that refer to an on-call schedule.</summary>
 public sealed class OnCallRotationTests
 {
     private static readonly OnCallRotation Weekly =
         new(["ann", "bob"], new DateTime(2026, 3, 23, 9, 0, 0), 7, IanaTimeZoneResolver.FindTimeZone("Europe/Berlin", out _)!);
 
-    // The clocks change on 29 March 2026: nine o'clock in Berlin is 8:00 UTC before, and 7:00 UTC after.
+    // Daylight saving time starts on 29 March 2026: 09:00 in Berlin is 08:00 UTC before that date and 07:00 UTC after it.
     [Theory]
     [InlineData("2026-03-23T07:59:59Z", null)]
     [InlineData("2026-03-23T08:00:00Z", "ann")]

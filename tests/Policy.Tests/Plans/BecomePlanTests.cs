@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>Plans whose steps become another account on their hosts.</summary>
+/// <summary>Tests plans whose steps use <c>become</c> to run as another user on their hosts.</summary>
 public sealed class BecomePlanTests
 {
     private const string Restart = "[systemctl, restart, nginx]";
@@ -43,7 +43,7 @@ public sealed class BecomePlanTests
         Digest("").ShouldBe(Digest("", BecomeMethod.Doas));
     }
 
-    /// <summary>In this mode people decide after the steps; nobody is root before somebody agreed.</summary>
+    /// <summary>In this mode, approval normally comes after the steps. A step must still not run as root before it is approved.</summary>
     [Theory]
     [InlineData("become: root", Restart)]
     [InlineData("", "[sudo, systemctl, restart, nginx]")]

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>Where a plan waits for people, by validation mode.</summary>
+/// <summary>Tests where a plan requires approval in each approval mode.</summary>
 public sealed class GateTests
 {
     private static readonly string[] Radii = ["low", "medium", "high"];
@@ -43,7 +43,10 @@ public sealed class GateTests
     public void ModeAsked_IsAllowedOrRefused(EnvironmentProfile profile, string blast, ValidationMode mode, bool allowed) =>
         PlanFixture.Codes(PlanFixture.Request(profile, mode, "blast_radius: " + blast)).ShouldBe(allowed ? [] : ["validation_mode_not_allowed"]);
 
-    /// <summary>Every mode, environment, blast radius, critical, destructive and confidence: the gates as the contract's sentences say.</summary>
+    /// <summary>
+    /// Checks the gates against the contract for every combination of mode, environment, blast radius, critical flag, destructive flag and
+    /// confidence.
+    /// </summary>
     [Fact]
     public void EveryCombination_Compiled_HasTheGatesOfTheContract()
     {
@@ -83,7 +86,7 @@ public sealed class GateTests
         var quorum = twoKeys ? "2 of approver" : "1 of approver";
         (int Before, string Quorum, bool Automatic)[] expected = plan.ValidationMode switch
         {
-            // Named, these two ask a person whatever the confidence is.
+            // When requested explicitly, these two modes require approval regardless of the confidence score.
             ValidationMode.FinalOnly => twoKeys || plan.Steps[1].Critical ? [(2, quorum, false), (4, quorum, false)] : [(4, quorum, false)],
             ValidationMode.PerStep => [(1, "1 of approver", false), (2, quorum, false), (3, "1 of approver", false)],
             _ => [(1, "1 of approver", nonProd), (2, quorum, automatic), (3, "1 of approver", nonProd)],

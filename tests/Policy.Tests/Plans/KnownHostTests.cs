@@ -7,7 +7,7 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
-/// <summary>A playbook may read of hosts on which it does not act.</summary>
+/// <summary>Tests the <c>inventory</c> field, which lets a playbook read data about hosts that it does not run on.</summary>
 public sealed class KnownHostTests
 {
     [Fact]

@@ -148,7 +148,9 @@ public sealed class PlanCompilerTests
         }
     }
 
-    /// <summary>A step that says how it is undone is undone when a later one fails; an explicit word of that one counts all the same.</summary>
+    /// <summary>
+    /// A step that has a rollback is rolled back when a later step fails, unless the later step sets <c>on_failure</c> explicitly.
+    /// </summary>
     [Theory]
     [InlineData("", OnFailure.Rollback)]
     [InlineData("on_failure: fail", OnFailure.Fail)]

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>What is recorded with a run, so that other rules can be tried on it later.</summary>
+/// <summary>Tests the facts that are recorded with a session so that other policy rules can be evaluated against it later.</summary>
 public sealed class PlanFactsTests
 {
     [Fact]

@@ -18,7 +18,10 @@ internal static class PlanFixture
         new("admin", ["admin"]),
     ];
 
-    /// <summary>A runbook of one precheck, the given main steps and one postcheck; every main step has a rollback unless it says otherwise.</summary>
+    /// <summary>
+    /// Creates a compile request for a runbook with one pre-check, one main step and one post-check. The main step has a rollback by
+    /// default.
+    /// </summary>
     public static CompileRequest Request(
         EnvironmentProfile profile,
         ValidationMode? mode = null,

@@ -5,7 +5,10 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
-/// <summary>At a host that takes certificates only, a playbook gets one for every command: people see it, and it ends soon.</summary>
+/// <summary>
+/// On a host that accepts only certificates, a playbook gets a certificate that allows any command. Approvers must see this, and the
+/// certificate must be short-lived.
+/// </summary>
 public sealed class PlaybookLoginTests
 {
     [Fact]

@@ -6,10 +6,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
-/// <summary>Plans with one playbook on web-1.</summary>
+/// <summary>Compiles plans that run one playbook on web-1.</summary>
 internal static class PlaybookPlan
 {
-    /// <param name="field">A further field of the step.</param>
     internal static CompiledPlan Of(string field, IReadOnlyDictionary<string, InventoryHost> hosts)
     {
         var loaded = RunbookLoader.Load($$"""

@@ -9,7 +9,7 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
-/// <summary>A preview is a step of its own before its step, and what it showed is part of what people approve.</summary>
+/// <summary>A preview runs as a separate step before the step that it previews. Its output is part of what approvers approve.</summary>
 public sealed class PreviewTests
 {
     private const string Text = """
@@ -105,13 +105,13 @@ public sealed class PreviewTests
     [InlineData("command: [ls], preview: {command: [ls]}", 3, 0)]
     public void PreviewOnHosts_HasTheWavesOfItsStep_WhereOneProcessActsOnSeveral(string step, int atOnce, int canary)
     {
-        // A playbook may write how many hosts there are: it has to see as many beforehand.
+        // A playbook's output can depend on the number of hosts, so its preview must run on the same number.
         var plan = Plan($"runbook_id: rb-a\ntitle: A\nsteps:\n  - {{name: X, hosts: role=web, rollout: {{at_once: 2, canary: 1}}, {step}}}\n");
 
         plan.Steps[0].Rollout.ShouldBe(new Rollout(atOnce, 1, canary));
     }
 
-    /// <summary>No server waits outside its balancer for people: they see all hosts first.</summary>
+    /// <summary>Approvers see the previews of all hosts first, so no host waits for approval while it is out of the load balancer.</summary>
     [Fact]
     public void PreviewsOfAGroup_RunBeforeItsFirstHost_AndPeopleDecideOnce()
     {

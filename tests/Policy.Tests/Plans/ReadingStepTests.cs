@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>Steps that policy proves to only read ask nobody where the environment allows it, and need no rollback.</summary>
+/// <summary>Steps that policy proves to be read-only need no rollback, and need no approval in environments that allow this.</summary>
 public sealed class ReadingStepTests
 {
     [Theory]
@@ -50,7 +50,7 @@ public sealed class ReadingStepTests
         PlanFixture.Codes(PlanFixture.Request(EnvironmentProfile.ProdStandard, command: "[touch, x]", rollback: false)).ShouldBe(["rollback_required"]);
     }
 
-    /// <summary>Nothing is to be taken back of a look, whoever looks. Who must agree to it stays as it is.</summary>
+    /// <summary>A read-only command needs no rollback, even as root. Its approval requirement does not change.</summary>
     [Theory]
     [InlineData("[service, web, status]", "become: root", null)]
     [InlineData("[sudo, service, web, status]", "", null)]

@@ -9,7 +9,7 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
-/// <summary>Who signed a commit has read what its previews run. Nobody else's demand falls with that.</summary>
+/// <summary>A preview from a signed commit is treated as reviewed by the signer. Other approval requirements still apply.</summary>
 public sealed class ReviewedPreviewTests
 {
     private const string Playbook = "connector: ansible, folder: playbooks, hosts: web-1, command: [site.yml], preview: {command: [site.yml, --check]}";
@@ -46,7 +46,7 @@ public sealed class ReviewedPreviewTests
         plan.Gates.Single(g => g.StepNumbers.Contains(1)).Automatic.ShouldBeFalse();
     }
 
-    /// <summary>What destroys something asks two people, in whichever step it stands.</summary>
+    /// <summary>A destructive command requires two approvers, even in a preview.</summary>
     [Fact]
     public void TwoApprovals_StayTwo() =>
         Plan(Signed, step: "hosts: web-1, command: [ls], preview: {command: [shutdown, -r, now]}, become: root").Steps[0].Quorum.ShouldStartWith("2 of");

@@ -8,7 +8,7 @@ using FsCheck.Fluent;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>Hazards C01 and C02: what is approved is exactly what runs.</summary>
+/// <summary>Covers invariants C01 and C02: the step that runs is exactly the step that was approved.</summary>
 public sealed class StepDigestTests
 {
     private static readonly SessionPlan Plan = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.ProdStandard));
@@ -64,7 +64,7 @@ public sealed class StepDigestTests
         StepDigest.ComputeForStep(same, Origin).ShouldBe(Step.Digest);
     }
 
-    /// <summary>No two different vectors share an encoding, however their elements are cut.</summary>
+    /// <summary>Two different argument vectors never have the same encoding, regardless of where the arguments are split.</summary>
     [Fact]
     public void Argv_Encoded_IsInjective()
     {

@@ -5,10 +5,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>Names of steps are shown with the inputs in place, from the plan on.</summary>
+/// <summary>Tests that input values are substituted into step names when the plan is compiled.</summary>
 public sealed class StepNameTests
 {
-    /// <summary>A plan as the releases stored it that left names as they were written.</summary>
+    /// <summary>A plan stored by an earlier release, which did not substitute inputs into step names.</summary>
     private const string Stored = """
         {
          "digest": "178a5ba381da1133b45dd6ce230e6331564ced194ad9f3c4ce2ef0baed859744",

@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Plans;
 
-/// <summary>Several steps for one host, then for the next one.</summary>
+/// <summary>Tests rolling updates, which run a group of steps on one wave of hosts before starting the next wave.</summary>
 public sealed class WaveTests
 {
     private const string Yaml = """
@@ -129,7 +129,7 @@ public sealed class WaveTests
         plan.Steps[7].Rollout.ShouldBe(new Rollout(2, 2, 0));
     }
 
-    /// <summary>Written as people write it: one after the other, with steps that name their host. It is read once.</summary>
+    /// <summary>Uses a typical rolling update, with steps that refer to the current host. Approvers see each repeated step only once.</summary>
     [Theory]
     [InlineData("1", 3001, 1)]
     [InlineData("20", 2051, 20)]
@@ -152,7 +152,7 @@ public sealed class WaveTests
             .ShouldBeLessThan(100_000);
     }
 
-    /// <summary>Whoever approves reads the limit of the group, not the one of the few hosts that a step of the plan has.</summary>
+    /// <summary>Approvers must see the group's failure limit, not the limit of the few hosts in one planned step.</summary>
     [Theory]
     [InlineData("1, stop_after: 3", 3, 1, 3, 0)]
     [InlineData("1, stop_after: 50%", 5, 1, 2, 0)]
@@ -171,7 +171,7 @@ public sealed class WaveTests
         RepeatedStepMerger.MergeRepeatedSteps([steps[4]]).Single().Step.Rollout.ShouldBe(new Rollout(2, 3, 0));
     }
 
-    /// <summary>A step of a group that acts elsewhere has a limit of its own there.</summary>
+    /// <summary>A step in a group that runs on other hosts has a separate failure limit for those hosts.</summary>
     [Fact]
     public void StepOnOtherHosts_ShownToPeople_KeepsItsOwnLimit()
     {
@@ -201,7 +201,7 @@ public sealed class WaveTests
             .Select(s => (s.Step.Name, s.Step.Omitted is null)).ShouldBe([("One", true), ("One (web-2)", false)]);
     }
 
-    /// <summary>One after the other they are as many as at once.</summary>
+    /// <summary>Hosts count toward the blast radius whether they are changed sequentially or in parallel.</summary>
     [Fact]
     public void GroupOfManyHosts_HasTheRadiusOfAllOfThem()
     {
@@ -256,7 +256,7 @@ public sealed class WaveTests
 
     private static CompileRequest Request(Runbook runbook, EnvironmentProfile profile, int hosts = 3) => new()
     {
-        // What a host reads from its database.
+        // Round-trip through the stored format, which is what the server reads from its database.
         Runbook = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(runbook)).Runbook!,
         Version = 1,
         RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),

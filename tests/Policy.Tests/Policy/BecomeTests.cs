@@ -6,10 +6,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Commands of other accounts on hosts, beside the rows of <c>cases.yaml</c>.</summary>
+/// <summary>Tests policy for commands that run as another user on a host. Supplements the cases in <c>cases.yaml</c>.</summary>
 public sealed class BecomeTests
 {
-    // What policy files had before they could say anything of accounts.
+    // A policy file from before the format supported `accounts`.
     private const string Earlier = """
         version: 1
         trusted_folders: [/usr/bin]

@@ -76,7 +76,7 @@ public sealed class ConditionCostTests
         refusal.Detail.ShouldContain("step 1 cannot be evaluated: it exceeds the cost limit of 5,000,000 operations");
     }
 
-    /// <summary>The unmodified library is the oracle for the rewritten loops.</summary>
+    /// <summary>The unmodified CEL library is the test oracle for the rewritten loops.</summary>
     [Theory]
     [InlineData("xs.exists(x, x > 2) && !xs.all(x, x > 2)")]
     [InlineData("xs.exists_one(x, x == -1 || x - 1 == 2)")]

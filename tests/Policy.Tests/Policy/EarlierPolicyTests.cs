@@ -3,7 +3,7 @@ using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>An unchanged policy file of an earlier release gives the verdicts that the release's own table of cases expects.</summary>
+/// <summary>An unchanged policy file from an earlier release must still give the verdicts that the test cases of that release expect.</summary>
 public sealed class EarlierPolicyTests
 {
     [Theory]
@@ -18,7 +18,8 @@ public sealed class EarlierPolicyTests
             .Select(column => row.Evaluate(column.First, data).DescribeMismatch(row, column.Second) is { } text ? $"line {row.Line}: {text}" : null));
 
         rows.Length.ShouldBeGreaterThan(400);
-        // The one intended difference: since bbfbe69c, policy denies network access under prod-critical, whose sandbox never had any.
+        // One difference is intended: since bbfbe69c, policy denies network access under prod-critical, whose sandbox never had network
+        // access.
         mismatches.OfType<string>().Where(text => !text.Contains("does not allow network access for steps on the worker", StringComparison.Ordinal)).ShouldBeEmpty();
 
         string Read(string name) => File.ReadAllText(Repository.File("tests", "Stored", "policies", release, name));

@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>An emergency rule grants only what its condition covers.</summary>
+/// <summary>Tests that an emergency rule applies only to the steps that meet its condition.</summary>
 public sealed class EmergencyScopeTests
 {
     private const string OwnHosts = "hosts.all(h, h.team == 'payments')";

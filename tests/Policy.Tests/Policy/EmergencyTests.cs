@@ -8,7 +8,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Who may make a change alone, and which.</summary>
+/// <summary>Tests who may make an emergency change without a second approver, and which changes qualify.</summary>
 public sealed class EmergencyTests
 {
     private const string Payments = """
@@ -33,7 +33,7 @@ public sealed class EmergencyTests
     public void WithoutEmergenciesInTheFile_NobodyChangesAnythingAlone() =>
         Judge("", "payments", SessionSource.Person, "INC-1", true).Refused!.Code.ShouldBe("emergency_refused");
 
-    /// <summary>For an approval what is unknown counts against the change; for a permission too.</summary>
+    /// <summary>A condition that cannot be evaluated fails closed, for emergency permissions as well as approval requirements.</summary>
     [Fact]
     public void ConditionThatCannotBeDecided_IsNoPermission() =>
         Judge(Payments.Replace("ticket.startsWith('INC')", "runbook.owner == 'x' || int(ticket) > 0", StringComparison.Ordinal),

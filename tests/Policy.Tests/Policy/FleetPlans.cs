@@ -11,12 +11,12 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Plans runbooks in dev on an inventory of two teams, for a requester who is on call for payments.</summary>
+/// <summary>Compiles plans in dev against an inventory with hosts of two teams. The requester is on call for payments.</summary>
 internal static class FleetPlans
 {
     public static readonly DateTimeOffset Now = new(2026, 12, 18, 12, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Returns a policy file whose first added line is line 6.</summary>
+    /// <summary>Returns the text of a policy file in which <paramref name="sections"/> starts on line 6.</summary>
     public static string CreatePolicyText(string sections) =>
         $"version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n{sections}";
 

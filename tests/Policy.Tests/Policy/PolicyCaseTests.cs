@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Every row of <c>policies/cases.yaml</c>, which evaluators other than the built-in one share.</summary>
+/// <summary>Runs every row of <c>policies/cases.yaml</c>, the table that the built-in evaluator shares with other policy evaluators.</summary>
 public sealed class PolicyCaseTests
 {
     private static readonly PolicyCase[] Rows = Read(File.ReadAllText(Repository.File("policies", "cases.yaml")));

@@ -175,7 +175,7 @@ public sealed class PolicyDataTests : IDisposable
 
     public void Dispose() => System.IO.Directory.Delete(_folder, recursive: true);
 
-    /// <summary>Writes with another time stamp than before, whatever the file system's resolution.</summary>
+    /// <summary>Writes the policy file with a new modification time, regardless of the file system's timestamp resolution.</summary>
     private void Write(string text)
     {
         var before = File.Exists(Data) ? File.GetLastWriteTimeUtc(Data) : DateTime.UnixEpoch.AddYears(50);

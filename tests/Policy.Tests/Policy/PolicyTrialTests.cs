@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Runs of one plan are judged together only as far as the tried requirements cannot tell them apart.</summary>
+/// <summary>Sessions with the same plan share one evaluation only if the trial's requirements cannot distinguish them.</summary>
 public sealed class PolicyTrialTests
 {
     private const string Data = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: [{programs: [systemctl, echo]}]\nrules: []\n";
@@ -30,7 +30,7 @@ public sealed class PolicyTrialTests
     public void RunsDifferInWhatAConditionReads_EachIsJudgedByItself(string condition)
     {
         var trial = new PolicyTrialComparer(Load(""), Load($"requirements: [{{id: one, when: \"{condition}\", zone: Europe/Berlin, deny: No}}]"));
-        // The same ones again: what was found of a run counts for those like it.
+        // The second round adds the same sessions again, so it reuses the cached results.
         for (var round = 0; round < 2; round++)
         {
             trial.AddSession(Run(1, "INC-1", "bob", null, Early, Person), Plan);

@@ -6,8 +6,9 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy;
 
 /// <summary>
-/// What the Rego policy reads is made from <c>data.yaml</c> and <c>cases.yaml</c> (CAVRA_WRITE_DOCS=1 writes it), so that both evaluators judge by
-/// the same data and are tested by the same table. There is no OPA on the build machine: <c>opa test policies/opa</c> is run by whoever has one.
+/// Checks that the Rego policy's data files match <c>data.yaml</c> and <c>cases.yaml</c>, so that both evaluators use the same data and
+/// test cases. Set <c>CAVRA_WRITE_DOCS=1</c> to regenerate the files. The build machine has no OPA, so run <c>opa test policies/opa</c> on
+/// a machine that does.
 /// </summary>
 public sealed class RegoDataTests
 {
@@ -104,7 +105,6 @@ public sealed class RegoDataTests
         );
     }
 
-    /// <summary>A document as JSON.</summary>
     internal static void Write(Utf8JsonWriter json, RawNode node)
     {
         switch (node)

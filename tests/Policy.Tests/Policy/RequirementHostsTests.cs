@@ -3,7 +3,7 @@ using Cavra.Actors.Policy.Plans;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Requirements see every host that a step can affect.</summary>
+/// <summary>Tests that requirements are evaluated against every host that a step can affect.</summary>
 public sealed class RequirementHostsTests
 {
     private const string OnPayments = "hosts.exists(h, h.team == 'payments')";

@@ -27,7 +27,7 @@ public sealed class RequirementTests
 
     private const string Restart = "[systemctl, restart, nginx]";
 
-    // 14:59 and 15:00 in Berlin, which is an hour ahead in winter.
+    // 14:59 and 15:00 in Berlin, which is one hour ahead of UTC in winter.
     private static readonly DateTimeOffset BeforeThree = new(2026, 12, 18, 13, 59, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset Three = new(2026, 12, 18, 14, 0, 0, TimeSpan.Zero);
 
@@ -91,7 +91,7 @@ public sealed class RequirementTests
     }
 
     [Theory]
-    // The clocks of Berlin go forward on 29 March and back on 25 October.
+    // In Berlin, daylight saving time starts on 29 March and ends on 25 October.
     [InlineData("2026-03-27T13:59:00Z", false)]
     [InlineData("2026-03-27T14:00:00Z", true)]
     [InlineData("2026-04-03T12:59:00Z", false)]
@@ -144,7 +144,7 @@ public sealed class RequirementTests
         problems.ShouldContain(p => p.Path == path && p.Message.Contains(message, StringComparison.Ordinal) && p.Line == 7);
     }
 
-    /// <summary>Whatever requirements are added, no step may start where it could not before, nor with fewer people.</summary>
+    /// <summary>Adding a requirement must never allow a step that was denied, or reduce the number of approvers.</summary>
     [Fact]
     public void RequirementAdded_NoDecisionBecomesLooser()
     {

@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>Scopes by environment, service and target.</summary>
+/// <summary>Tests policy rules that are scoped by environment, service or target.</summary>
 public sealed class ScopeTests
 {
     private const string Data = """

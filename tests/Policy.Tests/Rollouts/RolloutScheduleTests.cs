@@ -9,7 +9,7 @@ namespace Cavra.Actors.Rollouts;
 public sealed class RolloutScheduleTests
 {
     /// <summary>
-    /// Whatever the order of the results: no host twice, never too many at once, and none begins after the failures that stop the rollout.
+    /// For any order of results, no host starts twice, the concurrency limit holds, and no host starts after the failure limit is reached.
     /// </summary>
     [Fact]
     public void AnyOrderOfResults_Played_KeepsEveryLimit()

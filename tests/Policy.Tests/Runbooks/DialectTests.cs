@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Runbooks, inventories and imported files share their readers, but each kind of file has its own rules.</summary>
+/// <summary>Runbooks, inventories and imported files use the same readers, but each file type has different parsing rules.</summary>
 public sealed class DialectTests
 {
     [Theory]
@@ -53,7 +53,9 @@ public sealed class DialectTests
         ]);
     }
 
-    /// <summary>Describes the field <c>a</c>, or the error, for the runbook, inventory and import dialects in that order.</summary>
+    /// <summary>
+    /// Returns a description of the field <c>a</c>, or the parse error, for the runbook, inventory and import dialects, in that order.
+    /// </summary>
     private static string[] ReadWithAllDialects(string text, bool isJson)
     {
         var problems = new RunbookProblemCollector();

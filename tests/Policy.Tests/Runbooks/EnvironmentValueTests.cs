@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>One runbook for all environments: its values differ, its steps do not.</summary>
+/// <summary>Tests <c>values</c>, which let one runbook use the same steps with different values in each environment.</summary>
 public sealed class EnvironmentValueTests
 {
     private const string Yaml = """

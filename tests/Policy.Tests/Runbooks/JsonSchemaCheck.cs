@@ -2,7 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>The keywords of JSON Schema that our schema uses, judged by their own specification and not by our loader.</summary>
+/// <summary>
+/// Validates JSON against the JSON Schema keywords that the runbook schema uses. Follows the JSON Schema specification, independently of
+/// the runbook loader.
+/// </summary>
 internal static class JsonSchemaCheck
 {
     public static IEnumerable<string> Errors(JsonElement schema, JsonElement value, string path = "$")
@@ -65,7 +68,7 @@ internal static class JsonSchemaCheck
         }
     }
 
-    /// <summary>An option that only speaks of the names of properties.</summary>
+    /// <summary>Returns whether the value matches a <c>oneOf</c> option that constrains only property names.</summary>
     private static bool HasNames(JsonElement option, JsonElement value)
     {
         var names = option.GetProperty("propertyNames");

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>What <c>keep</c> may name, and what it means for plans.</summary>
+/// <summary>Tests which artifact names the <c>keep</c> field accepts and how they affect the plan.</summary>
 public sealed class KeptFileTests
 {
     [Theory]

@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Manual steps: what a runbook may write, and what comes of it.</summary>
+/// <summary>Tests how manual steps are validated and planned.</summary>
 public sealed class ManualStepTests
 {
     private const string Yaml = """
@@ -93,7 +93,7 @@ public sealed class ManualStepTests
         var step = plan.Steps[0];
         var asked = step.Rollback!.Question!;
         (asked.Text, asked.By, asked.TimeoutSeconds).ShouldBe(("Open `V7` by steps.close.turns turns.", "plant", 3600));
-        // Whoever could not do it says how it goes on.
+        // The person who could not complete the step decides how the session continues.
         step.OnFailure.ShouldBe(profile == EnvironmentProfile.DevFlex ? OnFailure.Fail : OnFailure.Pause);
         ApprovalStep.FromPlannedStep(step, default).Rollback!.Command.Argv.ShouldBe(["ask", "Open `V7` by steps.close.turns turns."]);
     }

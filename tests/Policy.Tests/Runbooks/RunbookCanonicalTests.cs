@@ -15,7 +15,10 @@ public sealed class RunbookCanonicalTests
         CanonicalRunbookSerializer.ComputeDigest(again.Runbook!).ShouldBe(CanonicalRunbookSerializer.ComputeDigest(runbook));
     }
 
-    /// <summary>The normal form names all environments, and a runbook that names none may fail without a rollback.</summary>
+    /// <summary>
+    /// The canonical form lists all environments, including prod. A runbook that lists none may still use <c>on_failure: fail</c>, so its
+    /// stored form must load.
+    /// </summary>
     [Fact]
     public void RunbookOfNoEnvironment_StoredAndReadAgain_IsStillGood()
     {

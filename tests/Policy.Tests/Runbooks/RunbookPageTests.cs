@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>docs/reference/runbook.md has every field that the loader takes.</summary>
+/// <summary>Checks that docs/reference/runbook.md lists every field that the loader accepts.</summary>
 public sealed class RunbookPageTests
 {
     [Fact]
@@ -54,7 +54,10 @@ public sealed class RunbookPageTests
             Row(page, $"{path}{field.Name}.", inner);
     }
 
-    /// <summary>Fields of a mapping, also where it is one of several choices or in a list; steps and inputs have tables of their own.</summary>
+    /// <summary>
+    /// Returns the fields of a mapping, including a mapping inside a list or union. Steps and inputs are excluded because they have
+    /// separate tables.
+    /// </summary>
     private static IEnumerable<FieldShape> Inner(ValueShape shape) => shape switch
     {
         _ when shape == RunbookSchemaDefinition.Step || shape == RunbookSchemaDefinition.Input => [],

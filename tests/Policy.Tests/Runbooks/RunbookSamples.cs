@@ -4,7 +4,7 @@ namespace Cavra.Actors.Runbooks;
 
 internal static class RunbookSamples
 {
-    /// <summary>The sample of the contract, section Runbooks, with its dots filled in.</summary>
+    /// <summary>The sample from the Runbooks section of the contract, with the elided parts filled in.</summary>
     public const string Contract = """
         runbook_id: rb-disk-pressure        # rb-...
         title: Free space on a full volume
@@ -35,7 +35,7 @@ internal static class RunbookSamples
           - {name: Look again, command: [df, -h, "{{inputs.path}}"]}
         """;
 
-    /// <summary>A small runbook whose step has the given extra lines.</summary>
+    /// <summary>Returns the YAML of a small runbook whose single step has the given extra lines.</summary>
     public static string WithStep(string lines, string command = "[echo, hello]", string head = "") => $"""
         runbook_id: rb-test
         title: Test

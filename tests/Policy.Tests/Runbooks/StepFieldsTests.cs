@@ -9,10 +9,10 @@ using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Every field of a step survives a restart: it is read, stored, and read again from what was stored.</summary>
+/// <summary>Tests that every step field survives a restart: the field is loaded, stored, and loaded again from the stored form.</summary>
 public sealed class StepFieldsTests
 {
-    /// <summary>For each field but plain texts a step that says something else than the default, with what the field needs beside it.</summary>
+    /// <summary>A non-default example for each field except plain text fields, together with any other fields that it requires.</summary>
     private static readonly Dictionary<string, string> Examples = new(StringComparer.Ordinal)
     {
         ["name"] = "name: Other",
@@ -152,7 +152,7 @@ public sealed class StepFieldsTests
 
     private static string Stored(RunbookStep step) => NormalFormWriter.Serialize(step, StepFieldDefinitions.WriteStep);
 
-    /// <summary>The properties in which it differs from a step that says nothing.</summary>
+    /// <summary>Returns the names of the properties in which the step differs from a step with default values.</summary>
     private static IEnumerable<string> Changed(RunbookStep step) =>
         from property in typeof(RunbookStep).GetProperties(BindingFlags.Instance | BindingFlags.Public)
         where JsonSerializer.Serialize(property.GetValue(step)) != JsonSerializer.Serialize(property.GetValue(Plain))

@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Editors lead from a step of the plan to its place in the text.</summary>
+/// <summary>Tests the source line of each step, which editors use to navigate from a planned step to its definition.</summary>
 public sealed class StepLinesTests
 {
     [Fact]
@@ -31,7 +31,7 @@ public sealed class StepLinesTests
         var loaded = RunbookLoader.Load(page, RunbookFormat.Markdown);
 
         loaded.Problems.ShouldBeEmpty();
-        // The value is asked for where its command stands.
+        // The step that prompts for a value has the same line as the command that uses the value.
         loaded.StepLines.ShouldBe([8, 8, 11, 15, 21]);
     }
 }

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Requires a decision for each step field: a preview step inherits it, sets its own value, or keeps the default.</summary>
+/// <summary>Requires every step field to be classified: a preview step either inherits the field, computes it or keeps the default.</summary>
 public sealed class StepPreviewTests
 {
     private static readonly string[] Inherited =

@@ -7,10 +7,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>What earlier releases stored keeps every byte and every digest: people approved those.</summary>
+/// <summary>Runbooks and plans stored by earlier releases must keep their exact bytes and digests, because approvals refer to them.</summary>
 public sealed partial class StoredFormTests
 {
-    /// <summary>Normal forms that release 6e0db432 wrote; never rewritten.</summary>
+    /// <summary>Returns the names of the canonical runbook files that release 6e0db432 wrote. Never regenerate these files.</summary>
     public static TheoryData<string> Forms() =>
         [.. Directory.GetFiles(Repository.File("tests", "Stored", "runbooks")).Select(f => Path.GetFileName(f)!)];
 
@@ -49,7 +49,7 @@ public sealed partial class StoredFormTests
         }
     }
 
-    /// <summary>A host of release 6e0db432 refuses a runbook with a field that it does not know.</summary>
+    /// <summary>A server on release 6e0db432 rejects a runbook that has an unknown field.</summary>
     [Fact]
     public void FieldThatAnEarlierReleaseDoesNotKnow_SaysSinceWhenItMayBeStored()
     {

@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Where a document is broken and what to write instead.</summary>
+/// <summary>Tests that YAML syntax errors report their location and how to fix them.</summary>
 public sealed class YamlProblemTests
 {
     private const string Head = "runbook_id: rb-a\ntitle: t\nenvironments: [dev]\nsteps:\n";

@@ -4,7 +4,7 @@ using static Cavra.Actors.Policy.Tests.Schedules.ScheduleTimesTests;
 
 namespace Cavra.Actors.Policy.Tests.Schedules;
 
-/// <summary>docs/guides/schedules.md, "Missed runs": what a schedule does when it looks at the clock, in time or after an outage.</summary>
+/// <summary>Tests how a schedule is evaluated on time and after an outage. See "Missed runs" in docs/guides/schedules.md.</summary>
 public class ScheduleLookTests
 {
     private static readonly TimeSpan InTime = ScheduleRules.OnTimeTolerance;

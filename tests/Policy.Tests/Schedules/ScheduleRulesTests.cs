@@ -5,7 +5,9 @@ using static Cavra.Actors.Policy.Tests.Schedules.ScheduleTimesTests;
 
 namespace Cavra.Actors.Policy.Tests.Schedules;
 
-/// <summary>docs/guides/schedules.md: a schedule that could never do what it says is refused with the field that is wrong.</summary>
+/// <summary>
+/// Tests that a schedule that could never run as written is rejected with the name of the invalid field. See docs/guides/schedules.md.
+/// </summary>
 public class ScheduleRulesTests
 {
     [Theory]

@@ -4,12 +4,15 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Policy.Tests.Schedules;
 
-/// <summary>docs/guides/schedules.md, "Run times": what the rule, the time zone, the quiet hours and the jitter make together.</summary>
+/// <summary>
+/// Tests how the cron expression or interval, time zone, quiet hours and jitter determine run times. See "Run times" in
+/// docs/guides/schedules.md.
+/// </summary>
 public class ScheduleTimesTests
 {
     private static readonly TenantId Tenant = new("demo");
 
-    // In 2026 the clocks of Berlin leap from 2:00 to 3:00 on 29 March, and show 2:00 to 3:00 twice on 25 October.
+    // In 2026, Berlin skips 02:00 to 03:00 on 29 March and repeats that hour on 25 October.
     [Theory]
     [InlineData("30 2 * * *", "2026-03-28T12:00Z", "2026-03-29T01:00Z 2026-03-30T00:30Z")]
     [InlineData("0 3 * * *", "2026-03-28T12:00Z", "2026-03-29T01:00Z 2026-03-30T01:00Z")]
@@ -23,7 +26,7 @@ public class ScheduleTimesTests
     public void CronInBerlin_AlsoOverChangesOfTheClocksAndShortMonths_HasTheseDates(string cron, string after, string dates) =>
         Dates(Rule(cron), after, dates.Split(' ').Length).ShouldBe(dates);
 
-    // January 2026 begins on a Thursday.
+    // January 2026 starts on a Thursday.
     [Theory]
     [InlineData("0 0 1,15 * 5", CronDays.Either, "01 02 09 15 16 23 30")]
     [InlineData("0 0 1,15 * 5", CronDays.Both, "")]

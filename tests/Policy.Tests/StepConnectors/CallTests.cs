@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.StepConnectors;
 
-/// <summary>Commands of the connectors <c>sql</c> and <c>http</c>.</summary>
+/// <summary>Tests the commands of the <c>sql</c>, <c>http</c> and <c>mcp</c> connectors.</summary>
 public sealed class CallTests
 {
     private const string Definition = "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -78,7 +78,7 @@ public sealed class CallTests
         McpToolDigest.IsWellFormed(one).ShouldBeTrue();
     }
 
-    /// <summary>An input is data in an address and in a body: it changes neither the path nor the members.</summary>
+    /// <summary>An input is escaped in both the URL and the body, so it cannot change the path or add JSON properties.</summary>
     [Fact]
     public void Http_Inputs_StayData()
     {
@@ -93,7 +93,9 @@ public sealed class CallTests
         filled.Argv[3].ShouldBe("""{"name": "a/../b?c=\",\"admin\":\"1"}""");
     }
 
-    /// <summary>Whatever a client, proxy or server does to an address, a value in it names one thing below the folder that was written.</summary>
+    /// <summary>
+    /// A value in a URL must identify one resource below the written path, however a client, proxy or server normalizes the URL.
+    /// </summary>
     [Theory]
     [InlineData("..")]
     [InlineData(".")]
@@ -144,7 +146,7 @@ public sealed class CallTests
             problems.ShouldHaveSingleItem().Detail.ShouldContain(problem);
     }
 
-    /// <summary>Nothing rewrites it on the way, so it is not taken.</summary>
+    /// <summary>Cavra does not normalize the URL before sending the request, so dot segments are rejected.</summary>
     [Theory]
     [InlineData("http", "[GET, \"https://api-1/v1/../v2\"]")]
     [InlineData("http", "[GET, \"https://api-1/v1/%2e%2E/v2\"]")]

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.StepConnectors;
 
-/// <summary>What the end of a client means for the work that it began on another machine.</summary>
+/// <summary>Tests how the exit of a client process determines the outcome of the work that it started on a remote machine.</summary>
 public sealed class ClientConnectorTests
 {
     [Theory]

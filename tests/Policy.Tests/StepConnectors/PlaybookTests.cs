@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.StepConnectors;
 
-/// <summary>What a step with a playbook may say, and what Ansible is given.</summary>
+/// <summary>Tests the validation of playbook steps and the files that are generated for Ansible.</summary>
 public sealed class PlaybookTests
 {
     private static readonly PlannedHost Web = new()
@@ -70,7 +70,7 @@ public sealed class PlaybookTests
         launch.Files.Single(f => f.Name == "ssh_config").Text.ShouldContain("Host web-1 192.0.2.1\n");
     }
 
-    /// <summary>In a group the step's own hosts change from round to round; what a template lists of all must not.</summary>
+    /// <summary>In a rolling update, the step's hosts change with each wave. The host list that a template sees must stay the same.</summary>
     [Fact]
     public void Inventory_HasOwnAndKnownHostsByName()
     {

@@ -8,13 +8,13 @@ using FsCheck.Fluent;
 
 namespace Cavra.Actors.StepConnectors;
 
-/// <summary>The script that hosts get, read by a real shell.</summary>
+/// <summary>Runs the script that is sent to hosts in a real shell.</summary>
 public sealed class RemoteScriptTests
 {
     private static readonly CommandOutputMarkers Marks = new("begin-1\n", "end-1 ");
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    /// <summary>Quotes, blanks, line feeds, backslashes, substitutions: each argument arrives as it was written.</summary>
+    /// <summary>Each argument must arrive unchanged, including quotes, spaces, newlines, backslashes and substitutions.</summary>
     [Fact]
     public void Arguments_WhateverTheyHold_ArriveAsTheyAre()
     {
@@ -75,7 +75,10 @@ public sealed class RemoteScriptTests
         script.IndexOf(ConnectorLaunch.SecretsMarker, StringComparison.Ordinal).ShouldBeInRange(0, script.IndexOf("begin-1", StringComparison.Ordinal));
     }
 
-    /// <summary>The file is made in a folder that only the host knows; the command finds it, whatever it is written in, and nothing stays.</summary>
+    /// <summary>
+    /// The file is created in a temporary folder that the host chooses. The command must find it with any interpreter, and the file must be
+    /// deleted afterward.
+    /// </summary>
     [Theory]
     [InlineData("cat '/run/cavra/files/conf/a.conf'; echo; echo /run/cavra/files/conf/a.conf")]
     [InlineData("#!/bin/bash\ncat /run/cavra/files/conf/a.conf; echo; echo /run/cavra/files/conf/a.conf")]
@@ -95,7 +98,7 @@ public sealed class RemoteScriptTests
         File.Exists(lines[2]).ShouldBeFalse();
     }
 
-    /// <summary>The connection broke, or the step was stopped: what runs on the host ends with it.</summary>
+    /// <summary>When the connection drops or the step is stopped, the processes on the host must be terminated too.</summary>
     [Fact]
     public void InputEnds_CommandAndWhatItStartedAreEnded()
     {
@@ -111,7 +114,7 @@ public sealed class RemoteScriptTests
         SpinWait.SpinUntil(() => !IsAlive(child), Limit).ShouldBeTrue();
     }
 
-    // A child whose parent is gone may stay as a zombie where nobody reaps.
+    // An orphaned child can remain a zombie if no process reaps it.
     private static bool IsAlive(int pid) =>
         File.Exists($"/proc/{pid}/stat") && !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z ", StringComparison.Ordinal);
 
@@ -135,7 +138,7 @@ public sealed class RemoteScriptTests
         );
     }
 
-    // In a process group of its own, as sshd gives one to every command: the script ends its whole group.
+    // Start the shell in a new process group, as sshd does for every command, because the script kills its whole group.
     private static Process Start() => Process.Start(new ProcessStartInfo("setsid", ["--wait", "/bin/sh"])
     {
         UseShellExecute = false,

@@ -129,7 +129,7 @@ public sealed class SshConnectorTests
     {
         Failure(new ConnectorExitResult(null, CommandStarted: false, CommandExitCode: null, "") { WasSent = true })!.Outcome.ShouldBe(
             StepOutcome.Unknown);
-        // The account's shell ended by itself, without reading the command.
+        // The user's login shell exited without reading the command.
         var refused = new ConnectorExitResult(1, CommandStarted: false, CommandExitCode: null, "This account is not available.") { WasSent = true };
         Failure(refused)!.Outcome.ShouldBe(StepOutcome.NotRun);
     }

@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.StepData;
 
-/// <summary>The same comparison a minute later is the same; another one is not.</summary>
+/// <summary>Tests that the digest of a diff ignores volatile parts, such as timestamps, but reflects real differences.</summary>
 public sealed class ComparisonHeadingsTests
 {
     private static readonly StepOutputRule Rule = new("effect", null, null, null) { Ignore = [] };

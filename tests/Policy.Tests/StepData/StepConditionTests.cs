@@ -39,7 +39,7 @@ public sealed class StepConditionTests
     public void Names_OfACondition_AreChangedWhereTheyAreNames(string text, string renamed) =>
         StepCondition.RenameReferences(text, name => "a_" + name, (id, output) => ("b_" + id, output)).ShouldBe(renamed);
 
-    /// <summary>With a dot in front the language means the same name.</summary>
+    /// <summary>In CEL, a name with a leading dot refers to the same variable.</summary>
     [Theory]
     [InlineData(".inputs.mode == 'full'", "inputs.mode")]
     [InlineData("true && .steps.find.count == '12'", "steps.find.count")]
@@ -50,7 +50,7 @@ public sealed class StepConditionTests
         StepCondition.RenameReferences(text, input => "a_" + input, (id, output) => ("a_" + id, output)).ShouldContain("a_");
     }
 
-    /// <summary>What is false whatever steps find is known before they run.</summary>
+    /// <summary>A condition that is false for any step outputs can be evaluated before the steps run.</summary>
     [Theory]
     [InlineData("(inputs.force == false) && (steps.find.count == '12')", false)]
     [InlineData("steps.find.count == '12' && inputs.mode == 'quick'", false)]
@@ -91,7 +91,7 @@ public sealed class StepConditionTests
         problem.ShouldNotBeNullOrEmpty();
     }
 
-    /// <summary>With backtracking this expression would take longer than the universe has.</summary>
+    /// <summary>A backtracking regex engine would take exponential time on this pattern.</summary>
     [Fact]
     public void Pattern_OverWhatAStepPrinted_TakesLinearTime() =>
         StepCondition.Parse("steps.find.text.matches('^(a+)+$')", out _, out _)!.Evaluate(Inputs, Steps, out _).ShouldBe(false);

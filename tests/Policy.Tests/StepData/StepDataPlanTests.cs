@@ -19,7 +19,7 @@ public sealed class StepDataPlanTests
           confidence_score: 0.99
         """;
 
-    /// <summary>What the step found is data in the command, as an input would be.</summary>
+    /// <summary>A step output is treated as data in a command, like an input.</summary>
     [Fact]
     public void Command_Filled_KeepsTheValueOneArgument()
     {
@@ -46,7 +46,7 @@ public sealed class StepDataPlanTests
         StepDigest.ComputeForStep(filled with { Name = "other" }, StepOrigin.FromPlan(plan)).ShouldBe(filled.Digest);
     }
 
-    /// <summary>The step itself is known before the start: people agree to it like to any other.</summary>
+    /// <summary>The step's command is known before the session starts, so it is approved like any other step.</summary>
     [Fact]
     public void RollbackWithWhatItsOwnStepFinds_WaitsForNothing()
     {
@@ -116,12 +116,12 @@ public sealed class StepDataPlanTests
         string.Join('\n', problems.Select(p => p.Message)).ShouldContain(says);
     }
 
-    /// <summary>Only digits can come out of <c>pid</c>, so it may stand where code is read.</summary>
+    /// <summary>The <c>pid</c> output can contain only digits, so it is allowed in code.</summary>
     [Fact]
     public void Output_WithAHarmlessPattern_MayStandInCode() =>
         RunbookLoader.Load(Text("- {name: S, command: [sh, -c, 'kill {{steps.find.pid}}']}")).Problems.ShouldBeEmpty();
 
-    /// <summary>A step that will not run shows its command all the same, with names in place of what is not known.</summary>
+    /// <summary>An omitted step still shows its command, with reference names in place of unknown values.</summary>
     [Fact]
     public void OmittedStep_WithFoundValues_IsShown() =>
         Plan("- {name: Quick, when: inputs.mode == 'quick', command: [echo, '{{steps.find.text}}', '{{inputs.mode}}']}")

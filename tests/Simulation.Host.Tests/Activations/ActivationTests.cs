@@ -3,7 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation.Silos.Tests.Activations;
 
-/// <summary>Orleans: an activation begins with the first call, a failed one is thrown away, an ending one gives what waits to the next.</summary>
+/// <summary>
+/// Tests Orleans activation semantics: the first call creates the activation, a failed activation is discarded, and a deactivating one
+/// forwards its queued calls to the next.
+/// </summary>
 public sealed class ActivationTests
 {
     [Fact]

@@ -70,7 +70,7 @@ internal interface IFailingGrain : IGrainWithStringKey
     Task LeaveAndWait(string gate);
 }
 
-/// <summary>Fails to activate as often as it is told.</summary>
+/// <summary>A grain whose activation fails a configured number of times.</summary>
 internal sealed class FailingGrain(Probe probe, Failures failures) : Grain, IFailingGrain
 {
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
@@ -97,7 +97,7 @@ internal interface IHangingGrain : IGrainWithStringKey
     Task Ask();
 }
 
-/// <summary>Its time to activate is over before it waits for the first time, and it never ends.</summary>
+/// <summary>A grain whose activation never completes. It advances the clock to the activation timeout before it first yields.</summary>
 internal sealed class HangingGrain(TimeProvider clock) : Grain, IHangingGrain
 {
     public static readonly TimeSpan Time = TimeSpan.FromSeconds(5);
@@ -123,7 +123,7 @@ internal interface IReflexGrain : IGrainWithStringKey
     Task Call();
 }
 
-/// <summary>Ends itself at every start.</summary>
+/// <summary>A grain that deactivates itself on every activation.</summary>
 internal sealed class ReflexGrain : Grain, IReflexGrain
 {
     public override Task OnActivateAsync(CancellationToken cancellationToken)

@@ -32,7 +32,7 @@ internal sealed class CounterGrain : Grain, ICounterGrain
     }
 }
 
-/// <summary>Orleans: one activation per key; results and exceptions cross as the method gave them.</summary>
+/// <summary>Tests Orleans call semantics: each key has one activation, and results and exceptions reach the caller unchanged.</summary>
 public sealed class CallTests
 {
     [Fact]

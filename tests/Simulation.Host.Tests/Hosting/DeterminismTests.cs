@@ -10,7 +10,7 @@ internal interface IRaceGrain : IGrainWithStringKey
     Task Hear(string from, int round);
 }
 
-/// <summary>Does everything that could go its own way: calls, yields, timers, delays on the host's clock, tasks.</summary>
+/// <summary>A grain that uses every source of nondeterminism: calls, yields, timers, delays on the silo's clock and tasks.</summary>
 [Reentrant]
 internal sealed class RaceGrain(Probe probe, TimeProvider time) : Grain, IRaceGrain
 {
@@ -40,7 +40,7 @@ internal sealed class RaceGrain(Probe probe, TimeProvider time) : Grain, IRaceGr
     }
 }
 
-/// <summary>The whole host on one thread: the seed and nothing else decides the order.</summary>
+/// <summary>Runs the whole silo on one thread and checks that only the seed determines the order of turns.</summary>
 public sealed class DeterminismTests
 {
     [Fact]

@@ -18,7 +18,10 @@ internal sealed class FarewellGrain(Probe probe) : Grain, IFarewellGrain
     }
 }
 
-/// <summary>Stopping: no new call from outside, everything begun or queued ends, then every activation is told; a crash tells nobody.</summary>
+/// <summary>
+/// On a graceful stop, the silo rejects new external calls, finishes running and queued calls, and then deactivates every grain. A crash
+/// deactivates no grains.
+/// </summary>
 public sealed class StopTests
 {
     [Fact]

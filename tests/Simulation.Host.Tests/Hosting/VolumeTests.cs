@@ -33,7 +33,9 @@ internal sealed class TallyGrain(Probe probe) : Grain, ITallyGrain
         : GrainFactory.GetGrain<ITallyGrain>($"{((sender * 31) + number) % 1_000}/{hops}").Forward(sender, number, hops - 1);
 }
 
-/// <summary>Many calls over many grains: none lost, none doubled, each sender's in order.</summary>
+/// <summary>
+/// Sends many calls to many grains and checks that no call is lost or duplicated, and that each sender's calls stay in order.
+/// </summary>
 public sealed class VolumeTests
 {
     [Fact]

@@ -44,7 +44,9 @@ internal sealed class ListenerGrain(Probe probe) : Grain, IListenerGrain, IChatO
     }
 }
 
-/// <summary>Orleans: observers are called by message, one call at a time, and held weakly: their owner keeps them alive.</summary>
+/// <summary>
+/// Tests Orleans observer semantics: observers receive one call at a time and are weakly referenced, so their owner must keep them alive.
+/// </summary>
 public sealed class ObserverTests
 {
     private sealed class Listener(Probe probe, string? gate = null) : IChatObserver

@@ -29,7 +29,9 @@ internal sealed class AlarmGrain(Probe probe, TimeProvider time) : Grain, IAlarm
     }
 }
 
-/// <summary>Orleans: reminders outlive activations and hosts; a tick missed while nothing ran comes once, at the start.</summary>
+/// <summary>
+/// Tests Orleans reminder semantics: reminders outlive activations and silos, and ticks missed during downtime fire once at startup.
+/// </summary>
 public sealed class ReminderTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
@@ -146,7 +148,7 @@ public sealed class ReminderTests
         await Should.ThrowAsync<ArgumentException>(() => host.Grain<IAlarmGrain>("a").Set(Minute, TimeSpan.FromSeconds(59)));
     }
 
-    /// <summary>Waits until the service has done everything that the clock has brought about.</summary>
+    /// <summary>Waits until the activations and the reminder service have finished the work that advancing the clock triggered.</summary>
     private static async Task Settled(GrainHostFixture host)
     {
         foreach (var activation in host.Host.Directory.All())

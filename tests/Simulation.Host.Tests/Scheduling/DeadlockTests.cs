@@ -30,7 +30,10 @@ internal sealed class RingGrain(Probe probe) : Grain, IRingGrain
     }
 }
 
-/// <summary>Orleans lets a call cycle run into its timeout; this host fails it at once, as a kind of timeout, and names the chain.</summary>
+/// <summary>
+/// In Orleans, a call cycle eventually times out. The virtual silo fails it immediately, with a timeout exception that lists the call
+/// chain.
+/// </summary>
 public sealed class DeadlockTests
 {
     [Fact]

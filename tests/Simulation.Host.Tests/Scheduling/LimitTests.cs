@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Silos.Tests.Scheduling;
 
-/// <summary>Every queue has a bound and every wait an end: the mailbox refuses, the caller times out.</summary>
+/// <summary>Tests that every queue and wait is bounded: a full mailbox rejects calls, and callers time out.</summary>
 public sealed class LimitTests
 {
     private static ITurnGrain Grain(GrainHostFixture host) => host.Host.GetGrain<ITurnGrain>("a", typeof(TurnGrain).FullName);
@@ -90,7 +90,7 @@ public sealed class LimitTests
         await using var host = await GrainHostFixture.StartAsync(o => o.ReminderPollInterval = TimeSpan.FromDays(1));
         await Grain(host).Mark("1");
         host.Time.Advance(TimeSpan.FromSeconds(31));
-        // What is left: idle collection once a minute.
+        // The only remaining timer is idle collection, which runs once a minute.
         (host.Time.NextDue - host.Time.GetUtcNow()).ShouldBe(TimeSpan.FromSeconds(29));
     }
 }

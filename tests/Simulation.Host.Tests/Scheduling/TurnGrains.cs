@@ -26,7 +26,9 @@ internal interface ITurnGrain : IGrainWithStringKey
     Task<int> Value();
 }
 
-/// <summary>Waits and marks; fails the test when two of its turns run side by side.</summary>
+/// <summary>
+/// A grain that waits at barriers and records marks. If two of its turns run concurrently, it records a mark that fails the test.
+/// </summary>
 internal abstract class TurnGrainBase(Probe probe) : Grain, ITurnGrain
 {
     private int _inside;

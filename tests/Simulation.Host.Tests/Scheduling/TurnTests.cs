@@ -1,6 +1,9 @@
 namespace Cavra.Actors.Simulation.Silos.Tests.Scheduling;
 
-/// <summary>Orleans: turns of an activation never run side by side; a call runs to its end before the next begins, unless marked.</summary>
+/// <summary>
+/// Tests Orleans turn semantics: the turns of an activation never run concurrently, and a call completes before the next one starts unless
+/// an attribute allows interleaving.
+/// </summary>
 public sealed class TurnTests
 {
     private static ITurnGrain Plain(GrainHostFixture host) => host.Host.GetGrain<ITurnGrain>("a", typeof(TurnGrain).FullName);

@@ -78,7 +78,10 @@ internal sealed class TimerGrain(Probe probe) : Grain, ITimerGrain
     }
 }
 
-/// <summary>Orleans: a tick is a turn of its activation, waits for its calls unless told to interleave, and its period runs from its end.</summary>
+/// <summary>
+/// Tests Orleans timer semantics: a tick is a turn of its activation and waits for running calls unless it interleaves. The period starts
+/// when the previous tick ends.
+/// </summary>
 public sealed class TimerTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

@@ -17,7 +17,9 @@ internal sealed partial class Activation
             await Within(Host.Options.Collection.ActivationTimeout, Instance.OnActivateAsync);
     }
 
-    /// <summary>One deadline, which begins before the grain does, for the grain's token and for whoever waits.</summary>
+    /// <summary>
+    /// Runs the action with a timeout. One deadline, which starts before the grain code does, cancels both the grain's token and the wait.
+    /// </summary>
     private async Task Within(TimeSpan limit, Func<CancellationToken, Task> run)
     {
         using var expired = new CancellationTokenSource(limit, Host.Time);
@@ -72,7 +74,10 @@ internal sealed partial class Activation
             (Instance as IDisposable)?.Dispose();
     }
 
-    /// <summary>The end: what still waits goes, in order, to a successor that stands in the directory before anyone can look for it.</summary>
+    /// <summary>
+    /// Completes the deactivation and forwards the queued calls, in order, to a new activation. The successor replaces this activation in
+    /// the directory atomically, so no caller finds the entry missing.
+    /// </summary>
     private void Ended(Task outcome)
     {
         if (!outcome.IsCompletedSuccessfully)
@@ -132,12 +137,12 @@ internal sealed partial class Activation
         }
     }
 
-    /// <summary>The turn that begins or ends the activation.</summary>
+    /// <summary>The request that activates or deactivates the grain.</summary>
     private sealed class Lifecycle(Activation activation, bool begins) : Request
     {
         internal override string Describe() => begins ? $"the activation of {activation.Name}" : $"the deactivation of {activation.Name}";
 
-        // Only a crash ends it early, and then nothing of it may go on.
+        // Only a crash fails this request early, and none of its code may run after a crash.
         internal override void Fail(Exception error)
         {
         }

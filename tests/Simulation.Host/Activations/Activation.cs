@@ -9,10 +9,10 @@ internal enum ActivationLife : byte
     Ended,
 }
 
-/// <summary>One grain in memory: its object, its mailbox, its life from the first call to its end.</summary>
+/// <summary>An in-memory instance of a grain, with its mailbox and its lifecycle from the first call to deactivation.</summary>
 internal sealed partial class Activation : TurnQueue, IGrainContext
 {
-    // A call sent on from one ending activation to the next more often than this fails: the grain ends itself at every start.
+    // A call that is forwarded to a new activation more often than this fails, because the grain deactivates itself on every activation.
     private const int MostForwards = 4;
 
     private readonly GrainId _id;
@@ -32,7 +32,7 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
         LastUse = host.Time.GetTimestamp();
     }
 
-    /// <summary>The activation whose code runs on this thread.</summary>
+    /// <summary>The activation whose code is running on the current thread.</summary>
     internal static Activation? Current => Request.Current?.Queue as Activation;
 
     internal GrainClass Class { get; }
@@ -73,7 +73,7 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
 
     public object? GetComponent(Type componentType) => null;
 
-    // Of Orleans' context, what no grain here uses.
+    // These members of the Orleans grain context are not supported because no grain uses them.
     public ActivationId ActivationId => throw new NotSupportedException();
 
     public GrainAddress Address => throw new NotSupportedException();
@@ -99,7 +99,8 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
     public void Deactivate(DeactivationReason deactivationReason, CancellationToken cancellationToken = default) =>
         Deactivate(deactivationReason, drainFirst: false);
 
-    /// <param name="drainFirst">True: what waits is run here first. False: it goes to a fresh activation.</param>
+    /// <summary>Requests deactivation.</summary>
+    /// <param name="drainFirst">True to run the queued calls on this activation first; false to forward them to a new activation.</param>
     internal void Deactivate(DeactivationReason reason, bool drainFirst)
     {
         lock (Gate)
@@ -113,7 +114,9 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
         Nudge();
     }
 
-    /// <summary>Ends the activation if it has been idle for its class's age; answers whether it does.</summary>
+    /// <summary>
+    /// Starts deactivation if the activation has been idle for the collection age of its class. Returns whether deactivation started.
+    /// </summary>
     internal bool TryCollect(long now)
     {
         lock (Gate)

@@ -2,7 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>An activation's services. A scope is made only when something that is not a singleton is asked for: most grains never need one.</summary>
+/// <summary>
+/// The service provider of an activation. A scope is created only when a non-singleton service is requested, because most grains never need
+/// one.
+/// </summary>
 internal sealed class ActivationServices(Activation activation) : IKeyedServiceProvider, IDisposable
 {
     private IServiceScope? _scope;

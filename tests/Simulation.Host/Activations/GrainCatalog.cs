@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>The grain classes of the assemblies given, by name and by interface.</summary>
+/// <summary>Indexes the registered grain classes by grain type and by interface.</summary>
 internal sealed class GrainCatalog
 {
     private readonly Dictionary<GrainType, GrainClass> _byName = [];

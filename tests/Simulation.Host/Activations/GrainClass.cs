@@ -5,8 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// What hosts know of one grain class: identity, rules, and how to make one. The same for all hosts of the process, because looking at it and
-/// compiling its constructor's invoker take longer than all else of a host's start.
+/// Describes a grain class: its identity, its scheduling rules and how to construct it. Instances are shared by all silos in the process,
+/// because reflection and compiling the constructor invoker would otherwise dominate silo startup.
 /// </summary>
 internal sealed class GrainClass
 {
@@ -38,7 +38,7 @@ internal sealed class GrainClass
 
     internal Type[] Interfaces { get; }
 
-    /// <summary>The interface that an untyped reference to the grain shows.</summary>
+    /// <summary>The interface that an untyped reference to the grain implements.</summary>
     internal Type PrimaryInterface { get; }
 
     internal bool IsReentrant { get; }
@@ -49,7 +49,7 @@ internal sealed class GrainClass
 
     internal static GrainClass Of(Type type) => Known.GetOrAdd(type, static type => new(type));
 
-    /// <summary>After how long without use an activation is collected; null: never.</summary>
+    /// <summary>Returns the idle time after which an activation is collected, or null if it is never collected.</summary>
     internal TimeSpan? CollectionAge(GrainCollectionOptions options)
     {
         if (_keptAlive)
@@ -58,7 +58,7 @@ internal sealed class GrainClass
         return age == Timeout.InfiniteTimeSpan ? null : age;
     }
 
-    /// <summary>The programming model's own interfaces, which name no grain.</summary>
+    /// <summary>Returns whether the type is one of the Orleans base interfaces, which do not identify a grain.</summary>
     internal static bool IsMarker(Type type) => type.Namespace?.StartsWith("Orleans", StringComparison.Ordinal) == true;
 
     internal IGrainBase Create(Activation activation)
@@ -79,7 +79,7 @@ internal sealed class GrainClass
 
     private delegate void ContextSetter(IGrainContext next, out IGrainContext? current);
 
-    // The one place where Orleans gives no public way: its base class finds its context here.
+    // The Orleans grain base class reads its context from this runtime context. Orleans has no public API to set it, so use reflection.
     private static readonly ContextSetter SetContext = typeof(IGrainContext)
         .Assembly.GetType("Orleans.Runtime.RuntimeContext", throwOnError: true)!
         .GetMethods(BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.Public)

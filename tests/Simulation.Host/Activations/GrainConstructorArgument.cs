@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>How a parameter of a grain's constructor is filled.</summary>
+/// <summary>Resolves the arguments of a grain's constructor.</summary>
 internal static class GrainConstructorArgument
 {
     internal static Func<Activation, object?> For(ParameterInfo parameter)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Where each grain lives.</summary>
+/// <summary>Maps grain IDs to their activations.</summary>
 internal sealed class GrainDirectory(VirtualSilo host)
 {
     private readonly ConcurrentDictionary<GrainId, Activation> _activations = new();
@@ -17,7 +17,7 @@ internal sealed class GrainDirectory(VirtualSilo host)
 
     internal void Replace(Activation activation, Activation successor) => _activations[activation.GrainId] = successor;
 
-    /// <summary>Every activation, in an order that depends on nothing but their names.</summary>
+    /// <summary>Returns all activations, sorted by name so that the order is deterministic.</summary>
     internal List<Activation> All()
     {
         var all = _activations.Values.ToList();
@@ -25,7 +25,7 @@ internal sealed class GrainDirectory(VirtualSilo host)
         return all;
     }
 
-    /// <summary>Starts the end of what has been idle for its age.</summary>
+    /// <summary>Starts deactivating the activations that have been idle for their collection age.</summary>
     internal void Collect(long now)
     {
         foreach (var activation in All())

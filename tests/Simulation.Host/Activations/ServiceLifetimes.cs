@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Knows which services are the same for everyone.</summary>
+/// <summary>Determines which registered services are singletons.</summary>
 internal sealed class ServiceLifetimes(IServiceCollection services)
 {
     private readonly ConcurrentDictionary<Type, bool> _singletons = new();

@@ -3,7 +3,7 @@ using Orleans.Serialization.Invocation;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>A call as Orleans' generated code describes it.</summary>
+/// <summary>A grain call, wrapping the invokable object that Orleans' generated code creates.</summary>
 internal abstract class GrainCall(VirtualSilo host, GrainId target, IInvokable invokable, InvokeMethodOptions options) : Request
 {
     private protected Response? Answer;

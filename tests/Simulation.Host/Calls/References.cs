@@ -11,10 +11,10 @@ using Orleans.Serialization.Serializers;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Orleans' own generated proxies, with this host behind them.</summary>
+/// <summary>Creates Orleans' generated grain proxies and routes their calls to the virtual silo.</summary>
 internal sealed class References(VirtualSilo host) : IGrainReferenceRuntime
 {
-    // The same for all hosts of the process: only Orleans' serializer, no silo.
+    // Shared by all silos in the process. Contains only the Orleans serializer, not a silo.
     private static readonly Lazy<ServiceProvider> Orleans = new(static () =>
     {
         var services = new ServiceCollection();
@@ -77,7 +77,9 @@ internal sealed class References(VirtualSilo host) : IGrainReferenceRuntime
     public object Cast(IAddressable grain, Type interfaceType) =>
         interfaceType.IsInstanceOfType(grain) && grain is GrainReference ? grain : Create(interfaceType, grain.GetGrainId());
 
-    /// <summary>References are immutable; Orleans' own copier for them is internal.</summary>
+    /// <summary>
+    /// Provides copiers that return grain references unchanged. References are immutable, and Orleans' copier for them is internal.
+    /// </summary>
     private sealed class ReferenceCopiers : ISpecializableCopier
     {
         public bool IsSupportedType(Type type) => typeof(IAddressable).IsAssignableFrom(type) && type.IsInterface;

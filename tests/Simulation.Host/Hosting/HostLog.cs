@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Everything that the host logs. Names of grains and methods only: arguments may hold secrets.</summary>
+/// <summary>The log messages of the virtual silo. They contain only grain and method names, because arguments may hold secrets.</summary>
 internal sealed partial class HostLog(ILogger<VirtualSilo> logger)
 {
     [LoggerMessage(1001, LogLevel.Error, "A turn of {Grain} failed in the host's own code")]

@@ -3,7 +3,7 @@ using Orleans.Timers;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>What Orleans' base class asks its runtime for.</summary>
+/// <summary>Implements the runtime services that the Orleans grain base class requires.</summary>
 internal sealed class SiloRuntime(VirtualSilo host) : IGrainRuntime, ITimerRegistry, IReminderRegistry
 {
     public string SiloIdentity => "simulated";

@@ -6,29 +6,28 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// Grains in this process on a real database of their own, with a clock that the test moves. A test project derives its host, which names the grains
-/// and what they need.
+/// Hosts grains in-process on a real, dedicated database, with a clock that the test advances. A test project derives from this class to
+/// register its grains and their services.
 /// </summary>
 public abstract class StoredSilo(TestStorage storage, ManualTimeProvider time) : IAsyncDisposable
 {
     private ServiceProvider? _services;
 
-    /// <summary>The clock.</summary>
     public ManualTimeProvider Time => time;
 
-    /// <summary>The reminders, which outlive the process.</summary>
+    /// <summary>The reminder store, which survives restarts.</summary>
     public MemoryReminders Reminders { get; } = new();
 
-    /// <summary>The grains' persistent state, which outlives the process.</summary>
+    /// <summary>The persistent grain state, which survives restarts.</summary>
     public MemoryGrainStorage GrainStorage { get; } = new();
 
-    /// <summary>The silo that runs now.</summary>
+    /// <summary>The current silo.</summary>
     public VirtualSilo Grains => _services!.GetRequiredService<VirtualSilo>();
 
-    /// <summary>What the grains have stored.</summary>
+    /// <summary>The stores that the grains write to.</summary>
     protected PostgresStorage Stores => storage.Stores;
 
-    /// <summary>The process is killed and another one started after some time.</summary>
+    /// <summary>Crashes the silo, advances the clock by <paramref name="after"/> and starts a new silo.</summary>
     public async Task RestartAsync(TimeSpan after = default)
     {
         Grains.Crash();
@@ -45,7 +44,7 @@ public abstract class StoredSilo(TestStorage storage, ManualTimeProvider time) :
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Starts a host on a fresh database.</summary>
+    /// <summary>Starts a silo on a new database.</summary>
     protected static async Task<T> StartAsync<T>(Func<TestStorage, T> make)
         where T : StoredSilo
     {
@@ -54,10 +53,9 @@ public abstract class StoredSilo(TestStorage storage, ManualTimeProvider time) :
         return host;
     }
 
-    /// <summary>Adds what the grains take from the container, but for the clock, the reminders and the log.</summary>
+    /// <summary>Registers the services that the grains need, other than the clock, the reminder store and logging.</summary>
     protected abstract void AddServices(IServiceCollection services);
 
-    /// <summary>Names the grains.</summary>
     protected abstract void AddGrains(VirtualSiloOptions options);
 
     private async Task BeginAsync()
@@ -69,7 +67,7 @@ public abstract class StoredSilo(TestStorage storage, ManualTimeProvider time) :
         services.AddVirtualSilo(options =>
         {
             AddGrains(options);
-            // The database answers in real time, while the test's clock runs ahead.
+            // Use long timeouts, because the database responds in real time while the test clock runs ahead.
             options.CallTimeout = options.Collection.ActivationTimeout = TimeSpan.FromDays(1);
         });
         _services = services.BuildServiceProvider();

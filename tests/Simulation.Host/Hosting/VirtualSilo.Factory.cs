@@ -20,7 +20,7 @@ public sealed partial class VirtualSilo
     public void DeleteObjectReference<TGrainObserverInterface>(IGrainObserver obj)
         where TGrainObserverInterface : IGrainObserver => Observers.Remove(obj);
 
-    // Of Orleans' factory, what no grain here uses.
+    // These members of the Orleans grain factory are not supported because no grain uses them.
     public TGrainInterface GetGrain<TGrainInterface>(Guid primaryKey, string keyExtension, string? grainClassNamePrefix = null)
         where TGrainInterface : IGrainWithGuidCompoundKey => throw new NotSupportedException();
 

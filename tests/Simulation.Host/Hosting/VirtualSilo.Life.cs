@@ -2,7 +2,10 @@ namespace Cavra.Actors.Simulation.Silos;
 
 public sealed partial class VirtualSilo
 {
-    /// <summary>Begins to take calls, collects idle activations and fires reminders that are due, also those missed while no host ran.</summary>
+    /// <summary>
+    /// Starts accepting calls, collecting idle activations and firing due reminders, including reminders that were missed while no silo was
+    /// running.
+    /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         if (_stage != HostStage.Created)
@@ -15,9 +18,10 @@ public sealed partial class VirtualSilo
     }
 
     /// <summary>
-    /// Refuses new calls from outside, lets running and queued ones end, then deactivates everything with
-    /// <see cref="DeactivationReasonCode.ShuttingDown"/>. What has not ended by <see cref="VirtualSiloOptions.ShutdownTimeout"/>, or when
-    /// <paramref name="cancellationToken"/> says so, is given up and its callers get <see cref="GrainHostUnavailableException"/>.
+    /// Rejects new external calls, waits for running and queued calls, and then deactivates every grain with
+    /// <see cref="DeactivationReasonCode.ShuttingDown"/>. Work that has not finished when <see cref="VirtualSiloOptions.ShutdownTimeout"/>
+    /// elapses or <paramref name="cancellationToken"/> is canceled is abandoned, and its callers get a
+    /// <see cref="GrainHostUnavailableException"/>.
     /// </summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
@@ -34,7 +38,7 @@ public sealed partial class VirtualSilo
         }
         catch (OperationCanceledException)
         {
-            // The rest is given up below.
+            // The remaining activations are abandoned below.
         }
 
         _stage = HostStage.Stopped;
@@ -44,8 +48,8 @@ public sealed partial class VirtualSilo
     }
 
     /// <summary>
-    /// Ends like a killed process, for tests: no deactivation, no further turn, nothing written; callers outside get
-    /// <see cref="GrainHostUnavailableException"/>. Turns that run on other threads end at their next await.
+    /// Simulates a killed process: no grain is deactivated, no further turn runs and nothing is written. External callers get a
+    /// <see cref="GrainHostUnavailableException"/>. Turns that are running on other threads stop at their next await.
     /// </summary>
     public void Crash()
     {
@@ -87,7 +91,7 @@ public sealed partial class VirtualSilo
         while (busy);
     }
 
-    // Deactivations may call other grains and so activate them again; they end in the next round.
+    // A deactivation may call other grains and reactivate them. The next iteration deactivates those grains.
     private async Task DeactivateAllAsync(CancellationToken deadline)
     {
         while (Directory.All() is { Count: > 0 } all)

@@ -15,7 +15,7 @@ internal enum HostStage
 }
 
 /// <summary>
-/// Hosts grains in this process. Registered by <see cref="VirtualSiloServices.AddVirtualSilo"/>; everything else sees it as
+/// Hosts grains in the current process. Register it with <see cref="VirtualSiloServices.AddVirtualSilo"/>. Other code uses it as
 /// <see cref="IGrainFactory"/> or <see cref="IClusterClient"/>.
 /// </summary>
 public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
@@ -25,7 +25,7 @@ public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
     private volatile HostStage _stage;
     private ITimer? _collector;
 
-    /// <summary>Made by the container.</summary>
+    /// <summary>Called by the dependency injection container.</summary>
     public VirtualSilo(IServiceProvider services, VirtualSiloOptions options)
     {
         options.Validate();
@@ -47,7 +47,7 @@ public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
     /// <inheritdoc />
     public IServiceProvider ServiceProvider { get; }
 
-    /// <summary>How many activations are in memory.</summary>
+    /// <summary>The number of activations in memory.</summary>
     public int ActivationCount => Directory.Count;
 
     internal VirtualSiloOptions Options { get; }
@@ -74,7 +74,10 @@ public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
 
     internal HostStage Stage => _stage;
 
-    /// <summary>Why a call cannot be taken now; null when it can. While the host drains, only calls that grains make go on.</summary>
+    /// <summary>
+    /// Returns the exception that rejects the call, or null if the silo accepts the call. While the silo drains, it accepts only calls from
+    /// grains.
+    /// </summary>
     internal Exception? Refusal(GrainCall call) => _stage switch
     {
         HostStage.Running => null,

@@ -2,44 +2,55 @@ using System.Reflection;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>The limits and the grains of a virtual silo.</summary>
+/// <summary>Configures the limits and grain classes of a virtual silo.</summary>
 public sealed class VirtualSiloOptions
 {
     private static readonly TimeSpan LongestCall = TimeSpan.FromDays(365);
     private readonly HashSet<Type> _types = [];
 
-    /// <summary>Calls that may wait for one activation; one more fails with <see cref="GrainOverloadedException"/>. 10,000; at least 1.</summary>
+    /// <summary>
+    /// The maximum number of calls queued for one activation. Further calls fail with <see cref="GrainOverloadedException"/>. Defaults to
+    /// 10,000 and must be at least 1.
+    /// </summary>
     public int MailboxLimit { get; set; } = 10_000;
 
-    /// <summary>How long a caller waits for an answer before it gets a <see cref="TimeoutException"/>. 30 s; more than zero, at most 365 days.</summary>
+    /// <summary>
+    /// How long a caller waits for a response before it gets a <see cref="TimeoutException"/>. Defaults to 30 seconds. Must be positive and
+    /// at most 365 days.
+    /// </summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Turns that one activation runs before it lets the others go first. 64; 1 to 10,000.</summary>
+    /// <summary>
+    /// The number of turns that an activation runs before it yields to other activations. Defaults to 64 and must be between 1 and 10,000.
+    /// </summary>
     public int TurnsPerQuantum { get; set; } = 64;
 
-    /// <summary>How long a stop waits for running and queued calls, and then for deactivations. 30 s.</summary>
+    /// <summary>How long a stop waits in total for running and queued calls and then for deactivations. Defaults to 30 seconds.</summary>
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>When idle activations end, and how long beginning and ending may take.</summary>
+    /// <summary>The settings for idle collection, and the activation and deactivation timeouts.</summary>
     public GrainCollectionOptions Collection { get; } = new();
 
-    /// <summary>The shortest period of a reminder; the first tick may come sooner. One minute, as in Orleans.</summary>
+    /// <summary>The minimum period of a reminder. The first tick may be due sooner. Defaults to one minute, as in Orleans.</summary>
     public TimeSpan MinimumReminderPeriod { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How often the reminder table is read for what comes due until the reading after next. One minute.</summary>
+    /// <summary>
+    /// How often the reminder store is polled. Each poll loads the reminders that are due within two intervals. Defaults to one minute.
+    /// </summary>
     public TimeSpan ReminderPollInterval { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Most reminders read at once; the rest follows when these have fired. 10,000.</summary>
+    /// <summary>
+    /// The maximum number of reminders loaded in one poll. The remaining reminders are loaded after these have fired. Defaults to 10,000.
+    /// </summary>
     public int ReminderBatch { get; set; } = 10_000;
 
-    /// <summary>Hosts every grain class of the assembly.</summary>
+    /// <summary>Registers every grain class in the assembly.</summary>
     public VirtualSiloOptions AddGrains(Assembly assembly)
     {
         _types.UnionWith(GrainCatalog.ClassesOf(assembly));
         return this;
     }
 
-    /// <summary>Hosts one grain class.</summary>
     public VirtualSiloOptions AddGrain<TGrain>() where TGrain : class, IGrainBase
     {
         _types.Add(typeof(TGrain));
@@ -48,7 +59,7 @@ public sealed class VirtualSiloOptions
 
     internal IEnumerable<Type> Types() => _types;
 
-    /// <summary>Fails at start-up when a limit is out of its range.</summary>
+    /// <summary>Throws at startup if a limit is out of range.</summary>
     internal void Validate()
     {
         Require(MailboxLimit >= 1, nameof(MailboxLimit), "at least 1");
@@ -67,21 +78,21 @@ public sealed class VirtualSiloOptions
     }
 }
 
-/// <summary>When idle activations end.</summary>
+/// <summary>Configures idle collection, and the activation and deactivation timeouts.</summary>
 public class GrainCollectionOptions
 {
-    /// <summary>How often idle activations are looked for. One minute.</summary>
+    /// <summary>How often the silo checks for idle activations. Defaults to one minute.</summary>
     public TimeSpan CollectionQuantum { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long without a call makes an activation idle. 15 minutes.</summary>
+    /// <summary>How long an activation must go without calls before it is collected. Defaults to 15 minutes.</summary>
     public TimeSpan CollectionAge { get; set; } = TimeSpan.FromMinutes(15);
 
-    /// <summary>Other ages, by full class name.</summary>
+    /// <summary>Overrides of the collection age, keyed by full class name.</summary>
     public Dictionary<string, TimeSpan> ClassSpecificCollectionAge { get; set; } = new(StringComparer.Ordinal);
 
-    /// <summary>How long an activation may take to begin. 30 s.</summary>
+    /// <summary>The timeout for activating a grain. Defaults to 30 seconds.</summary>
     public TimeSpan ActivationTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long an activation may take to end before it is given up. 30 s.</summary>
+    /// <summary>The timeout for deactivating a grain, after which the activation is abandoned. Defaults to 30 seconds.</summary>
     public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(30);
 }

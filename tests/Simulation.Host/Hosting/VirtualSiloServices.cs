@@ -4,13 +4,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Adds a virtual silo to a container.</summary>
 public static class VirtualSiloServices
 {
     /// <summary>
     /// Registers <see cref="VirtualSilo"/>, also as <see cref="IGrainFactory"/> and <see cref="IClusterClient"/>, and starts and stops it
-    /// with the application. Taken from the container when registered: <see cref="TimeProvider"/>, <see cref="ITurnExecutor"/>,
-    /// <see cref="IReminderStore"/>.
+    /// with the application. The silo uses <see cref="TimeProvider"/>, <see cref="ITurnExecutor"/> and <see cref="IReminderStore"/> from
+    /// the container if they are registered.
     /// </summary>
     public static IServiceCollection AddVirtualSilo(this IServiceCollection services, Action<VirtualSiloOptions> configure)
     {

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>The observers of this host, held weakly.</summary>
+/// <summary>Holds weak references to the observers registered with the silo.</summary>
 internal sealed class ObserverRegistry(VirtualSilo host)
 {
     private const int FirstSweep = 1_024;
@@ -42,7 +42,8 @@ internal sealed class ObserverRegistry(VirtualSilo host)
             queue.Kill(error);
     }
 
-    // Owners may let observers go without deleting them; what is left is small, and is swept when it has doubled.
+    // Owners may drop an observer without deleting its reference. The leftover entries are small, so they are removed only when the entry
+    // count has doubled.
     private void Sweep()
     {
         if (_observers.Count < _sweepAt)
@@ -57,7 +58,7 @@ internal sealed class ObserverRegistry(VirtualSilo host)
     }
 }
 
-/// <summary>One observer's calls, one at a time in order.</summary>
+/// <summary>Runs the calls to one observer one at a time, in order.</summary>
 internal sealed class ObserverQueue(VirtualSilo host, GrainId id, IGrainObserver observer) : LocalQueue(host, id.ToString())
 {
     private readonly WeakReference<IGrainObserver> _observer = new(observer);

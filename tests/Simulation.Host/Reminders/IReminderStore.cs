@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>One reminder as it is stored. <c>(GrainId, ReminderName)</c> is its key.</summary>
-/// <param name="GrainId">Whose it is.</param>
-/// <param name="ReminderName">Its name within the grain.</param>
-/// <param name="StartAt">When the first tick was or is due.</param>
-/// <param name="Period">The time between ticks.</param>
-/// <param name="NextDue">When the next tick is due; the table is read in this order.</param>
-/// <param name="ETag">Changes with every <see cref="IReminderStore.UpsertRow"/>; ignored when given to it.</param>
+/// <summary>A stored reminder. Its key is the grain ID and the reminder name.</summary>
+/// <param name="GrainId">The grain that owns the reminder.</param>
+/// <param name="ReminderName">The name of the reminder, unique within the grain.</param>
+/// <param name="StartAt">The due time of the first tick.</param>
+/// <param name="Period">The interval between ticks.</param>
+/// <param name="NextDue">The due time of the next tick. Due reminders are read in this order.</param>
+/// <param name="ETag">Changes with every <see cref="IReminderStore.UpsertRow"/>, which ignores the value passed to it.</param>
 public sealed record StoredReminder(
     GrainId GrainId,
     string ReminderName,
@@ -17,32 +17,32 @@ public sealed record StoredReminder(
 );
 
 /// <summary>
-/// Where reminders are kept. One process uses a table at a time. Register it as a singleton; without one, registering a reminder fails.
-/// Errors of the store are thrown; the host tries again.
+/// Stores reminders. Only one process may use a store at a time. Register it as a singleton; without a store, registering a reminder fails.
+/// Implementations throw on errors, and the silo retries.
 /// </summary>
 public interface IReminderStore
 {
-    /// <summary>One row, or null.</summary>
+    /// <summary>Returns the reminder, or null if it does not exist.</summary>
     Task<StoredReminder?> ReadRow(GrainId grainId, string reminderName);
 
-    /// <summary>The rows of a grain.</summary>
+    /// <summary>Returns all reminders of a grain.</summary>
     Task<IReadOnlyList<StoredReminder>> ReadRows(GrainId grainId);
 
     /// <summary>
-    /// The rows whose <see cref="StoredReminder.NextDue"/> is not after <paramref name="until"/>, the earliest first, at most
-    /// <paramref name="limit"/>.
+    /// Returns up to <paramref name="limit"/> reminders whose <see cref="StoredReminder.NextDue"/> is at or before
+    /// <paramref name="until"/>, earliest first.
     /// </summary>
     Task<IReadOnlyList<StoredReminder>> ReadDue(DateTimeOffset until, int limit);
 
-    /// <summary>Inserts or replaces the row whatever was there, and answers its new etag.</summary>
+    /// <summary>Inserts or unconditionally replaces the reminder, and returns its new ETag.</summary>
     Task<string> UpsertRow(StoredReminder entry);
 
     /// <summary>
-    /// Sets <see cref="StoredReminder.NextDue"/> after a tick and leaves the etag; false, with nothing changed, when the row is gone or its etag is
-    /// another.
+    /// Updates <see cref="StoredReminder.NextDue"/> after a tick, without changing the ETag. Returns false and changes nothing if the
+    /// reminder does not exist or its ETag differs.
     /// </summary>
     Task<bool> AdvanceRow(GrainId grainId, string reminderName, string eTag, DateTimeOffset nextDue);
 
-    /// <summary>Removes the row; false, with nothing changed, when it is gone or its etag is another.</summary>
+    /// <summary>Removes the reminder. Returns false and changes nothing if the reminder does not exist or its ETag differs.</summary>
     Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag);
 }

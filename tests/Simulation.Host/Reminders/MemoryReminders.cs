@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>A reminder table in memory that outlives hosts.</summary>
+/// <summary>An in-memory reminder store that survives silo restarts.</summary>
 public sealed class MemoryReminders : IReminderStore
 {
     private readonly ConcurrentDictionary<(GrainId, string), StoredReminder> _rows = new();
@@ -10,7 +10,7 @@ public sealed class MemoryReminders : IReminderStore
 
     public int Count => _rows.Count;
 
-    /// <summary>Called when a row was written, before the host knows.</summary>
+    /// <summary>Called after a reminder is written, before the write returns to the silo.</summary>
     public Action? Written { get; set; }
 
     public Task<StoredReminder?> ReadRow(GrainId grainId, string reminderName) => Task.FromResult(_rows.GetValueOrDefault((grainId, reminderName)));

@@ -2,7 +2,7 @@ namespace Cavra.Actors.Simulation.Silos;
 
 internal sealed partial class ReminderService
 {
-    // How soon the table is read again after a full batch or a failure.
+    // The delay before the store is polled again after a full batch or a failure.
     private static readonly TimeSpan SoonAgain = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<(GrainId Grain, string Name), StoredReminder> _soon = [];
@@ -24,7 +24,7 @@ internal sealed partial class ReminderService
         try
         {
             var rows = await _table!.ReadDue(Horizon, _host.Options.ReminderBatch);
-            // A full batch may have left some that are due as well.
+            // After a full batch, the store may hold more due reminders.
             if (rows.Count == _host.Options.ReminderBatch && wait > SoonAgain)
                 wait = SoonAgain;
             foreach (var row in rows)
@@ -56,7 +56,7 @@ internal sealed partial class ReminderService
             _changedWhileReading.Add((grain, name));
     }
 
-    /// <summary>Remembers a reminder that comes due before the table is read again.</summary>
+    /// <summary>Schedules the reminder in memory if it is due within the poll horizon. Otherwise, a later poll loads it.</summary>
     private void Keep(StoredReminder entry)
     {
         var key = (entry.GrainId, entry.ReminderName);
@@ -79,7 +79,7 @@ internal sealed partial class ReminderService
         while (!_stopped && _firing < MostFiring && _order.TryPeek(out var entry, out var due) && due <= now)
         {
             _order.Dequeue();
-            // Only the entry that is still the current one counts; those set anew or removed lie in the queue until here.
+            // Skip stale entries: updated or removed reminders stay in the priority queue until they are dequeued here.
             if (!_soon.TryGetValue((entry.GrainId, entry.ReminderName), out var current) || !ReferenceEquals(current, entry))
                 continue;
             _firing++;
@@ -113,7 +113,7 @@ internal sealed partial class ReminderService
         var key = (entry.GrainId, entry.ReminderName);
         if (_stopped || !_soon.TryGetValue(key, out var current) || !ReferenceEquals(current, entry))
             return;
-        // However many ticks were missed, one was fired, and the next keeps the beat of the first.
+        // Missed ticks collapse into the one that just fired. The next tick stays aligned with the original schedule.
         var periods = ((_host.Time.GetUtcNow() - entry.StartAt).Ticks / entry.Period.Ticks) + 1;
         var next = entry with { NextDue = entry.StartAt + (periods * entry.Period) };
         try
@@ -127,7 +127,8 @@ internal sealed partial class ReminderService
         }
         catch (Exception error)
         {
-            // The row still says the tick is due; this process knows better, the next one repeats it.
+            // The stored row still shows the tick as due. This process continues with the in-memory due time, but a restarted process
+            // repeats the tick.
             _host.Log.ReminderTableFailed(error);
         }
 
@@ -145,7 +146,8 @@ internal sealed partial class ReminderService
             next = due;
         var wait = next > now ? next - now : TimeSpan.Zero;
         _timer.Change(TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
-        // On threads a test may have moved the clock past it before it was set, and a clock that stands still wakes nobody.
+        // On the thread pool, a test may advance the clock past the due time before the timer is set. A manual clock that no longer moves
+        // would never fire the timer, so process the work now.
         if (_host.Executor is ThreadPoolTurnExecutor && next <= _host.Time.GetUtcNow())
             Wake();
     }

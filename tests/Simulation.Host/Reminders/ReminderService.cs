@@ -1,12 +1,13 @@
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// The durable alarm clock. Keeps in memory what comes due soon, reads the rest from the table in time, fires by calling the grain, and
-/// only then writes the next due time: a crash in between repeats a tick and never loses one. Its state is touched in its own turns only.
+/// Fires durable reminders. Keeps the reminders that are due soon in memory and polls the store for the others. Writes the next due time
+/// only after calling the grain, so a crash in between repeats a tick but never loses one. Its state is accessed only in turns of its
+/// queue.
 /// </summary>
 internal sealed partial class ReminderService
 {
-    // Ticks under way at once: after a long stop thousands are due, and each activates a grain.
+    // Limits concurrent ticks: after a long downtime, thousands of reminders are due, and each one activates a grain.
     private const int MostFiring = 256;
 
     private readonly VirtualSilo _host;
@@ -29,7 +30,7 @@ internal sealed partial class ReminderService
             await _queue.Run("the start of reminders", PollAsync);
     }
 
-    /// <summary>Fires no more; ticks under way end as calls do.</summary>
+    /// <summary>Stops firing reminders. Ticks in progress finish like any other call.</summary>
     internal Task StopAsync()
     {
         _timer.Dispose();
@@ -40,7 +41,7 @@ internal sealed partial class ReminderService
         });
     }
 
-    /// <summary>Completes when it has nothing under way.</summary>
+    /// <summary>Returns a task that completes when the service has no work in progress.</summary>
     internal Task WhenQuiet() => _queue.WhenQuiet();
 
     internal void Abandon()

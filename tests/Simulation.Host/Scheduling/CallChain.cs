@@ -1,12 +1,15 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Reads the chain of calls that led to a request, for deadlock detection and for error messages.</summary>
+/// <summary>Inspects the chain of calls that led to a request, for deadlock detection and error messages.</summary>
 internal static class CallChain
 {
-    // A chain as long as this is a bug of its own; the description stops here.
+    // Descriptions are truncated at this length. A chain this long indicates a bug in itself.
     private const int MostNamed = 32;
 
-    /// <summary>Whether a call further up the request's own chain still runs in this very queue, so that waiting for it would be for ever.</summary>
+    /// <summary>
+    /// Returns whether an earlier call in the request's chain is still running in the same queue, in which case waiting for it would
+    /// deadlock.
+    /// </summary>
     internal static bool WaitsForItself(Request request, TurnQueue queue)
     {
         for (var caller = request.Caller; caller is not null; caller = caller.Caller)
@@ -36,7 +39,7 @@ internal static class CallChain
         return text.ToString();
     }
 
-    /// <summary>The chain from the outermost call to this one.</summary>
+    /// <summary>Formats the call chain, from the outermost call to this request.</summary>
     internal static string Describe(Request request)
     {
         var names = new List<string>();

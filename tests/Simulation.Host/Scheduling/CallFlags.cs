@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>What the interface method's attributes say about a call.</summary>
+/// <summary>The scheduling options that the attributes of the interface method specify for a call.</summary>
 [Flags]
 internal enum CallFlags : byte
 {

@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// Watches queues for calls past their deadline. A queue is entered at most once per timeout, so a call pays nothing for it; one timer
-/// stands at the earliest deadline.
+/// Fails calls that are past their deadline. Each queue is registered at most once per timeout period, so individual calls have no
+/// overhead. A single timer is set to the earliest deadline.
 /// </summary>
 internal sealed class CallTimeouts : IDisposable
 {
-    /// <summary>The timer is set for no longer than this, and set again then: a timer takes 49 days at most.</summary>
+    /// <summary>The maximum delay of the timer, which is set again when it fires. Timers support at most 49 days.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
 
     private readonly Lock _gate = new();
@@ -23,7 +23,7 @@ internal sealed class CallTimeouts : IDisposable
         _timer = Timers.Create(time, static self => ((CallTimeouts)self!).Sweep(), this);
     }
 
-    /// <summary>Looks at the queue when a call sent at <paramref name="sentAt"/> runs out of time.</summary>
+    /// <summary>Schedules a check of the queue for the time when a call sent at <paramref name="sentAt"/> times out.</summary>
     internal void Watch(TurnQueue queue, long sentAt)
     {
         lock (_gate)
@@ -68,7 +68,7 @@ internal sealed class CallTimeouts : IDisposable
             return;
         _armed = due;
         var wait = Math.Max(0, due - _time.GetTimestamp());
-        // A millisecond more than a rounded-down wait: the timer must not fire just before the deadline.
+        // Round up to a whole millisecond so that the timer does not fire just before the deadline.
         var ticks = Math.Min(LongestWait.Ticks, (long)((Int128)wait * TimeSpan.TicksPerSecond / _time.TimestampFrequency));
         var rest = ticks % TimeSpan.TicksPerMillisecond;
         _timer.Change(new TimeSpan(rest == 0 ? ticks : ticks - rest + TimeSpan.TicksPerMillisecond), Timeout.InfiniteTimeSpan);

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>What remains of a request after an await, waiting for its turn.</summary>
+/// <summary>The code of a request that follows an await, queued to run as a later turn.</summary>
 internal sealed class Continuation(Request request, Task task)
 {
     internal Continuation? Next;

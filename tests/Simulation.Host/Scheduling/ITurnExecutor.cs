@@ -1,22 +1,22 @@
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// Decides when and where turns run. The host hands over a queue that has work; the executor calls
-/// <see cref="IThreadPoolWorkItem.Execute"/> on it once, never twice at the same time, and the queue runs a bounded number of turns.
-/// A simulator replaces it to run the whole host on one thread in an order drawn from a seed.
+/// Decides when and on which thread turns run. The silo passes a queue that has work. The executor calls
+/// <see cref="IThreadPoolWorkItem.Execute"/> on it once, never concurrently, and the queue runs a bounded number of turns. The simulator
+/// uses an executor that runs the whole silo on one thread in a seeded order.
 /// </summary>
 public interface ITurnExecutor
 {
-    /// <summary>Takes a queue that has work. Must not run it before returning.</summary>
+    /// <summary>Schedules a queue that has work. The queue must not run before this method returns.</summary>
     /// <param name="queue">The queue of one activation, observer or subscriber.</param>
-    /// <param name="again">True when the queue has just used up its quantum and should let others go first.</param>
+    /// <param name="again">True if the queue has just used up its quantum and should yield to other queues.</param>
     void Schedule(IThreadPoolWorkItem queue, bool again);
 }
 
 /// <summary>
-/// The default: turns run on the thread pool, near their cause when they are new, behind the others when they come again. A thread runs its own
-/// newest work first, so under steady load what lies at the bottom would never run: now and then a turn goes to the queue that all threads share, and
-/// the bottom is reached.
+/// The default executor, which runs turns on the thread pool. New work goes to the current thread's local queue, and yielding work goes to
+/// the global queue. A thread runs its newest local work first, so older items could starve under steady load. To prevent this, new work
+/// periodically goes to the global queue too.
 /// </summary>
 internal sealed class ThreadPoolTurnExecutor : ITurnExecutor
 {

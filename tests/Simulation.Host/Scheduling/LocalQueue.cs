@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>A queue without a grain: an observer, a subscriber outside the grains, a part of the host.</summary>
+/// <summary>A turn queue that does not belong to a grain. It serves an observer, an external subscriber or a component of the silo.</summary>
 internal class LocalQueue(VirtualSilo host, string name, bool reentrant = false) : TurnQueue(host)
 {
     internal override string Name => name;
@@ -10,7 +10,7 @@ internal class LocalQueue(VirtualSilo host, string name, bool reentrant = false)
     internal override Orleans.Serialization.Invocation.ITargetHolder TargetOf(GrainCall call) =>
         throw new NotSupportedException($"{name} takes no calls.");
 
-    /// <summary>Runs work as turns of this queue.</summary>
+    /// <summary>Runs the work as turns of this queue.</summary>
     internal Task Run(string what, Func<Task> work)
     {
         var request = new InternalWork(what, work);

@@ -8,34 +8,34 @@ internal enum RequestStage : byte
 }
 
 /// <summary>
-/// One piece of work for a queue, from its arrival to its end: a call, a timer tick, an activation. It is also the task scheduler of its
-/// own code, so that each continuation comes back to the right queue and is known to belong to this request, without any ambient state
-/// that flows. As under Orleans, grain code has no synchronization context.
+/// A unit of work for a turn queue, such as a call, a timer tick or an activation. The request is also the task scheduler of its code, so
+/// each continuation returns to the correct queue and is attributed to this request without ambient state. As in Orleans, grain code has no
+/// synchronization context.
 /// </summary>
 internal abstract class Request : TaskScheduler
 {
     private Task? _task;
 
-    /// <summary>Neighbours in the queue's list of waiting, later of running, requests.</summary>
+    /// <summary>The links in the queue's list of waiting requests or, once started, of running requests.</summary>
     internal Request? Next, Previous;
 
-    /// <summary>Where it waits and runs.</summary>
+    /// <summary>The queue in which the request waits and runs.</summary>
     internal TurnQueue? Queue;
 
-    /// <summary>The request that made this call; cut when this one ends, so that chains hold only what still runs.</summary>
+    /// <summary>The request that made this call. Cleared when this request ends, so that chains retain only running requests.</summary>
     internal Request? Caller;
 
-    /// <summary>When it was sent, as <see cref="TimeProvider.GetTimestamp"/>; 0 for work that has no call timeout.</summary>
+    /// <summary>The <see cref="TimeProvider.GetTimestamp"/> value when the request was sent, or 0 for work without a call timeout.</summary>
     internal long SentAt;
 
     internal RequestStage Stage;
 
     internal bool TimedOut;
 
-    /// <summary>The request whose code runs on this thread; null outside the host's turns.</summary>
+    /// <summary>The request whose code is running on the current thread, or null outside a turn.</summary>
     internal static new Request? Current => TaskScheduler.Current as Request;
 
-    /// <summary>How often it went on from an ending activation to its successor.</summary>
+    /// <summary>The number of times that the request was forwarded from a deactivating activation to its successor.</summary>
     internal int Forwards;
 
     internal virtual CallFlags Flags => CallFlags.None;
@@ -44,34 +44,36 @@ internal abstract class Request : TaskScheduler
 
     internal bool IsReadOnly => Flags.HasFlag(CallFlags.ReadOnly);
 
-    /// <summary>Whether it is meant for the grain, not for this one activation of it.</summary>
+    /// <summary>Whether the request targets the grain rather than one activation, so that it can be forwarded to a successor.</summary>
     internal virtual bool MayForward => false;
 
-    /// <summary>The host's own work: not bounded by the mailbox, no deadline, may run while the host drains.</summary>
+    /// <summary>Whether this is internal work of the silo, which has no mailbox limit or deadline and may run while the silo drains.</summary>
     internal virtual bool IsInternal => true;
 
-    /// <summary>Whether running it shows that the activation is in use.</summary>
+    /// <summary>Whether running the request resets the idle time of the activation.</summary>
     internal virtual bool CountsAsUse => true;
 
-    /// <summary>What is called, for messages: <c>IThing.Do(key)</c>.</summary>
+    /// <summary>Returns a description of the request for messages, such as <c>IThing.Do(key)</c>.</summary>
     internal abstract string Describe();
 
-    /// <summary>Ends the request without, or before, its own result. May come from any thread and after the end.</summary>
+    /// <summary>
+    /// Fails the request without waiting for its result. May be called from any thread, even after the request has completed.
+    /// </summary>
     internal abstract void Fail(Exception error);
 
-    /// <summary>The work. Runs as a turn.</summary>
+    /// <summary>Performs the work of the request. Runs as a turn.</summary>
     protected abstract Task Invoke();
 
-    /// <summary>Hands the outcome to whoever waits.</summary>
+    /// <summary>Delivers the outcome to the caller.</summary>
     protected abstract void Settle(Task outcome);
 
     public override int MaximumConcurrencyLevel => 1;
 
-    /// <summary>The first turn. The caller restores the thread's contexts.</summary>
-    // Starting a task is the one way to become the current scheduler; QueueTask runs it on the spot.
+    /// <summary>Runs the first turn. The caller must restore the thread's contexts afterward.</summary>
+    // Starting a task is the only way to become the current scheduler. QueueTask runs this task inline.
     internal void Begin() => new Task(static self => ((Request)self!).Run(), this).Start(this);
 
-    /// <summary>A later turn.</summary>
+    /// <summary>Runs a later turn of the request.</summary>
     internal void Continue(Task task) => TryExecuteTask(task);
 
     private void Run()
@@ -92,16 +94,18 @@ internal abstract class Request : TaskScheduler
             return;
         }
 
-        // The awaiter captures this scheduler: the end is a turn of this queue, inline when the last turn ends there.
+        // The awaiter captures this scheduler, so completion runs as a turn of this queue. It runs inline if the last turn finishes on this
+        // scheduler.
         _task = task;
         task.GetAwaiter().UnsafeOnCompleted(EndPending);
     }
 
     private void EndPending() => End(_task!);
 
-    // Promises complete here, in a task of this scheduler. Therefore continuations of others never run inside this turn: those of grains go
-    // to their queues, those of callers outside to the pool or their context. RunContinuationsAsynchronously would do the same but lead
-    // Task.WhenAll over the pool, also under an executor that has none.
+    // Promises complete here, inside a task of this scheduler, so other code's continuations never run inline in this turn. Grain
+    // continuations go to their queues, and those of external callers go to the thread pool or their context.
+    // `RunContinuationsAsynchronously` would achieve the same, but it routes `Task.WhenAll` through the thread pool even when the executor
+    // does not use the pool.
     private void End(Task outcome)
     {
         Queue!.Completed(this);
@@ -124,7 +128,7 @@ internal abstract class Request : TaskScheduler
     protected override IEnumerable<Task> GetScheduledTasks() => [];
 }
 
-/// <summary>Work of the host itself, given as a delegate; used for observers, subscribers and reminders.</summary>
+/// <summary>Internal work of the silo, given as a delegate. Used for observers, subscribers and reminders.</summary>
 internal sealed class InternalWork(string what, Func<Task> work) : Request
 {
     private readonly TaskCompletionSource _done = new();

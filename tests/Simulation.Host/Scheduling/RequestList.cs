@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>A list of requests through their own links: no memory while empty, removal from the middle in constant time.</summary>
+/// <summary>An intrusive linked list of requests. It allocates no memory and removes any element in constant time.</summary>
 internal struct RequestList
 {
     internal Request? First { get; private set; }

@@ -3,10 +3,10 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// Runs a whole grain host on the calling thread, in an order drawn from a seed, under a virtual clock: same seed, same run. Code under
-/// <see cref="Run"/> awaits as usual; when nothing can run the clock moves to the next timer. Code that leaves its context
-/// (<c>ConfigureAwait(false)</c>, <c>Task.Run</c>, real I/O) leaves the order too, and shows as "nothing can run": stop a host before disposing its
-/// container, which awaits that way.
+/// Runs a whole silo on the calling thread with a virtual clock, in an order that the seed determines. The code under test awaits as usual;
+/// when nothing is runnable, the clock advances to the next timer. Code that leaves the context (<c>ConfigureAwait(false)</c>,
+/// <c>Task.Run</c>, real I/O) escapes the ordering and causes a "Nothing can run" error. Stop the silo before disposing its container,
+/// because disposal awaits that way.
 /// </summary>
 public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : SynchronizationContext, ITurnExecutor
 {
@@ -14,7 +14,7 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
     private readonly List<Action> _ready = [];
     private readonly Lock _gate = new();
 
-    /// <summary>How many pieces of work have run.</summary>
+    /// <summary>The number of work items that have run.</summary>
     public long Steps { get; private set; }
 
     public void Schedule(IThreadPoolWorkItem queue, bool again) => Add(queue.Execute);
@@ -26,7 +26,8 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
     public override SynchronizationContext CreateCopy() => this;
 
     /// <summary>
-    /// Runs <paramref name="main"/> to its end and gives its result. Fails when nothing can run any more, or after <paramref name="mostSteps"/>.
+    /// Runs <paramref name="main"/> to completion and returns its result. Throws if no work is runnable, or after
+    /// <paramref name="mostSteps"/> work items.
     /// </summary>
     public T Run<T>(Func<Task<T>> main, long mostSteps = 10_000_000)
     {
@@ -54,14 +55,13 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
         }
     }
 
-    /// <summary>Runs <paramref name="main"/> to its end.</summary>
     public void Run(Func<Task> main, long mostSteps = 10_000_000) => Run(async () =>
     {
         await main();
         return true;
     }, mostSteps);
 
-    /// <summary>Runs one piece of work; false when there is none.</summary>
+    /// <summary>Runs one randomly chosen work item. Returns false if none is ready.</summary>
     public bool Step()
     {
         Action work;

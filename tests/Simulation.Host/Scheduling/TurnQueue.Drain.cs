@@ -2,10 +2,10 @@ namespace Cavra.Actors.Simulation.Silos;
 
 internal abstract partial class TurnQueue
 {
-    /// <summary>Runs a quantum of turns. Only the executor calls this.</summary>
+    /// <summary>Runs one quantum of turns. Only the executor calls this method.</summary>
     void IThreadPoolWorkItem.Execute()
     {
-        // On the pool both are empty; an executor that runs turns on a thread of its own may have its own.
+        // Both contexts are empty on the thread pool, but an executor with a dedicated thread may have set them.
         var outerContext = ExecutionContext.Capture();
         var outerSynchronization = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
@@ -31,11 +31,11 @@ internal abstract partial class TurnQueue
             }
             catch (Exception error)
             {
-                // Grain code fails in its tasks; what gets here is the host's own fault, and the queue must go on.
+                // Grain code reports failures through its tasks, so an exception here is a bug in the silo. The queue must keep running.
                 Host.Log.TurnFailed(Name, error);
             }
 
-            // Calls that set ambient values outside an async method would leak them into the next turn.
+            // Reset the context. Otherwise, ambient values set outside an async method would leak into the next turn.
             ExecutionContext.Restore(CleanContext);
         }
 
@@ -55,7 +55,7 @@ internal abstract partial class TurnQueue
 
     private bool NextOfLifecyclePeek() => _running.Count == 0 && HasLifecycleWork(_waiting.Count);
 
-    /// <summary>Whether <see cref="NextOfLifecycle"/> would give a request. Called under the lock.</summary>
+    /// <summary>Returns whether <see cref="NextOfLifecycle"/> would return a request. Called under the lock.</summary>
     private protected virtual bool HasLifecycleWork(int waiting) => false;
 
     private bool TryTakeTurn(out Continuation? continuation, out Request? request)
@@ -66,7 +66,7 @@ internal abstract partial class TurnQueue
             request = null;
             if (!Killed)
             {
-                // Continuations and new requests take turns, so that neither starves the other.
+                // Alternate between continuations and new requests so that neither starves.
                 if (!_continuationLast)
                     continuation = TakeContinuation();
                 if (continuation is null)
@@ -109,7 +109,9 @@ internal abstract partial class TurnQueue
         return request;
     }
 
-    /// <summary>Those that always interleave keep nobody waiting and are not counted.</summary>
+    /// <summary>
+    /// Updates the counts of running requests. Requests that always interleave block no other request, so they are not counted.
+    /// </summary>
     private void CountRunning(Request request, int change)
     {
         if (request.IsAlwaysInterleave)
@@ -125,7 +127,7 @@ internal abstract partial class TurnQueue
         var first = _waiting.First;
         if (first is null || MayBegin(first))
             return first;
-        // As in Orleans a later request may overtake one that must wait; only these kinds ever may.
+        // As in Orleans, a later request may overtake a blocked one. Only always-interleave and read-only requests can do so.
         if (_overtakers > 0)
         {
             for (var request = first.Next; request is not null; request = request.Next)

@@ -8,7 +8,7 @@ internal abstract partial class TurnQueue
 
     internal int WaitingCount => _waiting.Count;
 
-    /// <summary>Completes when no request runs or waits.</summary>
+    /// <summary>Returns a task that completes when no request is running or waiting.</summary>
     internal Task WhenQuiet()
     {
         lock (Gate)
@@ -20,7 +20,9 @@ internal abstract partial class TurnQueue
         }
     }
 
-    /// <summary>Fails what has waited or run past its deadline; answers when to look again, null when nothing is outstanding.</summary>
+    /// <summary>
+    /// Fails the waiting and running requests that are past their deadline. Returns the next deadline, or null if there is none.
+    /// </summary>
     internal long? Expire(long now, long timeout)
     {
         List<(Request Request, string Text)>? expired = null;
@@ -63,7 +65,9 @@ internal abstract partial class TurnQueue
 
     internal Request? FirstRunning => _running.First;
 
-    /// <summary>Ends at once: nothing of it runs again, what it owed fails with <paramref name="error"/>.</summary>
+    /// <summary>
+    /// Stops the queue immediately. No further turn runs, and all running and waiting requests fail with <paramref name="error"/>.
+    /// </summary>
     internal virtual void Kill(Exception error)
     {
         List<Request> owed;
@@ -84,14 +88,14 @@ internal abstract partial class TurnQueue
         quiet?.TrySetResult();
     }
 
-    /// <summary>Takes everything that waits, in order. Called under the lock.</summary>
+    /// <summary>Removes and returns all waiting requests, in order. Called under the lock.</summary>
     private protected List<Request> TakeWaiting()
     {
         _overtakers = 0;
         return _waiting.Clear();
     }
 
-    /// <summary>Puts requests in before the queue is known to anyone else.</summary>
+    /// <summary>Adds the initial requests. Call this before the queue is visible to other threads.</summary>
     private protected void Seed(List<Request> requests)
     {
         foreach (var request in requests)

@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>
-/// The mailbox and scheduler of one activation (or observer, subscriber, part of the host). Requests begin in order of arrival, as far as
-/// the rules of reentrancy allow; their continuations come back here; turns never run side by side. No thread is held while code awaits.
+/// The mailbox and scheduler of one activation, observer, subscriber or silo component. Requests start in arrival order, subject to the
+/// reentrancy rules, and their continuations return to this queue. Turns never run concurrently, and no thread is blocked while code
+/// awaits.
 /// </summary>
 internal abstract partial class TurnQueue : IThreadPoolWorkItem
 {
@@ -28,30 +29,32 @@ internal abstract partial class TurnQueue : IThreadPoolWorkItem
 
     internal VirtualSilo Host { get; }
 
-    /// <summary>When it was last of use, as <see cref="TimeProvider.GetTimestamp"/>.</summary>
+    /// <summary>The <see cref="TimeProvider.GetTimestamp"/> value when the queue was last used.</summary>
     internal long LastUse { get; private protected set; }
 
     private protected virtual bool IsReentrant => false;
 
-    /// <summary>False once nothing can be accepted any more.</summary>
+    /// <summary>Whether the queue still accepts requests.</summary>
     private protected virtual bool IsOpen => !Killed;
 
-    /// <summary>False while a waiting request must not begin whatever else holds, such as before activation.</summary>
+    /// <summary>Returns false while no waiting request may start regardless of the reentrancy rules, for example before activation.</summary>
     private protected virtual bool MayBeginAny(Request request) => true;
 
-    /// <summary>The host's own next request for this queue, when no other runs. Called under the lock.</summary>
+    /// <summary>Returns the next activation or deactivation request, if any. Called under the lock when no other request is running.</summary>
     private protected virtual Request? NextOfLifecycle(int waiting) => null;
 
     internal abstract string Name { get; }
 
-    /// <summary>The object that the call is for.</summary>
+    /// <summary>Returns the holder of the object that receives the call.</summary>
     internal abstract Orleans.Serialization.Invocation.ITargetHolder TargetOf(GrainCall call);
 
     internal virtual void CallFailed(GrainCall call, Exception error)
     {
     }
 
-    /// <summary>Takes a request; false when the queue has ended and the sender must look for its successor.</summary>
+    /// <summary>
+    /// Enqueues or fails a request. Returns false if the queue has closed, in which case the sender must look up its successor.
+    /// </summary>
     internal bool TryAccept(Request request)
     {
         Exception? refusal = null;
@@ -68,7 +71,7 @@ internal abstract partial class TurnQueue : IThreadPoolWorkItem
             else
             {
                 AddWaiting(request);
-                // A queue that cannot begin it now is woken by what it waits for.
+                // If the request cannot start now, the queue resumes when the blocking work completes.
                 schedule = (mayBegin || NextOfLifecyclePeek()) && Wake();
                 watch = !request.IsInternal && !_watched && (_watched = true);
             }
@@ -101,7 +104,7 @@ internal abstract partial class TurnQueue : IThreadPoolWorkItem
         Host.Executor.Schedule(this, again: false);
     }
 
-    /// <summary>Removes an ended request from those that run.</summary>
+    /// <summary>Removes a completed request from the running list.</summary>
     internal void Completed(Request request)
     {
         TaskCompletionSource? quiet = null;
@@ -121,7 +124,7 @@ internal abstract partial class TurnQueue : IThreadPoolWorkItem
         quiet?.TrySetResult();
     }
 
-    /// <summary>Wakes the queue after a change that its own turns did not make.</summary>
+    /// <summary>Schedules the queue after a state change that was made outside its turns.</summary>
     private protected void Nudge()
     {
         lock (Gate)

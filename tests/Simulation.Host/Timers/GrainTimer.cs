@@ -1,6 +1,9 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>One grain timer. A tick is a request of the activation's queue; the period runs from the end of one tick to the next.</summary>
+/// <summary>
+/// A grain timer. Each tick is a request in the activation's queue. The period is measured from the end of one tick to the start of the
+/// next.
+/// </summary>
 internal sealed class GrainTimer : IGrainTimer
 {
     private readonly Lock _gate = new();
@@ -27,7 +30,7 @@ internal sealed class GrainTimer : IGrainTimer
 
     internal void Start() => _timer.Change(_options.DueTime, Timeout.InfiniteTimeSpan);
 
-    /// <summary>Stops it without telling the callback: after a crash nothing runs.</summary>
+    /// <summary>Stops the timer without canceling the callback's token, because no grain code may run after a crash.</summary>
     internal void Abandon()
     {
         lock (_gate)
@@ -78,7 +81,7 @@ internal sealed class GrainTimer : IGrainTimer
                 return;
             if (_ticking)
             {
-                // Set anew during a tick, and due before that tick has ended: it follows at once.
+                // The timer was changed during a tick and became due before that tick ended. The next tick follows immediately.
                 _missed = true;
                 return;
             }

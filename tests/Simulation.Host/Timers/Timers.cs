@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-/// <summary>Timers of the host's clock that carry nothing of the caller's context.</summary>
+/// <summary>Creates timers that do not capture the caller's execution context.</summary>
 internal static class Timers
 {
-    /// <summary>A timer that is not yet set.</summary>
+    /// <summary>Creates a timer that is not yet started.</summary>
     internal static ITimer Create(TimeProvider time, TimerCallback callback, object? state)
     {
         if (ExecutionContext.IsFlowSuppressed())

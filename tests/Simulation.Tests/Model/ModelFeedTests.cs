@@ -4,7 +4,9 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>What a host that was alone with its opinion wrote is not held against the one after it.</summary>
+/// <summary>
+/// A worker status that an isolated server wrote during a split brain must not be reported as a violation by the next server.
+/// </summary>
 public class ModelFeedTests
 {
     private const string Worker = "worker-1";

@@ -2,7 +2,7 @@ namespace Cavra.Actors.Simulation.Model;
 
 public class ModelPurityTests
 {
-    /// <summary>The model is what the grains are held against: it uses nothing of them, not even their types.</summary>
+    /// <summary>The model is the reference that the grains are checked against, so it must not use their code or types.</summary>
     [Fact]
     public void TheModel_UsesNothingOfTheSystem()
     {

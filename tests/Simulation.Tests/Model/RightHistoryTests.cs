@@ -1,6 +1,8 @@
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>The model accepts what the contract describes; otherwise its objections would mean nothing.</summary>
+/// <summary>
+/// The model must accept the histories that the contract describes. Otherwise, the violations that it reports would be meaningless.
+/// </summary>
 public class RightHistoryTests
 {
     [Fact]

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>A history told by hand to the model: right ones it must accept, wrong ones it must object to.</summary>
+/// <summary>
+/// Builds a scripted event history and feeds it to the model, which must accept valid histories and report violations for invalid ones.
+/// </summary>
 internal sealed class Story
 {
     public static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
@@ -64,7 +66,7 @@ internal sealed class Story
         return this;
     }
 
-    /// <summary>One event of the commit that <see cref="Commit"/> ends.</summary>
+    /// <summary>Adds an event to the batch that the next <see cref="Commit"/> sends to the model.</summary>
     public Story Event(string type, object payload, int? step = null, string actor = "system", long? id = null)
     {
         var json = JsonSerializer.SerializeToElement(payload);
@@ -108,7 +110,7 @@ internal sealed class Story
     public string At(double seconds = 0) =>
         (Now + TimeSpan.FromSeconds(seconds)).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    // --- the usual course -------------------------------------------------------------------------------------------
+    // Events of a typical session.
 
     public Story Created() =>
         Ask("create", plan: Plan)
@@ -167,10 +169,12 @@ internal sealed class Story
             actor: from == "assigning_worker" ? "worker:w1" : "system"
         );
 
-    /// <summary>Created, assigned, pre-flight good, the first command out.</summary>
+    /// <summary>
+    /// Adds the history up to the first dispatched command: the session is created and assigned, and its preflight check passes.
+    /// </summary>
     public Story Running() => Created().AssignedTo().Commit().Tell("preflight", "asg-1-1", "yes").After(1).Decided(1, "assigning_worker").Commit();
 
-    /// <summary>The same up to the first step's gate.</summary>
+    /// <summary>Adds the history up to the approval request for the first step.</summary>
     public Story Waiting() => Created().AssignedTo().Commit().Tell("preflight", "asg-1-1", "yes").After(1).Requested(1).Commit();
 
     public Story Requested(

@@ -2,7 +2,7 @@ using static Cavra.Actors.Simulation.Model.WrongStories;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Histories with one mistake each: the model has to name it.</summary>
+/// <summary>Each history contains one error, which the model must report.</summary>
 public class WrongHistoryTests
 {
     private static readonly Dictionary<string, (Func<Story> Tell, string Objection)> Wrong = new(StringComparer.Ordinal)

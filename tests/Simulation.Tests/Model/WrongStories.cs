@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Beginnings of wrong histories, and some of them whole.</summary>
+/// <summary>Creates common prefixes of invalid histories, and some complete invalid histories.</summary>
 internal static class WrongStories
 {
     internal static Story One() => new(Story.Steps(1));
@@ -131,7 +131,7 @@ internal static class WrongStories
     }
 }
 
-/// <summary>Shorthands of wrong histories.</summary>
+/// <summary>Additional builder steps for invalid histories.</summary>
 internal static class WrongSteps
 {
     public static Story Refused(this Story story, string reason, int count = 1) => story.Event("session.assignment_failed", new

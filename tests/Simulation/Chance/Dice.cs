@@ -1,11 +1,14 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>All that one concern of one run leaves to chance; same seed, same throws.</summary>
+/// <summary>Seeded source of randomness for one aspect of a simulation run. The same seed produces the same sequence.</summary>
 internal sealed class Dice(int seed)
 {
     private readonly Random _random = new(seed);
 
-    /// <summary>The dice of one concern: what others throw, or do not throw, changes nothing here. The same in every process.</summary>
+    /// <summary>
+    /// Creates an independent random stream for one aspect of a run, so that draws from other streams do not affect it. The sequence is the
+    /// same in every process.
+    /// </summary>
     public static Dice Of(int seed, string concern)
     {
         var mixed = 2166136261u ^ (uint)seed;
@@ -15,7 +18,7 @@ internal sealed class Dice(int seed)
 
     public bool Chance(double probability) => probability > 0 && _random.NextDouble() < probability;
 
-    /// <summary>A whole number, both ends included.</summary>
+    /// <summary>Returns a random integer. Both bounds are inclusive.</summary>
     public int Between(int least, int most) => _random.Next(least, most + 1);
 
     public TimeSpan Seconds(double least, double most) =>
@@ -25,6 +28,6 @@ internal sealed class Dice(int seed)
 
     public void Shuffle<T>(T[] items) => _random.Shuffle(items);
 
-    /// <summary>A rate between 10^-3 and <paramref name="most"/>, evenly over the orders of magnitude; none in one of three runs.</summary>
+    /// <summary>Returns a log-uniform rate between 10^-3 and <paramref name="most"/>, or zero with a probability of one third.</summary>
     public double Rate(double most) => Chance(1.0 / 3) ? 0 : most * Math.Pow(10, -_random.NextDouble() * (3 + Math.Log10(most)));
 }

@@ -1,42 +1,44 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What may go wrong.</summary>
+/// <summary>The categories of faults that a simulation run may inject.</summary>
 [Flags]
 public enum Faults
 {
     None = 0,
 
-    /// <summary>Appends that fail before or after their commit, conflict, are slow; outages.</summary>
+    /// <summary>Store outages, and appends that are slow, conflict, or fail before or after their commit.</summary>
     Store = 1,
 
-    /// <summary>Messages lost, late, twice, out of order; partitions; channels cut.</summary>
+    /// <summary>Lost, delayed, duplicated or reordered messages, network partitions and dropped connections.</summary>
     Network = 2,
 
-    /// <summary>The host is killed, between turns or between a commit and its answer.</summary>
+    /// <summary>The server is killed, either between turns or between a commit and its response.</summary>
     Host = 4,
 
-    /// <summary>Workers are killed, or told to stop, and come back with their journals.</summary>
+    /// <summary>Workers are killed or stopped, then restart with their journals.</summary>
     Workers = 8,
 
-    /// <summary>Workers freeze and wake late.</summary>
+    /// <summary>Workers freeze and resume later.</summary>
     Zombies = 16,
 
-    /// <summary>People click twice, race each other, cancel at the worst moment, stay away.</summary>
+    /// <summary>Users submit twice, race each other, cancel at the worst moment or do not respond.</summary>
     People = 32,
 
-    /// <summary>A host that is held to be dead lives on beside its successor.</summary>
+    /// <summary>Split brain: a server that is presumed dead keeps running alongside its replacement.</summary>
     Split = 64,
 
-    /// <summary>The feature flag is switched off, every live session is backed out, and the flag goes on again.</summary>
+    /// <summary>The feature flag is turned off, every active session is backed out, and the flag is turned on again.</summary>
     Flags = 128,
 
-    /// <summary>The wall clock of the host's machine is set forward or back, by 50 ms to an hour, and put right; its timers fire late.</summary>
+    /// <summary>The server's wall clock is stepped forward or back by 50 ms to one hour and later corrected. Its timers fire late.</summary>
     Clock = 256,
 
     All = 511,
 }
 
-/// <summary>How often what goes wrong in one run; drawn from its seed, so that some runs are calm in one way and wild in another.</summary>
+/// <summary>
+/// The rate of each fault in one simulation run. Rates are drawn from the seed, so different runs stress different components.
+/// </summary>
 internal sealed record FaultPlan
 {
     public static FaultPlan Quiet { get; } = new();
@@ -54,7 +56,7 @@ internal sealed record FaultPlan
     public double WorkerRefuses { get; init; }
     public double People { get; init; }
 
-    /// <summary>Relative weights of the events that strike now and then; zero never.</summary>
+    /// <summary>This and the following properties are relative weights of occasional faults. Zero disables the fault.</summary>
     public double Outage { get; init; }
     public double HostCrash { get; init; }
     public double WorkerCrash { get; init; }
@@ -67,7 +69,7 @@ internal sealed record FaultPlan
     public double Backout { get; init; }
     public double ClockStep { get; init; }
 
-    /// <summary>The host's timers fire late for a while.</summary>
+    /// <summary>Weight of the fault that delays the server's timers for a period.</summary>
     public double Starved { get; init; }
 
     public static FaultPlan Draw(Dice dice, Faults allowed)

@@ -3,29 +3,29 @@ using System.Collections.Frozen;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// How much of a seed's run takes place: all of it, or after shrinking a part. Written as text (<see cref="ToString"/>, <see cref="TryParse"/>), so
-/// that a shrunk run is as repeatable as a whole one.
+/// Selects how much of a seed's simulation runs: all of it, or the part left after shrinking. It round-trips through <see cref="ToString"/>
+/// and <see cref="TryParse"/>, so a shrunk run is reproducible.
 /// </summary>
 internal sealed record RunScope
 {
     public static RunScope Whole { get; } = new();
 
-    /// <summary>Which kinds of faults there are.</summary>
+    /// <summary>The categories of faults that may be injected.</summary>
     public Faults Allowed { get; init; } = Faults.All;
 
-    /// <summary>The tickets that anyone works on; null for all that the seed has.</summary>
+    /// <summary>The tickets that simulated users work on, or null for all of the seed's tickets.</summary>
     public FrozenSet<int>? Tickets { get; init; }
 
-    /// <summary>At most so many workers.</summary>
+    /// <summary>The maximum number of workers.</summary>
     public int Workers { get; init; } = int.MaxValue;
 
-    /// <summary>Faults strike for no longer than this; null for as long as the seed says.</summary>
+    /// <summary>The time after which fault injection stops, or null to use the seed's duration.</summary>
     public TimeSpan? CalmAfter { get; init; }
 
-    /// <summary>By how much what lasts (an outage, a freeze) is made shorter: 1 not at all.</summary>
+    /// <summary>Scale factor for fault durations, such as outages and freezes. 1 leaves them unchanged.</summary>
     public double Stretch { get; init; } = 1;
 
-    /// <summary>The only things that go wrong; null for all that the seed has.</summary>
+    /// <summary>The only faults to inject, or null for all of the seed's faults.</summary>
     public FrozenSet<Strike>? Only { get; init; }
 
     public override string ToString()
@@ -40,7 +40,7 @@ internal sealed record RunScope
         return string.Join(';', parts);
     }
 
-    /// <summary>Reads what <see cref="ToString"/> wrote; otherwise says what is wrong with it.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>. Returns null and sets <paramref name="problem"/> if the text is invalid.</summary>
     public static RunScope? TryParse(string text, out string? problem)
     {
         var scope = Whole;

@@ -6,16 +6,18 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What a session's events must say of each other, of the approvals and of the workers; checked at each commit.</summary>
+/// <summary>Checks at each commit that a session's events are consistent with each other, with the approvals and with the workers.</summary>
 internal sealed class EventRules(RunContext run, SimulatedStore store)
 {
-    /// <summary>How often a session is offered to workers.</summary>
+    /// <summary>The maximum number of times that a session is offered to workers.</summary>
     private const int MostAssignmentAttempts = 3;
 
-    /// <summary>No worker is judged by what it could not do while the host was down.</summary>
+    /// <summary>
+    /// Grace period after a server restart, so that workers are not blamed for deadlines that passed while the server was down.
+    /// </summary>
     private static readonly TimeSpan RestartGrace = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long a place can be reserved before the session's commit makes use of it, a slow store included.</summary>
+    /// <summary>The maximum time between reserving a worker slot and the session commit that uses it, allowing for a slow store.</summary>
     private static readonly TimeSpan OfferAge = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan BadFor = TimeSpan.FromSeconds(60);
@@ -42,7 +44,7 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
         }
     }
 
-    /// <summary>Hazard A02.</summary>
+    /// <summary>Hazard A02: no two sessions may have the same idempotency key.</summary>
     private void OneSessionPerKey(StoredSession session)
     {
         if (store.Sessions.FirstOrDefault(s => s.Id != session.Id && s.Static.IdempotencyKey == session.Static.IdempotencyKey) is { } other)
@@ -63,14 +65,15 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
         if (worker.State == WorkerState.Draining && worker.UpdatedAt + OfferAge + slack < assigned.OccurredAt)
             Broken("B09", session, $"assigned to {worker.WorkerId}, which drains");
 
-        // That a worker is back may be stored late, so whether it is there is asked of the worker itself.
+        // The store may record a worker's return late, so use the simulated worker's own last heartbeat.
         if (run.Sight.Workers[assigned.WorkerId.Value].HeardAt + Silence + OfferAge + slack < assigned.OccurredAt)
             Broken("B10", session, $"assigned to {worker.WorkerId}, which is offline");
         if (worker.LastUnhealthyAt + OfferAge + slack < assigned.OccurredAt
             && assigned.OccurredAt + slack + TimeSpan.FromSeconds(1) < worker.LastUnhealthyAt + BadFor)
             Broken("B10", session, $"assigned to {worker.WorkerId}, which was offline a moment ago");
 
-        // After a start of the host commits are the truth, and what was reserved before is not known.
+        // After a server restart, earlier reservations are lost and only commits count, so capacity is checked only before the first
+        // restart.
         var held = store.Sessions.Count(s => s.State is { Ended: false, Placement: { HasWorker: true } p } && p.Worker == assigned.WorkerId);
         if (
             run.Sight.HostStarts == 1
@@ -112,7 +115,7 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
             Broken("turn", session, $"gave {key} up while it waited for its turn");
     }
 
-    /// <summary>Deadlines that a worker has to meet are put off after a start of the host (B04's rule for sessions).</summary>
+    /// <summary>Checks that worker deadlines are extended after a server restart (rule B04, applied to sessions).</summary>
     private void Graceful(StoredSession session, DateTimeOffset asked, string what)
     {
         var now = run.Time.GetUtcNow();
@@ -151,7 +154,7 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
 
         var retrying = session.Happened.Take(at).OfType<StepRetrying>().LastOrDefault(e => e.Step == decided.Step && e.Attempt == decided.Attempt);
 
-        // An operator's word, or a new worker after a loss, does not wait.
+        // The backoff does not apply after an operator resumes the session or after a new worker replaces a lost one.
         if (
             retrying is { Automatic: true, NextTryAt: { } due }
             && due > decided.OccurredAt
@@ -161,7 +164,7 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
             Broken("backoff", session, $"step {decided.Step} runs {(due - decided.OccurredAt).TotalSeconds:0.0} s before its backoff is over");
     }
 
-    /// <summary>What may have happened is never done again without a person.</summary>
+    /// <summary>Checks that a step with an unknown outcome is never retried automatically.</summary>
     private void RetriedByItself(StoredSession session, int at, StepRetrying retrying)
     {
         var ended = session.Happened.Take(at).OfType<RunEnded>().LastOrDefault(e => e is not RollbackCompleted && e.Step == retrying.Step);
@@ -176,7 +179,10 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
                 Broken("order", session, $"rolls back {string.Join(", ", started.StepNumbers)}");
     }
 
-    /// <summary>A decision stands on votes that are on record, of enough people, in time, and stored before the session heard of them.</summary>
+    /// <summary>
+    /// Checks that an approval decision is backed by recorded votes, meets the quorum, was made before the deadline, and was stored before
+    /// the session was notified.
+    /// </summary>
     private void Resolved(StoredSession session, int at, ApprovalResolved resolved)
     {
         var votes = session.Happened.Take(at).OfType<ApprovalVoted>().Where(v => v.ApprovalId == resolved.ApprovalId).ToArray();

@@ -7,14 +7,16 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What really ran on the workers, held against what was decided: checked at the moment a process would start.</summary>
+/// <summary>
+/// Checks each step that a worker runs against the recorded policy decisions and approvals, at the moment when its process would start.
+/// </summary>
 internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
 {
     private readonly TargetChecker _targets = new(run, store);
     private readonly HashSet<(long Session, int Step, int Attempt, string? RollbackOf)> _ran = [];
     private readonly Dictionary<(long Session, int Step), RunKey> _running = [];
 
-    /// <summary>The same for each host of a step.</summary>
+    /// <summary>The checker for the individual hosts of a step.</summary>
     public RolloutChecker Rollouts { get; } = new(run, store);
 
     public void Starts(string worker, CommandFrame command, Func<bool> lives)
@@ -33,12 +35,12 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
             return;
         }
 
-        // A rollback that was lost may be asked for again under another fence; a step's attempt never runs twice, under whichever.
+        // A lost rollback may be requested again under a new fence. A step attempt must never run twice, under any fence.
         if (!_ran.Add((command.SessionId.Value, command.StepNumber, command.Attempt, command.IsRollback ? command.AssignmentId.Value : null)))
             run.Violated("once", $"{worker} runs {key} a second time");
         if (_running.TryGetValue((command.SessionId.Value, command.StepNumber), out var other))
         {
-            // What became of a lost run nobody knows, and it may still go on where nobody can reach it; only that is allowed.
+            // Overlap is allowed only with an execution on a lost worker: its outcome is unknown and it may still be running out of reach.
             if (session.Happened.OfType<WorkerLost>().Any(e => e.AssignmentId == other.Assignment)) run.Reach(Situation.LostRunGoesOn);
             else run.Violated("once", $"{worker} runs {key} while {other} runs, which was not given up");
         }
@@ -54,11 +56,11 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
         if (_running.TryGetValue(at, out var key) && key.Assignment == command.AssignmentId) _running.Remove(at);
     }
 
-    /// <summary>I2.</summary>
+    /// <summary>Invariant I2: a step runs only with a matching digest, policy decision and any required approval.</summary>
     private void Decided(StoredSession session, RunKey key, CommandFrame command, string worker)
     {
         var step = session.Plan.Steps[key.Step - 1];
-        // What its preview found is in it from then on.
+        // Once a step's preview has run, its digest includes the preview's result and differs from the planned digest.
         var digest = key.IsRollback ? step.RollbackDigest : step.Preview is null ? step.Digest : command.Digest;
         if (step.Preview is { } preview && !key.IsRollback && command.Digest == step.Digest)
             run.Violated("preview", $"{key} runs without what {preview.Found} was");
@@ -81,7 +83,7 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
                 run.Violated("I2", $"{approval.ApprovalId} is bound to something else than {key}");
         }
 
-        // Asked for on another worker, it counts no more (C02).
+        // An approval that was requested for another worker is no longer valid (C02).
         covering = [.. covering.Where(a => a.Automatic || a.AssignedWorker == worker)];
         var begun = key with { Attempt = BegunAs(session, key) };
         var isApproved = covering.Length > 0
@@ -95,7 +97,10 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
         if (command.ApprovalToken != token) run.Violated("I2", $"{key} carries another token than its own");
     }
 
-    /// <summary>The rest of a step that was paused between its hosts runs under what was approved for its beginning.</summary>
+    /// <summary>
+    /// Returns the attempt in which the step originally started. A step that was paused between hosts resumes under that attempt's
+    /// approval.
+    /// </summary>
     private static int BegunAs(StoredSession session, RunKey key)
     {
         var attempt = key.Attempt;
@@ -105,7 +110,10 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
         bool IsRest(StepRetrying e) => e is { Automatic: false, Approval: RetryGate.None } && (e.Step, e.Attempt) == (key.Step, attempt);
     }
 
-    /// <param name="isFirst">Whether no attempt of it was given to a worker: one that lacked a value never ran.</param>
+    /// <summary>Returns whether this attempt of the step requires an approval.</summary>
+    /// <param name="isFirst">
+    /// True if no earlier attempt was dispatched to a worker. An attempt that failed for a missing value never ran.
+    /// </param>
     private static bool Needs(SessionPlan plan, PlannedStep step, bool isFirst) => isFirst
         ? step.Decision.Verdict == Verdict.RequireApproval || plan.Gates.Any(g => g.BeforeStep <= step.Number && g.StepNumbers.Contains(step.Number))
         : ApprovalGateEvaluator.RequiresApprovalOnRetry(step);

@@ -11,15 +11,15 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The invariants (docs/internals/invariants.md) over what is written, checked at each commit.</summary>
+/// <summary>Checks the invariants in docs/internals/invariants.md against the stored data at each commit.</summary>
 internal sealed class HistoryChecker(RunContext run)
 {
     private readonly Dictionary<string, long> _liveByTicket = [];
 
-    /// <summary>Draining is stored over it.</summary>
+    /// <summary>Workers that went offline. Tracked separately because the draining state overwrites the offline state in the store.</summary>
     private readonly HashSet<string> _offline = [];
 
-    /// <summary>Before a commit takes effect: what must hold of it alone.</summary>
+    /// <summary>Checks a commit on its own, before it is applied.</summary>
     public void Appending(StoredSession session, SessionCommit commit)
     {
         if (session.State is { Ended: true })
@@ -35,10 +35,10 @@ internal sealed class HistoryChecker(RunContext run)
         }
     }
 
-    /// <summary>Two activations wrote, and the store let one.</summary>
+    /// <summary>Records that two activations wrote concurrently and the store accepted only one write.</summary>
     public void Doubled() => run.Reach(Situation.DoubleActivation);
 
-    /// <summary>After it.</summary>
+    /// <summary>Checks the session's history after a commit is applied.</summary>
     public void Appended(StoredSession session, SessionCommit commit)
     {
         var state = session.State!;
@@ -63,7 +63,9 @@ internal sealed class HistoryChecker(RunContext run)
         foreach (var happened in fresh) SituationsOfEvents.Look(run, session, happened);
     }
 
-    /// <summary>Time in events never goes back, whatever the wall clock does and whichever host writes, and it is the time that went by.</summary>
+    /// <summary>
+    /// Checks that event timestamps never decrease or run ahead of true time, regardless of wall-clock changes or which server writes them.
+    /// </summary>
     private void InOrder(StoredSession session, SessionEvent[] fresh)
     {
         var now = run.Time.GetUtcNow();
@@ -109,7 +111,10 @@ internal sealed class HistoryChecker(RunContext run)
         if (record.State == WorkerState.Offline) run.Reach(Situation.WorkerOffline);
     }
 
-    /// <summary>Hazards B03 and B04: not before 45 s without a sign of life, and after a start of the host not before a full grace.</summary>
+    /// <summary>
+    /// Hazards B03 and B04: a worker is marked offline only after 45 s without a heartbeat, and only after a full grace period following a
+    /// server start.
+    /// </summary>
     private void WentOffline(WorkerRecord record)
     {
         var now = run.Time.GetUtcNow();
@@ -123,7 +128,7 @@ internal sealed class HistoryChecker(RunContext run)
         if (run.Sight.Workers.GetValueOrDefault(record.WorkerId.Value)?.HeardAt is not { } heard || heard >= record.UpdatedAt - slack)
             return;
 
-        // By what the host says, and by the time that really went by: the host may be wrong.
+        // Use the shorter of the recorded silence and the true silence, because the server's clock may be wrong.
         var silent = record.UpdatedAt < now ? record.UpdatedAt - heard : now - heard;
         if (silent < grace - slack) run.Violated("B03", $"{record.WorkerId} is held to be offline {silent.TotalSeconds:0.0} s after its heartbeat");
     }
@@ -135,7 +140,7 @@ internal sealed class HistoryChecker(RunContext run)
         _ => stored.EventType,
     };
 
-    /// <summary>I7.</summary>
+    /// <summary>Invariant I7: events, output, audit rows and notifications contain no secrets.</summary>
     private void Masked(SessionCommit commit, SessionEvent[] fresh)
     {
         foreach (var stored in commit.Events) run.Shown($"{stored.EventType} of session {commit.Session}", stored.Payload);
@@ -144,7 +149,7 @@ internal sealed class HistoryChecker(RunContext run)
         foreach (var row in commit.Outbox) run.Shown($"a notice of session {commit.Session}", row.PayloadJson);
     }
 
-    /// <summary>I1.</summary>
+    /// <summary>Invariant I1: a ticket has at most one active session.</summary>
     private void OneLive(StoredSession session)
     {
         var ticket = session.Static.TicketId;
@@ -160,7 +165,7 @@ internal sealed class HistoryChecker(RunContext run)
         }
     }
 
-    /// <summary>I6: fences rise by one.</summary>
+    /// <summary>Invariant I6: each assignment increments the fence by one.</summary>
     private void Fences(StoredSession session)
     {
         var fence = 0;
@@ -168,7 +173,7 @@ internal sealed class HistoryChecker(RunContext run)
             if (assigned.Attempt != ++fence) run.Violated("I6", $"session {session.Id}: fence {assigned.Attempt} follows {fence - 1}");
     }
 
-    /// <summary>I5: a run ends once.</summary>
+    /// <summary>Invariant I5: each step attempt ends only once.</summary>
     private void ResultsOnce(StoredSession session, SessionEvent[] fresh)
     {
         foreach (var end in fresh.OfType<RunEnded>())

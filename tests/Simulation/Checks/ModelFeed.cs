@@ -9,7 +9,9 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Tells the reference model, in its own words, what happens in a run.</summary>
+/// <summary>
+/// Translates the commands, commits and worker frames of a simulation run into the reference model's types and passes them to the model.
+/// </summary>
 internal sealed class ModelFeed
 {
     private readonly RunContext _run;
@@ -29,8 +31,8 @@ internal sealed class ModelFeed
         _model.Asks(Of(session, command), command is CreateSession create ? Of(create.Plan) : null);
 
     /// <summary>
-    /// Once there were two hosts, one may answer from what it remembers until it writes: the store holds, its answers do not
-    /// (docs/internals/simulation.md).
+    /// Checks a reply against the model. Replies are not checked once a split brain has occurred: a server may respond from stale state
+    /// until its next write, although the store stays correct (docs/internals/simulation.md).
     /// </summary>
     public void Answer(ModelChecker.Asked asked, SessionReply reply)
     {
@@ -114,9 +116,10 @@ internal sealed class ModelFeed
 
     private TimeSpan Slack => _run.Sight.ClockSlack(_run.Time.GetUtcNow());
 
-    /// <param name="check">The rule.</param>
-    /// <param name="whom">The worker.</param>
-    /// <param name="judgedAt">When a host judged it; what it found then stays in the row, and may show much later, under a drain that ends.</param>
+    /// <summary>Runs a model check on a worker and reports any failure as a violation, unless a split brain explains it.</summary>
+    /// <param name="judgedAt">
+    /// When a server last marked the worker unhealthy. That result stays in the row and may surface much later, when a drain ends.
+    /// </param>
     private void Held(Action check, string whom, DateTimeOffset? judgedAt)
     {
         (_fleet.Slack, _fleet.MayCrowd) = (Slack, _run.Sight.MayCrowd(_run.Time.GetUtcNow()));
@@ -126,7 +129,7 @@ internal sealed class ModelFeed
         }
         catch (Objection) when (_run.Sight.IsSplit(_run.Time.GetUtcNow()) || (judgedAt is { } then && _run.Sight.IsSplit(then)))
         {
-            // Two hosts hear of a worker without knowing of each other.
+            // During a split brain, two servers track the worker independently.
         }
         catch (Objection e)
         {

@@ -9,23 +9,24 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// What should have happened by now and has not: looked at every few seconds, leniently, and only while host and store have been well for long
-/// enough.
+/// Liveness checker that polls every few seconds for overdue work. It uses generous timeouts and applies only after the server and the
+/// store have been healthy for long enough.
 /// </summary>
 internal sealed class OverdueChecker(RunContext run, SimulatedStore store, SimulatedTargets targets)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// A timer that failed is tried again each second, a reminder comes once a minute, who slept too long is woken half a minute later.
+    /// Allows for all recovery paths: a failed timer retries every second, a reminder fires once a minute, and an overdue session is woken
+    /// 30 seconds later.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
-    /// <summary>A worker's full grace after a start, and what telling its sessions takes.</summary>
+    /// <summary>A worker's full grace period after a server start, plus the time to notify its sessions.</summary>
     private static readonly TimeSpan LossKnown = TimeSpan.FromSeconds(75);
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(5);
 
-    /// <summary>What is given back in a pause is tried again until it is done.</summary>
+    /// <summary>The time that a paused session has to release its targets. The release is retried until it succeeds.</summary>
     private static readonly TimeSpan Release = TimeSpan.FromSeconds(30);
     private readonly HashSet<string> _told = [];
 
@@ -35,7 +36,7 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
         {
             await run.Pause(Period);
 
-            // By a clock that may be slow, what is due is due later.
+            // Subtract the clock tolerance, because deadlines arrive later on a slow server clock.
             var now = run.Time.GetUtcNow();
             Look(now - run.Sight.ClockSlack(now));
         }
@@ -71,8 +72,8 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
             && session.Happened[^1].OccurredAt.AddSeconds(seconds) + Patience < now)
             Broken("overdue", $"session {session.Id} still asks what nobody answered in {seconds} s");
 
-        // After a split an activation may not know that its session is in the queue again; it finds out when the search is given up
-        // (docs/internals/simulation.md). Who waits for targets waits for no worker.
+        // After a split brain, an activation may not know that its session was requeued until the worker search times out
+        // (docs/internals/simulation.md). A session that waits for targets is not waiting for a worker.
         if (
             run.Sight.SplitUntil == default
             && state is { TargetsWaitSince: null, Placement: { Kind: PlacementKind.Seeking } seeking }
@@ -82,7 +83,7 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
             Broken("progress", $"session {session.Id} waits for a worker though one has had room for {Idle.TotalMinutes} min");
     }
 
-    /// <summary>A pause that began while all was well has given back by now what the session has not acted on.</summary>
+    /// <summary>Checks that a session that paused while the cluster was healthy has released the targets that it has not acted on.</summary>
     private void Look(DateTimeOffset now, DateTimeOffset well, string target, SessionId holder)
     {
         if (
@@ -111,7 +112,7 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
 
     private void Broken(string rule, string what)
     {
-        // Once for each: it does not go away by being looked at again.
+        // Report each violation once, because every later poll would find it again.
         if (_told.Add(what[..Math.Min(24, what.Length)])) run.Violated(rule, string.Create(CultureInfo.InvariantCulture, $"{what}"));
     }
 

@@ -7,13 +7,16 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// How a session answers what workers report: nothing counts under an old fence, and what was taken once is known for ever (A06, A07, B01).
+/// Checks a session's receipts for worker frames: frames under an old fence are rejected, and an accepted result is always recognized when
+/// it is resent (A06, A07, B01).
 /// </summary>
 internal sealed class ReceiptChecker(RunContext run, SimulatedStore store)
 {
     private readonly HashSet<(WorkerId, RunKey)> _taken = [];
 
-    /// <summary>Which of the frames come too late already before they are sent; fences only rise, so it stays that way.</summary>
+    /// <summary>
+    /// Returns the frames whose assignment has already ended before they are sent. Fences only increase, so these frames stay stale.
+    /// </summary>
     public HashSet<SessionFrame> Over(WorkerId worker, IEnumerable<SessionFrame> frames) =>
         [.. frames.Where(f => store.Find(f.SessionId)?.State is { } state && !state.IsCurrentAssignment(worker, f.AssignmentId))];
 
@@ -38,13 +41,16 @@ internal sealed class ReceiptChecker(RunContext run, SimulatedStore store)
         }
     }
 
-    /// <summary>Who does not know of the other's writes answers by what it knows.</summary>
+    /// <summary>True during a split brain, when a server may respond without knowing about the other server's writes.</summary>
     private bool Split => run.Sight.IsSplit(run.Time.GetUtcNow());
 
-    /// <summary>No result before all of its output (contract: the result names the last piece).</summary>
+    /// <summary>
+    /// Checks that a result is accepted only after all of its output is stored. The result carries the sequence number of the last output
+    /// chunk.
+    /// </summary>
     private void Complete(StepResultFrame result)
     {
-        // What became of hosts is numbered with the output.
+        // Per-host status events share their sequence numbers with the output.
         var stored = store
             .Find(result.SessionId)!
             .Happened.Select(e =>
@@ -64,7 +70,9 @@ internal sealed class ReceiptChecker(RunContext run, SimulatedStore store)
             );
     }
 
-    /// <summary>A session answers so to the worker that it had last.</summary>
+    /// <summary>
+    /// Returns whether the worker is the session's current or previous worker. A session recognizes resent results only from those workers.
+    /// </summary>
     private bool Remembered(WorkerId worker, SessionId session) =>
         store.Find(session)?.State is { } state && (state.Placement.Worker == worker || state.Former?.Placement.Worker == worker);
 }

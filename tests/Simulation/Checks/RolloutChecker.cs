@@ -5,8 +5,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// What steps on hosts did on each of them, held against their rollout: no host twice, none beyond what may run at once, none after the failures that
-/// stop it, and none taken back a second time. Knows nothing of how the next host is found.
+/// Checks per-host executions against the step's rollout: no host runs twice, concurrency stays within the limit, no host starts after the
+/// failure limit, and no host is rolled back twice. It is independent of how the next host is selected.
 /// </summary>
 internal sealed class RolloutChecker(RunContext run, SimulatedStore store)
 {

@@ -1,13 +1,13 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The forms in which a secret must not be seen (E02), and whether a text has one of them.</summary>
+/// <summary>Detects secrets in text, both in plain form and in the encodings that must be masked (E02).</summary>
 internal sealed class SecretForms
 {
     private readonly ImmutableArray<(string Name, string Form)> _forms;
 
     public SecretForms(IEnumerable<string> secrets) => _forms = [.. secrets.SelectMany(Of)];
 
-    /// <summary>The name of the first form that the text contains; null when it has none.</summary>
+    /// <summary>Returns the name of the first encoding in which the text contains a secret, or null if there is none.</summary>
     public string? In(string text)
     {
         foreach (var (name, form) in _forms)
@@ -16,7 +16,7 @@ internal sealed class SecretForms
         return null;
     }
 
-    /// <summary>A form in which a program may print it.</summary>
+    /// <summary>Encodes a secret in one of the ways that a program might print it.</summary>
     public static string Encode(string secret, int kind)
     {
         var bytes = Encoding.UTF8.GetBytes(secret);
@@ -42,7 +42,7 @@ internal sealed class SecretForms
         yield return ("url", Uri.EscapeDataString(secret));
         yield return ("json", JsonSerializer.Serialize(secret)[1..^1]);
 
-        // Of each of the three alignments what does not hang on the neighbours.
+        // For each of the three Base64 alignments, use only the characters that do not depend on adjacent bytes.
         for (var shift = 0; shift < 3; shift++)
         {
             var text = Convert.ToBase64String([.. new byte[shift], .. bytes]);

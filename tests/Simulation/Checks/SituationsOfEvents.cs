@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Which rare situation an event is a sign of.</summary>
+/// <summary>Records the rare situations that each session event indicates, for coverage reporting.</summary>
 internal static class SituationsOfEvents
 {
     public static void Look(RunContext run, StoredSession session, SessionEvent happened)
@@ -91,7 +91,7 @@ internal static class SituationsOfEvents
         }
     }
 
-    /// <summary>Whether the step's last attempt was decided before the rollback began.</summary>
+    /// <summary>Returns whether the step was dispatched again between its last retry event and the rollback.</summary>
     private static bool RanSince(StoredSession session, RollbackStarted begun)
     {
         var retried = session.Happened.FindLastIndex(e => e is StepRetrying r && r.Step == begun.Step);

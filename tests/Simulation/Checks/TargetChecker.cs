@@ -2,12 +2,13 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>No two sessions act on one declared target at once: held against what really runs on the workers.</summary>
+/// <summary>Checks the steps that run on workers to verify that no two sessions act on the same declared target concurrently.</summary>
 internal sealed class TargetChecker(RunContext run, SimulatedStore store)
 {
     private readonly List<Acting> _acting = [];
 
-    /// <summary>A process would start; <paramref name="lives"/> says whether its worker still does, for a process dies with it.</summary>
+    /// <summary>Checks a step whose process is about to start.</summary>
+    /// <param name="lives">Returns whether the step's worker is still alive. The process dies with its worker.</param>
     public void Starts(CommandFrame command, Func<bool> lives)
     {
         if (store.Find(command.SessionId) is not { } session) return;
@@ -17,7 +18,7 @@ internal sealed class TargetChecker(RunContext run, SimulatedStore store)
         _acting.RemoveAll(a => !a.Lives());
         foreach (var other in _acting.Where(a => a.Command.SessionId != command.SessionId && a.Targets.Intersect(step.Targets).Any()))
         {
-            // A worker that was frozen kills late; nobody else can tell (docs/guides/targets.md).
+            // A frozen worker kills its process after the timeout, and no other component can detect that (docs/guides/targets.md).
             if (run.Time.GetUtcNow() >= other.Bound)
                 run.Reach(Situation.OrphanBeyondBound);
             else

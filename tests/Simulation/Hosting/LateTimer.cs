@@ -1,7 +1,8 @@
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// A timer of a machine that has no processor to spare now and then: what is due then fires when that is over, and meanwhile calls come in.
+/// A timer that simulates CPU starvation. A callback that is due during starvation fires when the starvation ends, while calls keep
+/// arriving.
 /// </summary>
 internal sealed class LateTimer : ITimer
 {

@@ -1,6 +1,8 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The wall clock of the host's machine: set forward and back while monotonic time, timestamps and timers go on as they are.</summary>
+/// <summary>
+/// The server's simulated wall clock. It can be stepped forward and back without affecting monotonic time, timestamps or timers.
+/// </summary>
 internal sealed class MachineClock(RunContext run) : TimeProvider
 {
     private const double LeastSeconds = 0.05;
@@ -19,10 +21,10 @@ internal sealed class MachineClock(RunContext run) : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         new LateTimer(this, run.Time, callback, state, dueTime, period);
 
-    /// <summary>How long no timer fires yet; not positive when they do.</summary>
+    /// <summary>The time until timers can fire again. Zero or negative if they are not starved.</summary>
     public TimeSpan Starved => _starvedUntil - run.Time.GetUtcNow();
 
-    /// <summary>For so long no timer fires.</summary>
+    /// <summary>Prevents all timers from firing for the given duration.</summary>
     public void Starve(TimeSpan span)
     {
         _starvedUntil = run.Time.GetUtcNow() + span;
@@ -30,7 +32,8 @@ internal sealed class MachineClock(RunContext run) : TimeProvider
     }
 
     /// <summary>
-    /// Someone sets the clock wrong, by any order of magnitude; one time in three a wrong one is put right. Answers by how much it went forward.
+    /// Steps the clock by a random, log-uniform amount. If the clock is already wrong, corrects it instead one time in three. Returns how
+    /// far the clock moved forward.
     /// </summary>
     public TimeSpan Step()
     {
@@ -40,7 +43,7 @@ internal sealed class MachineClock(RunContext run) : TimeProvider
         return Set(_offset + TimeSpan.FromMilliseconds(Math.Round(seconds * (dice.Chance(0.5) ? 1000 : -1000))));
     }
 
-    /// <summary>As the machine's time service does it before the host starts (docs/adr/0010).</summary>
+    /// <summary>Corrects the clock, as the machine's time service does before the server starts (docs/adr/0010).</summary>
     public TimeSpan PutRight() => Set(TimeSpan.Zero);
 
     private TimeSpan Set(TimeSpan offset)

@@ -18,13 +18,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The process that hosts the real grains; killed and started again on the same store.</summary>
+/// <summary>The simulated server process that hosts the real grains. It can be killed and restarted on the same store.</summary>
 internal sealed class SimulatedHost(RunContext run, SimulatedStore store, SimulatedTargets targets, SimulatedReminders reminders)
 {
     private VirtualSilo? _host;
     private VirtualSilo? _former;
 
-    /// <summary>Counts starts; what belongs to an earlier process is gone.</summary>
+    /// <summary>The number of times that the server has started. State from an earlier generation is lost.</summary>
     public int Generation { get; private set; }
 
     public bool IsUp { get; private set; }
@@ -34,11 +34,11 @@ internal sealed class SimulatedHost(RunContext run, SimulatedStore store, Simula
     public TReference Observe<TReference>(IGrainObserver observer)
         where TReference : IGrainObserver => IsUp ? _host!.CreateObjectReference<TReference>(observer) : throw new HostDownException();
 
-    /// <summary>Whoever answers: after a split some calls reach the process that should be gone.</summary>
+    /// <summary>The grain factory of either server. During a split brain, some calls reach the process that is presumed dead.</summary>
     public IGrainFactory Someone => _former is { } former && run.DiceOf("split").Chance(0.4) ? former : Grains;
 
     /// <summary>
-    /// The process is held to be dead and another one started, but it lives on for a while: two activations of every key (B08).
+    /// Starts a replacement server while the current one keeps running for a while, so that every grain has two activations (B08).
     /// </summary>
     public async Task Split()
     {
@@ -147,10 +147,10 @@ internal sealed class SimulatedHost(RunContext run, SimulatedStore store, Simula
                 .AddGrain<RecoveryGrain>();
         });
 
-        // Never disposed of: a killed process does not tidy up, and the container would await off the seeded order.
+        // The provider is never disposed: a killed process does not clean up, and disposal would await outside the seeded schedule.
         return services.BuildServiceProvider().GetRequiredService<VirtualSilo>();
     }
 }
 
-/// <summary>Nobody answers.</summary>
+/// <summary>Thrown when a call is made while the simulated server is down.</summary>
 internal sealed class HostDownException : Exception;

@@ -3,8 +3,9 @@ using static Cavra.Actors.Simulation.Model.Objection;
 namespace Cavra.Actors.Simulation.Model;
 
 /// <summary>
-/// Holds a run's history against the model: every commit (which events, and who caused them), every answer, every stored task, and at the end what is
-/// read. An answer is right when some state between the question and the answer calls for it. After its first objection a session is left alone.
+/// Checks a simulation's history against the reference model: each commit's events and their causes, each reply, each stored approval task,
+/// and the final reads. A reply is valid if any session state between the request and the reply requires it. A session is no longer checked
+/// after its first violation.
 /// </summary>
 internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<string> objects)
 {
@@ -15,17 +16,17 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
     private readonly List<Asked> _asked = [];
     private readonly HashSet<long> _given = [];
 
-    /// <summary>What someone asked, and what became of it.</summary>
+    /// <summary>A command that was sent to a session, and its progress.</summary>
     internal sealed class Asked(ModelCommand command, int seen)
     {
         public ModelCommand Command { get; } = command;
 
-        /// <summary>How many states the session had had then.</summary>
+        /// <summary>The number of states that the session had when the command was sent.</summary>
         public int Seen { get; } = seen;
 
         public Dictionary<string, int> TasksSeen { get; } = new(StringComparer.Ordinal);
 
-        /// <summary>Whether a commit was its doing.</summary>
+        /// <summary>Whether the command caused a commit.</summary>
         public bool Done { get; set; }
 
         public bool Answered { get; set; }
@@ -43,7 +44,8 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
         return asked;
     }
 
-    /// <summary>The answer came: null for success, a refusal's code otherwise.</summary>
+    /// <summary>Checks the reply to a request.</summary>
+    /// <param name="code">The refusal code, or null for success.</param>
     public void Answer(Asked asked, string? code, bool replayed, DateTimeOffset now) =>
         Check(asked.Command.Session, $"answer to {asked.Command.Actor}'s {asked.Command.Kind}", () =>
         {
@@ -56,7 +58,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
                 return;
             }
 
-            // Of two that look the same (a double click) either may have been the one.
+            // With two identical requests, such as a double click, either one may have caused the commit.
             if (asked.Done != code is null && Twin(asked) is { } twin)
                 (asked.Done, twin.Done) = (twin.Done, asked.Done);
             Unless(code is null || !asked.Done, $"done, and refused with {code}");
@@ -67,10 +69,10 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
                 Unless(allowed.Contains(code), $"refused with {code}; due was {string.Join(" or ", allowed)}");
         });
 
-    /// <summary>A worker's report is on its way.</summary>
+    /// <summary>Records a report that a worker has sent.</summary>
     public void Reports(ModelReport report) => _reports.Add(report);
 
-    /// <summary>Events of one commit.</summary>
+    /// <summary>Applies the events of one commit to the model and checks that each event has a cause.</summary>
     public void Commits(long session, IReadOnlyList<ModelEvent> events) =>
         Check(session, $"commit of {string.Join(", ", events.Select(e => e.Type))}", () =>
         {
@@ -87,7 +89,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
             versions.Add(SessionRules.Rests(state!, events[^1].At));
         });
 
-    /// <summary>An approval task as it is stored now.</summary>
+    /// <summary>Checks a newly stored version of an approval task.</summary>
     public void Stores(ModelTask task) => Check(task.Session, $"task {task.Id} stored as {task.State}", () =>
         {
             if (!_tasks.TryGetValue(task.Id, out var versions))
@@ -111,7 +113,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
             Unless(vote.Held.All(role => cast!.Command.Held.Contains(role)), $"{vote.By} voted without holding {string.Join(' ', vote.Held)}");
         });
 
-    /// <summary>At the end: what is read is what the model says.</summary>
+    /// <summary>Checks that the session read at the end of the simulation matches the model.</summary>
     public void Reads(ReadSession read) => Check(read.Id, "read", () =>
         {
             var s = States(read.Id)[^1];
@@ -133,7 +135,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
             );
         });
 
-    /// <summary>Votes in words, for comparison.</summary>
+    /// <summary>Formats votes as a string for comparison.</summary>
     public static string VotesOf(IEnumerable<ModelVote> votes) => string.Join(',', votes.Select(v => $"{v.By}{(v.Approved ? "+" : "-")}"));
 
     private Asked? Twin(Asked asked) => _asked.Find(a => !a.Answered && a.Done != asked.Done && a.Command.Signature == asked.Command.Signature);
@@ -200,7 +202,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
         return allowed;
     }
 
-    /// <summary>A task may not be stored yet, and time goes by until the answer.</summary>
+    /// <summary>Returns the allowed replies to a vote. The task may not be stored yet, and it may expire before the reply is sent.</summary>
     private IEnumerable<string> OfTask(Asked asked, string id, DateTimeOffset now)
     {
         if (!_tasks.TryGetValue(id, out var versions))
@@ -209,7 +211,9 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
         return seen.SelectMany(t => new[] { Answers.ToVote(t, asked.Command, DateTimeOffset.MinValue), Answers.ToVote(t, asked.Command, now) });
     }
 
-    /// <summary>The command that did something: asked, not answered yet, and not used up by something else.</summary>
+    /// <summary>
+    /// Finds a matching request that has no reply and has not caused a commit, and marks it as the cause. Returns null if there is none.
+    /// </summary>
     private Asked? Cause(string kind, string actor, long session, Func<ModelCommand, bool> fits)
     {
         var cause = _asked.Find(a =>
@@ -224,7 +228,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
         return cause;
     }
 
-    /// <summary>Who or what has to stand behind an event.</summary>
+    /// <summary>Checks that a command, approval task or worker report accounts for the event.</summary>
     private void Caused(ModelSession? before, ModelSession after, ModelEvent e)
     {
         if (before is null)
@@ -272,7 +276,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
                 );
                 break;
             case "session.assigned":
-                // Two hosts give places without knowing of each other.
+                // During a split brain, two servers assign worker slots independently.
                 if (isSplit())
                     break;
                 var worker = after.Placement.Worker!;
@@ -294,7 +298,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
     private void Asks(ModelEvent e, string kind, Func<ModelCommand, bool> fits) =>
         Unless(Cause(kind, e.Actor, _checking, fits) is not null, $"{e.Actor} did not ask for {e.Type}");
 
-    /// <summary>What only the worker that holds the session can have told.</summary>
+    /// <summary>Checks events that only a report from the session's assigned worker can cause.</summary>
     private void Told(ModelSession before, ModelSession after, ModelEvent e)
     {
         if (before.Placement.Kind == "offered" && after.Placement.Kind == "held")
@@ -317,7 +321,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
             case "execution.step.failed" or "execution.rollback.completed" when SessionRules.IsOpen(e):
                 Says(before.Placement.Worker!, "result", before.Run!.Key, "open");
                 break;
-            // What a person did no worker told.
+            // Manual steps have no worker report.
             case "execution.step.completed" when before.Run is not null:
             case "execution.step.failed" or "execution.rollback.completed" when before.Run is not null && e.Text("outcome") != "unknown":
                 Says(before.Placement.Worker!, "result", before.Run!.Key, Verdict(e));
@@ -336,7 +340,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
         }
     }
 
-    /// <summary>Success or not, and the exit code: what a result and the event made of it have in common.</summary>
+    /// <summary>Formats the success or failure and the exit code, which a worker's result and the resulting event have in common.</summary>
     public static string Verdict(ModelEvent e) => $"{(e.Text("outcome") == "succeeded" ? "good" : "bad")} {e.Number("exit_code")}";
 
     private bool Said(string worker, string kind, string run, string word) => _reports.Contains(new(worker, kind, run, word));

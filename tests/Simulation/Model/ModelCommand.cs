@@ -1,25 +1,25 @@
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>What someone asks of a session.</summary>
+/// <summary>A command sent to a session, as the reference model sees it.</summary>
 /// <param name="Kind"><c>create</c>, <c>vote</c>, <c>pause</c>, <c>cancel</c>, <c>rollback</c>, <c>answer</c> or <c>directive</c>.</param>
 internal sealed record ModelCommand(string Kind, string Actor, long Session)
 {
     public ImmutableArray<string> Held { get; init; } = [];
 
-    /// <summary>Of a directive: which one.</summary>
+    /// <summary>The directive's name, if the command is a directive.</summary>
     public string? Directive { get; init; }
 
-    /// <summary>The reason given.</summary>
+    /// <summary>The reason that the caller gave.</summary>
     public string? Words { get; init; }
 
-    /// <summary>Of a pause: the running command is ended for it.</summary>
+    /// <summary>For a pause, whether it stops the running command.</summary>
     public bool IsUrgent { get; init; }
 
     public int? Step { get; init; }
 
     public bool Approved { get; init; }
 
-    /// <summary>Of an answer: what it says; null for "done", and when it could not be done.</summary>
+    /// <summary>The answer to a manual step. Null for "done" and for a step that could not be done.</summary>
     public string? Answer { get; init; }
 
     public bool IsProgram { get; init; }
@@ -34,20 +34,20 @@ internal sealed record ModelCommand(string Kind, string Actor, long Session)
 
     public string? Key { get; init; }
 
-    /// <summary>The same for two that cannot be told apart by what they do.</summary>
+    /// <summary>A key that is equal for commands whose effects are indistinguishable.</summary>
     public string Signature => $"{Kind} {Actor} {Session} {Directive} {Words} {Step} {Approved}";
 }
 
-/// <summary>What the contract says a command is answered with, in a given state.</summary>
+/// <summary>Computes the reply that the contract requires for a command in a given state.</summary>
 internal static class Answers
 {
-    /// <summary>It happens.</summary>
+    /// <summary>The command takes effect.</summary>
     public const string Accepted = "accepted";
 
-    /// <summary>It is true already, and answered as such.</summary>
+    /// <summary>The requested state already holds, so the command succeeds without an effect.</summary>
     public const string Already = "already";
 
-    /// <summary>The task decides.</summary>
+    /// <summary>The reply depends on the approval task.</summary>
     public const string AskTask = "task";
 
     public static string To(ModelSession s, ModelCommand c) => c.Kind switch
@@ -69,7 +69,7 @@ internal static class Answers
         _ => throw new Objection($"{c.Kind} is no command"),
     };
 
-    /// <summary>A vote on a task as it stands, at a time.</summary>
+    /// <summary>Returns the expected reply to a vote on the given version of a task at the given time.</summary>
     public static string ToVote(ModelTask t, ModelCommand c, DateTimeOffset now)
     {
         if (t.State is "approved" or "rejected") return "already_decided";

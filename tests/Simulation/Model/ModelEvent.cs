@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>An event as a reader of the wire sees it.</summary>
+/// <summary>A session event in its wire format, as a client sees it.</summary>
 internal sealed record ModelEvent(long Id, string Type, int? Step, JsonElement Payload, string Actor, DateTimeOffset At)
 {
     public string? Text(string name) =>

@@ -3,22 +3,26 @@ using static Cavra.Actors.Simulation.Model.Objection;
 namespace Cavra.Actors.Simulation.Model;
 
 /// <summary>
-/// The reference model of workers (B03, B04, B10): who may get a session, and when one is held to be offline.
+/// The reference model of workers (B03, B04, B10): which workers may be assigned a session, and when a worker is considered offline.
 /// </summary>
 internal sealed class ModelFleet
 {
     public static readonly TimeSpan OfflineAfter = TimeSpan.FromSeconds(45);
 
-    /// <summary>Errored or offline within this long, never chosen.</summary>
+    /// <summary>A worker that was errored or offline within this period is never selected.</summary>
     public static readonly TimeSpan BadFor = TimeSpan.FromSeconds(60);
 
-    /// <summary>A place may have been taken this long before its session says so (reserved, offered, written slowly).</summary>
+    /// <summary>
+    /// The maximum time between reserving a worker slot and the session's assignment event, allowing for the offer and a slow write.
+    /// </summary>
     public static readonly TimeSpan LongestOffer = TimeSpan.FromSeconds(40);
 
-    /// <summary>How far the host's clock may be from the truth just now.</summary>
+    /// <summary>How far the server's clock may currently be from true time.</summary>
     public TimeSpan Slack { get; set; }
 
-    /// <summary>Whether the store came back a moment ago: then who was stored without an answer comes for a place that lapsed meanwhile.</summary>
+    /// <summary>
+    /// Whether the store has just recovered. A session whose commit got no response may then claim a slot whose reservation has expired.
+    /// </summary>
     public bool MayCrowd { get; set; }
 
     private readonly Dictionary<string, Member> _members = new(StringComparer.Ordinal);
@@ -36,22 +40,19 @@ internal sealed class ModelFleet
         public DateTimeOffset? DrainedAt { get; set; }
     }
 
-    /// <summary>A registration of the worker was sent.</summary>
+    /// <summary>Records that the worker sent a registration.</summary>
     public void Registers(string worker, int room) => Of(worker).Room = room;
 
-    /// <summary>A heartbeat or registration was answered; it was heard at some time since it was sent.</summary>
+    /// <summary>Records an acknowledged heartbeat or registration. The server received it at some time after <paramref name="sent"/>.</summary>
     public void Heard(string worker, DateTimeOffset sent)
     {
         Of(worker).Heard.Add(sent);
     }
 
-    /// <summary>The worker's row as it is stored now.</summary>
-    /// <param name="worker">Whose.</param>
+    /// <summary>Checks a newly stored version of a worker's row.</summary>
     /// <param name="state"><c>idle</c>, <c>errored</c>, <c>offline</c> or <c>draining</c>.</param>
-    /// <param name="registered">Whether it is registered.</param>
-    /// <param name="hostUpSince">When the host process began, before which nobody could be heard (B04).</param>
-    /// <param name="badAt">When it was last found bad, as the row says.</param>
-    /// <param name="at">Now.</param>
+    /// <param name="hostUpSince">When the server process started. No heartbeat could be received before then (B04).</param>
+    /// <param name="badAt">When the worker was last marked unhealthy, according to the row.</param>
     public void Stored(string worker, string state, bool registered, DateTimeOffset hostUpSince, DateTimeOffset? badAt, DateTimeOffset at)
     {
         Unless(state is "idle" or "assigned" or "executing" or "errored" or "offline" or "draining", $"a worker is never {state}");
@@ -71,7 +72,8 @@ internal sealed class ModelFleet
         }
     }
 
-    /// <summary>A session got this worker, which now holds <paramref name="load"/> with it.</summary>
+    /// <summary>Checks that the worker may be assigned a session.</summary>
+    /// <param name="load">The worker's number of sessions, including the new one.</param>
     public void Assigned(string worker, int load, DateTimeOffset at)
     {
         Unless(_members.TryGetValue(worker, out var member) && member.Room > 0, $"{worker} gets a session and never registered");

@@ -1,12 +1,14 @@
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>What a worker says of an assignment.</summary>
+/// <summary>A message from a worker about an assignment.</summary>
 /// <param name="Kind"><c>ack</c>, <c>preflight</c>, <c>started</c>, <c>output</c> or <c>result</c>.</param>
-/// <param name="Run">The run that it is about (<see cref="ModelRun.Key"/>), or the assignment.</param>
-/// <param name="Word">An ACK's or pre-flight's <c>yes</c> or <c>no</c>; a piece of output; a result's status, exit code and reason.</param>
+/// <param name="Run">The step attempt that the report is about (<see cref="ModelRun.Key"/>), or the assignment ID.</param>
+/// <param name="Word">
+/// <c>yes</c> or <c>no</c> for an ACK or pre-flight, the chunk for output, or the status, exit code and reason for a result.
+/// </param>
 internal sealed record ModelReport(string Worker, string Kind, string Run, string Word);
 
-/// <summary>A session as it is read: what the model must find equal to itself.</summary>
+/// <summary>A session as the API returns it, for comparison with the model.</summary>
 internal sealed record ReadSession
 {
     public required long Id { get; init; }
@@ -26,8 +28,8 @@ internal sealed record ReadSession
     public required IReadOnlyList<ReadApproval> Approvals { get; init; }
 }
 
-/// <summary>A step as it is read.</summary>
+/// <summary>A step as the API returns it.</summary>
 internal sealed record ReadStep(int Number, string State, string? Reason, string? Outcome, int Attempt, int? ExitCode);
 
-/// <summary>An approval as it is read.</summary>
+/// <summary>An approval as the API returns it.</summary>
 internal sealed record ReadApproval(string Id, string State, string? Reason, string Quorum, string Votes);

@@ -1,7 +1,8 @@
 namespace Cavra.Actors.Simulation.Model;
 
 /// <summary>
-/// A session as the contract describes it, after some events. Immutable, so that an answer can be held against every state that it may have seen.
+/// The state of a session after a sequence of events, according to the contract. It is immutable so that a reply can be checked against
+/// every state that the request may have seen.
 /// </summary>
 internal sealed record ModelSession
 {
@@ -19,20 +20,20 @@ internal sealed record ModelSession
 
     public DateTimeOffset LastAt { get; init; }
 
-    /// <summary>The step that runs or comes next.</summary>
+    /// <summary>The number of the current or next step.</summary>
     public int Cursor { get; init; } = 1;
 
-    /// <summary>The step with which a person let it go on last.</summary>
+    /// <summary>The step at which a user last resumed the session.</summary>
     public int ResumedAt { get; init; }
 
     public ImmutableArray<ModelStep> Steps { get; init; } = [];
 
     public ModelPlacement Placement { get; init; } = ModelPlacement.None;
 
-    /// <summary>Assignments so far; the fence of the next one is one more.</summary>
+    /// <summary>The number of assignments so far. The next assignment's fence is this value plus one.</summary>
     public int Fences { get; init; }
 
-    /// <summary>Attempts used in this search for a worker.</summary>
+    /// <summary>The number of assignment attempts used in the current search for a worker.</summary>
     public int Retries { get; init; }
 
     public ModelRun? Run { get; init; }
@@ -45,13 +46,13 @@ internal sealed record ModelSession
 
     public DateTimeOffset PausedAt { get; init; }
 
-    /// <summary>Until when a restarted worker can release the rollback that the pause withholds.</summary>
+    /// <summary>The deadline by which a restarted worker can confirm that the step has stopped, which releases the withheld rollback.</summary>
     public DateTimeOffset? RollbackIfStoppedBy { get; init; }
 
-    /// <summary>Set while the next command waits for its targets: until when the worker's place is kept over that.</summary>
+    /// <summary>Set while the next command waits for its targets. The session keeps its worker slot until this time.</summary>
     public DateTimeOffset? WaitUntil { get; init; }
 
-    /// <summary>What has to follow in the same commit.</summary>
+    /// <summary>The event that must follow in the same commit.</summary>
     public Debt Owes { get; init; } = Debt.Nothing;
 
     public bool Ended => State is "completed" or "failed" or "cancelled";
@@ -60,7 +61,7 @@ internal sealed record ModelSession
 
     public bool Ready => Placement is { Kind: "held", Lost: false };
 
-    /// <summary>The next step to run, from the cursor on; one past the last when there is none.</summary>
+    /// <summary>The number of the next step to run, starting at the cursor. One past the last step if none remains.</summary>
     public int Next => Steps.FirstOrDefault(s => s.Number >= Cursor && s.Ahead)?.Number ?? Steps.Length + 1;
 
     public ModelStep StepAt(int number) => Steps[number - 1];
@@ -77,9 +78,7 @@ internal sealed record ModelSession
         return this with { Gates = Gates.SetItem(at, change(Gates[at])) };
     }
 
-    /// <summary>
-    /// Steps that a rollback of everything takes back, in its order: what ran and says how, last first.
-    /// </summary>
+    /// <summary>Returns the steps that a full rollback covers, last step first: those that ran and define a rollback.</summary>
     public ImmutableArray<int> ToTakeBack(int? failed = null) =>
         [
             .. Steps
@@ -92,7 +91,6 @@ internal sealed record ModelSession
         && (facts.IsAsked ? StepAt(number).State == "succeeded" : !StepAt(number).Acted.IsEmpty && StepAt(number).State != "running");
 }
 
-/// <summary>One step of a session.</summary>
 internal sealed record ModelStep(int Number)
 {
     public string State { get; init; } = "pending";
@@ -103,16 +101,16 @@ internal sealed record ModelStep(int Number)
 
     public int? ExitCode { get; init; }
 
-    /// <summary>The attempt that runs, ran last or comes next.</summary>
+    /// <summary>The number of the current, most recent or next attempt.</summary>
     public int Attempt { get; init; } = 1;
 
-    /// <summary>Whether a command of it was ever decided.</summary>
+    /// <summary>Whether policy ever decided on a command for this step.</summary>
     public bool Ran { get; init; }
 
-    /// <summary>Attempts that may have changed something and were not taken back since.</summary>
+    /// <summary>The attempts that may have had side effects and have not been rolled back.</summary>
     public ImmutableSortedSet<int> Acted { get; init; } = [];
 
-    /// <summary>Results that were taken.</summary>
+    /// <summary>The keys of the attempts whose results were accepted.</summary>
     public ImmutableHashSet<string> Results { get; init; } = [];
 
     public int AutomaticRetries { get; init; }
@@ -122,21 +120,21 @@ internal sealed record ModelStep(int Number)
 
     public DateTimeOffset? NotBefore { get; init; }
 
-    /// <summary>What its preview showed; null before that.</summary>
+    /// <summary>The result of the step's preview, or null before the preview has run.</summary>
     public string? Seen { get; init; }
 
-    /// <summary>The digest of the step, by what its preview showed.</summary>
+    /// <summary>The step's digest for each preview result.</summary>
     public ImmutableDictionary<string, string> Digests { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     public int RollbackAttempt { get; init; }
 
-    /// <summary>The run whose end nobody knows.</summary>
+    /// <summary>The key of the attempt whose outcome is unknown, if any.</summary>
     public string? Unknown { get; init; }
 
     public bool Ahead => State is "pending" or "awaiting_approval" or "approved";
 }
 
-/// <summary>The worker that a session has, or the search for one.</summary>
+/// <summary>A session's assigned worker, or the state of its search for one.</summary>
 internal sealed record ModelPlacement(string Kind)
 {
     public static ModelPlacement None { get; } = new("none");
@@ -156,7 +154,7 @@ internal sealed record ModelPlacement(string Kind)
     public bool HasWorker => Kind is "offered" or "held";
 }
 
-/// <summary>A command that is out at a worker.</summary>
+/// <summary>A command that has been dispatched to a worker.</summary>
 internal sealed record ModelRun(string Assignment, int Step, int Attempt, bool IsRollback, DateTimeOffset ResultBy)
 {
     public bool Started { get; init; }
@@ -165,20 +163,20 @@ internal sealed record ModelRun(string Assignment, int Step, int Attempt, bool I
 
     public long Bytes { get; init; }
 
-    /// <summary>Set when it is to be stopped for a rollback: of this step, or (0) of all.</summary>
+    /// <summary>Set when the command is being stopped for a rollback: the step to roll back, or 0 for all steps.</summary>
     public int? StopFor { get; init; }
 
-    /// <summary>When it must have ended, for a rollback or for a pause.</summary>
+    /// <summary>The deadline for the command to stop, for a rollback or a pause.</summary>
     public DateTimeOffset? StopBy { get; init; }
 
-    /// <summary>What names the run in a report.</summary>
+    /// <summary>The key that identifies this attempt in a worker report.</summary>
     public string Key => $"{Assignment}/{Step}/{Attempt}{(IsRollback ? "/rollback" : "")}";
 }
 
-/// <summary>An approval of a session, as its events tell.</summary>
+/// <summary>An approval of a session, as reconstructed from its events.</summary>
 internal sealed record ModelGate(string Id, ImmutableArray<int> Steps, ImmutableArray<int> Attempts, string Digest, string Quorum)
 {
-    /// <summary>The plan's gate, from 0; -1 when the plan has none for it.</summary>
+    /// <summary>The zero-based index of the plan's gate, or -1 if the approval has no gate in the plan.</summary>
     public int Gate { get; init; } = -1;
 
     public string State { get; init; } = "pending";
@@ -189,14 +187,14 @@ internal sealed record ModelGate(string Id, ImmutableArray<int> Steps, Immutable
 
     public DateTimeOffset ExpiresAt { get; init; }
 
-    /// <summary>How often people were asked before it, and did not answer.</summary>
+    /// <summary>The number of earlier requests for this approval that expired without a decision.</summary>
     public int Unanswered { get; init; }
 
     public string? Successor { get; init; }
 
     public bool Automatic { get; init; }
 
-    /// <summary>The worker that held the session when it was asked for.</summary>
+    /// <summary>The worker that held the session when the approval was requested.</summary>
     public string? Worker { get; init; }
 
     public bool Open => State is "pending" or "notified";
@@ -204,37 +202,42 @@ internal sealed record ModelGate(string Id, ImmutableArray<int> Steps, Immutable
     public bool Covers(int step, int attempt) => Steps.IndexOf(step) is var at and >= 0 && Attempts[at] == attempt;
 }
 
-/// <summary>A vote, with the roles that its voter held.</summary>
+/// <summary>A vote, with the roles that the voter held at the time.</summary>
 internal sealed record ModelVote(string By, bool Approved, ImmutableArray<string> Held);
 
-/// <summary>A rollback under way.</summary>
+/// <summary>A rollback in progress.</summary>
 internal sealed record ModelRollback(ImmutableArray<int> Remaining, string Then, string? Cause)
 {
-    /// <summary>Asked for in a pause: whether by directive (the pause's reason) or by hand, the events do not tell.</summary>
+    /// <summary>
+    /// Whether the rollback was requested during a pause. The events then do not show whether it came from a directive, which keeps the
+    /// pause's reason, or from a manual rollback.
+    /// </summary>
     public bool CauseOpen { get; init; }
 }
 
-/// <summary>What has to follow, and about which step; <paramref name="Reason"/> is the session's reason afterwards.</summary>
+/// <summary>
+/// The event that must follow, and the step that it concerns. <paramref name="Reason"/> is the session's reason after that event.
+/// </summary>
 internal sealed record Debt(string Kind, int Step = 0, string? Reason = null)
 {
     public static Debt Nothing { get; } = new("nothing");
 
-    /// <summary>What comes next in the plan.</summary>
+    /// <summary>The session must continue with the next item in the plan.</summary>
     public static Debt Forward { get; } = new("forward");
 
     public static Debt Search { get; } = new("search");
 
     public ModelRollback? Rollback { get; init; }
 
-    /// <summary>For a lost run: whether its work can no longer take effect.</summary>
+    /// <summary>For a lost step, whether its work can no longer take effect.</summary>
     public bool HasStopped { get; init; }
 
-    /// <summary>For a pause: whether it withholds a rollback that the restarted worker can release.</summary>
+    /// <summary>For a pause, whether it withholds a rollback until the restarted worker confirms that the step has stopped.</summary>
     public bool AwaitsConfirmation { get; init; }
 
-    /// <summary>Whether the step failed long ago, and the rest of its group was done first.</summary>
+    /// <summary>Whether the failure is handled late because the rest of the step's group ran first.</summary>
     public bool IsLate { get; init; }
 
-    /// <summary>Of a retry: the group whose failed steps are run again too.</summary>
+    /// <summary>For a retry, the group whose failed steps are also retried.</summary>
     public string? Group { get; init; }
 }

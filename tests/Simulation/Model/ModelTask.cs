@@ -2,7 +2,7 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>An approval task as it is stored.</summary>
+/// <summary>A stored version of an approval task.</summary>
 internal sealed record ModelTask
 {
     public required string Id { get; init; }
@@ -33,7 +33,9 @@ internal sealed record ModelTask
 /// <summary>The reference model of an approval (A08, C03, C04).</summary>
 internal static class TaskRules
 {
-    /// <summary>Whether a stored task may follow another; null when it is the first.</summary>
+    /// <summary>
+    /// Throws unless <paramref name="after"/> is a valid successor of <paramref name="before"/>, which is null for a new task.
+    /// </summary>
     public static void Follows(ModelTask? before, ModelTask after)
     {
         if (before is null)

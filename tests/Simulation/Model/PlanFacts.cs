@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Simulation.Model;
 
 /// <summary>
-/// What the reference model knows of a plan. The model (this folder) is written from the contract and the spec, in the words of the wire, and uses
-/// nothing of the grains: it is what they are held against.
+/// The parts of a plan that the reference model needs. The model in this folder is written from the contract and the specification, uses
+/// wire names, and shares no code with the grains that it checks.
 /// </summary>
 internal sealed record PlanFacts
 {
@@ -16,45 +16,47 @@ internal sealed record PlanFacts
     /// <summary><c>per_step</c>, <c>per_phase</c>, <c>critical_only</c> or <c>final_only</c>.</summary>
     public string ValidationMode { get; init; } = "critical_only";
 
-    /// <summary>How long people have.</summary>
+    /// <summary>How long approvers have to decide.</summary>
     public TimeSpan Sla => Environment == "prod" ? TimeSpan.FromMinutes(10) : TimeSpan.FromMinutes(30);
 }
 
-/// <summary>One step of a plan.</summary>
 internal sealed record StepFacts
 {
     public required int Number { get; init; }
 
     public required string Digest { get; init; }
 
-    /// <summary>The step that shows beforehand what this one would do: its result is decided on too, and is in the digest from then on.</summary>
+    /// <summary>
+    /// The number of the step that previews this step's changes. The preview's result is subject to approval too, and becomes part of the
+    /// digest.
+    /// </summary>
     public int? ShownBy { get; init; }
 
-    /// <summary>Policy's verdict: <c>allow</c>, <c>require_approval</c> or <c>deny</c>.</summary>
+    /// <summary>The policy verdict: <c>allow</c>, <c>require_approval</c> or <c>deny</c>.</summary>
     public string Verdict { get; init; } = "allow";
 
     public string? RollbackDigest { get; init; }
 
     public bool HasRollback { get; init; }
 
-    /// <summary>Whether its work ends with its processes on the worker.</summary>
+    /// <summary>Whether the step's work stops when its processes on the worker exit.</summary>
     public bool IsLocal { get; init; } = true;
 
-    /// <summary>Whether it can change files outside its sandbox.</summary>
+    /// <summary>Whether the step can change files outside its sandbox.</summary>
     public bool WritesOutside { get; init; }
 
-    /// <summary>Whether people do the step, and take it back.</summary>
+    /// <summary>Whether a person performs the step and its rollback.</summary>
     public bool IsAsked { get; init; }
 
-    /// <summary>Seconds that they have to do it, and to take it back; null for as long as it takes.</summary>
+    /// <summary>The time limit in seconds for the manual step, and in the next property for its rollback. Null means no limit.</summary>
     public int? AnsweredWithin { get; init; }
 
     public int? TakenBackWithin { get; init; }
 
-    /// <summary>Whether policy lets the rollback run.</summary>
+    /// <summary>Whether policy allows the rollback.</summary>
     public bool RollbackAllowed { get; init; } = true;
 
-    /// <summary>Whether the rollback is meant for a failure of this very step.</summary>
+    /// <summary>Whether the rollback also applies when this step itself fails.</summary>
     public bool RollbackOnFailure { get; init; } = true;
 
     /// <summary><c>rollback</c>, <c>pause</c> or <c>fail</c>.</summary>
@@ -68,35 +70,39 @@ internal sealed record StepFacts
 
     public int RollbackTimeoutSeconds { get; init; } = 30;
 
-    /// <summary>Critical, two-key, or medium blast and above: run again only after a human said so.</summary>
+    /// <summary>
+    /// Whether a retry requires human approval. True for critical and two-key steps, and for a blast radius of medium or higher.
+    /// </summary>
     public bool HumanForRetry { get; init; }
 
-    /// <summary>Who has to agree when policy or a retry asks and no gate of the plan does.</summary>
+    /// <summary>The quorum for an approval that policy or a retry requires when no gate of the plan covers the step.</summary>
     public string Quorum { get; init; } = "1 of approver";
 
     public int ExpectedExitCode { get; init; }
 
-    /// <summary>Whether it declares targets, which are locked, and (then) whether it has a budget for acting on them.</summary>
+    /// <summary>Whether the step declares targets, which are locked while it runs. Only such a step can have an action budget.</summary>
     public bool HasTargets { get; init; }
 
     public bool HasBudget { get; init; }
 
-    /// <summary>The group that it belongs to, when that goes on without hosts that fail; with the hosts that the step is done for.</summary>
+    /// <summary>
+    /// The step's group, if the group continues without its failed hosts. The next property lists the hosts that the step runs for.
+    /// </summary>
     public string? Group { get; init; }
 
     public ImmutableArray<string> DoneFor { get; init; } = [];
 
-    /// <summary>Failed hosts of the group after which nothing of it begins any more.</summary>
+    /// <summary>The number of failed hosts after which no further step of the group starts.</summary>
     public int StopAfter { get; init; } = 1;
 
-    /// <summary>How many hosts it runs on; none for a step that runs at the worker.</summary>
+    /// <summary>The number of hosts that the step runs on, or zero for a step that runs on the worker.</summary>
     public int Hosts { get; init; }
 
     public int AtOnce { get; init; } = 1;
 
     public int Canary { get; init; }
 
-    /// <summary>A command's time limit; on hosts that of each round of them, with 20 s for connecting to each.</summary>
+    /// <summary>Returns a command's total time limit. For a step on hosts, each batch gets the timeout plus 20 s to connect.</summary>
     public TimeSpan Longest(int timeoutSeconds)
     {
         if (Hosts == 0) return TimeSpan.FromSeconds(timeoutSeconds);
@@ -105,5 +111,8 @@ internal sealed record StepFacts
     }
 }
 
-/// <summary>A gate of a plan: before step <paramref name="Before"/> (one past the last: before the end) it covers <paramref name="Steps"/>.</summary>
+/// <summary>
+/// A gate of a plan that covers <paramref name="Steps"/> and comes before step <paramref name="Before"/>. A final gate uses one past the
+/// last step.
+/// </summary>
 internal sealed record GateFacts(ImmutableArray<int> Steps, int Before, string Quorum, bool Automatic);

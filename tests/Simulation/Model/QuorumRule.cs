@@ -1,22 +1,23 @@
 namespace Cavra.Actors.Simulation.Model;
 
 /// <summary>
-/// Counts votes: <c>2 of approver</c>, <c>1 of sre and 1 of dba</c>, alternatives with <c>or</c>. One person fills one place only (C03).
+/// Evaluates quorums such as <c>2 of approver</c> and <c>1 of sre and 1 of dba</c>, with alternatives joined by <c>or</c>. Each person
+/// fills only one slot (C03).
 /// </summary>
 internal static class QuorumRule
 {
-    /// <summary>Whether these people, each with the roles held when voting, are enough.</summary>
+    /// <summary>Returns whether the votes meet the quorum, using the roles that each voter held when voting.</summary>
     public static bool IsMet(string quorum, ImmutableArray<ModelVote> votes, string requestedBy) =>
         Alternatives(quorum).Any(places => Fill(places, Counting(votes, requestedBy)));
 
-    /// <summary>Whether one more vote in favour brings the quorum nearer.</summary>
+    /// <summary>Returns whether an additional approving vote fills another slot of the quorum.</summary>
     public static bool Advances(string quorum, ImmutableArray<ModelVote> votes, ModelVote vote, string requestedBy)
     {
         var before = Counting(votes, requestedBy);
         return vote.By != requestedBy && Alternatives(quorum).Any(places => Filled(places, [.. before, vote]) > Filled(places, before));
     }
 
-    /// <summary>Whether the voter holds a role that the quorum names: what a vote against needs.</summary>
+    /// <summary>Returns whether the voter holds a role that the quorum names, which is required to reject.</summary>
     public static bool Names(string quorum, ModelVote vote) => Alternatives(quorum).Any(places => places.Any(role => vote.Held.Contains(role)));
 
     private static ImmutableArray<ModelVote> Counting(ImmutableArray<ModelVote> votes, string requestedBy) =>
@@ -39,7 +40,7 @@ internal static class QuorumRule
 
     private static bool Fill(ImmutableArray<string> places, ImmutableArray<ModelVote> voters) => Filled(places, voters) == places.Length;
 
-    /// <summary>The most places that can be filled, each by another person.</summary>
+    /// <summary>Returns the maximum number of slots that can be filled with a different voter in each.</summary>
     private static int Filled(ImmutableArray<string> places, ImmutableArray<ModelVote> voters)
     {
         if (places.IsEmpty) return 0;

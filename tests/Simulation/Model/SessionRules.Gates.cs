@@ -2,13 +2,13 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Which approvals are needed, to what each is bound, how it ends.</summary>
+/// <summary>Rules for approvals: when they are required, what they are bound to, and how they end.</summary>
 internal static partial class SessionRules
 {
-    /// <summary>A gate that has to be decided before anything else.</summary>
+    /// <summary>An approval that must be decided before the session can continue.</summary>
     internal sealed record NeededGate(int Gate, ImmutableArray<int> Steps, ImmutableArray<int> Attempts, string Quorum, bool Automatic);
 
-    /// <summary>The gate before what comes next; null when the way is free.</summary>
+    /// <summary>Returns the approval that is required before the next step or before completion, or null if there is none.</summary>
     public static NeededGate? NextGate(ModelSession s)
     {
         var next = s.Next;
@@ -16,7 +16,7 @@ internal static partial class SessionRules
         if (AsksNext(s)) return null;
         var step = s.StepAt(next);
         var facts = s.Plan.Steps[next - 1];
-        // What was approved for one worker is asked for again when another one goes on.
+        // An approval for one worker must be requested again when another worker takes over.
         if (step.Approval == "none")
             return s.Gates.Any(g => g.State == "approved" && g.Steps.Contains(next)) && Behind(s, next).IsEmpty
                 ? new(-1, [next], [step.Attempt], facts.Quorum, false)
@@ -35,7 +35,7 @@ internal static partial class SessionRules
         return bare && Approvals(s, next, -1).IsEmpty ? new(-1, [next], [step.Attempt], facts.Quorum, false) : null;
     }
 
-    /// <summary>Approvals in favour that stand behind the present attempt of a step.</summary>
+    /// <summary>Returns the IDs of the granted approvals that cover the step's current attempt.</summary>
     private static ImmutableArray<string> Approvals(ModelSession s, int step, int? gate = null) => Approvals(s, step, s.StepAt(step).Attempt, gate);
 
     private static ImmutableArray<string> Approvals(ModelSession s, int step, int attempt, int? gate) =>
@@ -45,12 +45,16 @@ internal static partial class SessionRules
                 .Select(g => g.Id),
         ];
 
-    /// <summary>What people approved for a step that is still to run holds on the worker that it was approved for (C02).</summary>
+    /// <summary>
+    /// Returns whether an approval is still valid. A human approval for a step that has yet to run is valid only on the worker for which it
+    /// was granted (C02).
+    /// </summary>
     private static bool StillHolds(ModelSession s, ModelGate gate) =>
         gate.Automatic || gate.Worker is null || !s.Placement.HasWorker || s.Cursor > s.Steps.Length || gate.Worker == s.Placement.Worker;
 
     /// <summary>
-    /// Approvals that a command names: those of its attempt, or, of a runbook's own retry that needs nobody, those of the attempt before.
+    /// Returns the approvals that a command cites: those of its attempt or, for an automatic retry that needs no approval, those of an
+    /// earlier attempt.
     /// </summary>
     private static ImmutableArray<string> Behind(ModelSession s, int step)
     {
@@ -61,7 +65,8 @@ internal static partial class SessionRules
     }
 
     /// <summary>
-    /// A gate covers those of its steps that are ahead and not approved yet. Where some of them only run again, those decide whom these need.
+    /// Narrows a planned gate to its upcoming, unapproved steps. If these are a subset that is only being retried, their own quorum
+    /// applies.
     /// </summary>
     private static NeededGate Over(ModelSession s, GateFacts gate, int at, int next)
     {
@@ -130,7 +135,9 @@ internal static partial class SessionRules
         };
     }
 
-    /// <summary>People are asked less and less: each successor waits twice as long, up to a day (docs/guides/approvals.md, "Time").</summary>
+    /// <summary>
+    /// Returns the timeout of an approval request. Each escalation doubles it, up to one day (docs/guides/approvals.md, "Time").
+    /// </summary>
     private static TimeSpan WaitOf(TimeSpan sla, int unanswered)
     {
         var wait = sla;
@@ -138,7 +145,10 @@ internal static partial class SessionRules
         return unanswered == 0 || wait < TimeSpan.FromDays(1) || sla > TimeSpan.FromDays(1) ? wait : TimeSpan.FromDays(1);
     }
 
-    /// <summary>How often targets were acted on is not the session's to know; that it has a budget and nobody approved yet is.</summary>
+    /// <summary>
+    /// Returns the approval for an exhausted action budget, or null. The session does not know the usage count, so this checks only that
+    /// the step has a budget and no such approval yet.
+    /// </summary>
     private static NeededGate? BudgetUsedUp(ModelSession s, ModelEvent e)
     {
         if (
@@ -151,7 +161,10 @@ internal static partial class SessionRules
         return Approvals(s, s.Next, BudgetGate).IsEmpty ? new(BudgetGate, [s.Next], [s.StepAt(s.Next).Attempt], facts.Quorum, false) : null;
     }
 
-    /// <summary>Number, steps, attempts, quorum; and a digest that no other binding of the session has (C01).</summary>
+    /// <summary>
+    /// Checks an approval's ID, steps, attempts and quorum, and that no differently bound approval of the session has the same digest
+    /// (C01).
+    /// </summary>
     private static void Bound(ModelSession s, ModelEvent e, NeededGate needed, string? worker)
     {
         UnlessSame(e.Text("approval_id"), $"appr-{s.Id}-{s.Gates.Length + 1}", "approval_id");
@@ -201,7 +214,10 @@ internal static partial class SessionRules
         return s.With(open.Id, g => g with { Votes = g.Votes.Add(vote) });
     }
 
-    /// <summary>Who may decide: not who asked, nobody twice, nobody whom the quorum does not name (C03, C12).</summary>
+    /// <summary>
+    /// Throws unless the vote is allowed: the requester cannot vote, no one votes twice, and the voter needs a role that the quorum names
+    /// (C03, C12).
+    /// </summary>
     public static void MayVote(string quorum, ImmutableArray<ModelVote> votes, ModelVote vote, string requestedBy)
     {
         Unless(vote.By != requestedBy, $"{vote.By} votes on what {requestedBy} asked for");

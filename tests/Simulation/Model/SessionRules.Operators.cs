@@ -2,7 +2,7 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Pause, directives, the ends.</summary>
+/// <summary>Rules for pauses, operator directives and terminal states.</summary>
 internal static partial class SessionRules
 {
     private static ModelSession Paused(ModelSession s, ModelEvent e)
@@ -57,7 +57,10 @@ internal static partial class SessionRules
         };
     }
 
-    /// <summary>A host failed while others were kept from beginning: people decide, whatever the runbook says.</summary>
+    /// <summary>
+    /// Returns whether a host failed while a pending pause held back the other hosts. The session then pauses regardless of the runbook's
+    /// failure setting.
+    /// </summary>
     private static bool IsHeldBack(ModelSession s, ModelEvent e) =>
         s is { PauseAsked: true, Owes.IsLate: false } && s.Plan.Steps[s.Owes.Step - 1].Hosts > 1 && e.Text("reason") == "step_failed";
 

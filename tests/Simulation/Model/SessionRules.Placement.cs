@@ -2,17 +2,17 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Looking for a worker, its ACK, losing it.</summary>
+/// <summary>Rules for finding a worker, receiving its ACK and losing the worker.</summary>
 internal static partial class SessionRules
 {
     private static ModelSession Queued(ModelSession s, ModelEvent e)
     {
-        // A long wait for targets gives the worker's place back.
+        // A session that waits too long for its targets releases its worker slot.
         var patienceOver = s is { State: "executing", Run: null, Owes.Kind: "nothing" } && s.WaitUntil <= e.At;
         var debt = patienceOver ? Debt.Search : Pays(s, e, "search", "forward");
         if (debt.Kind == "forward")
         {
-            // Nobody is asked before there is a worker.
+            // Approvals are requested only after a worker is assigned.
             var isFree = NextGate(s) is null || s.Placement.Kind == "none";
             Unless(!s.PauseAsked && isFree && s.Next <= s.Steps.Length, "queued where something else comes next");
             Unless(!AsksNext(s), "a worker is sought for a question");
@@ -121,7 +121,7 @@ internal static partial class SessionRules
             return s with { Placement = s.Placement with { Lost = false } };
         }
 
-        // What became of a run that was given up: recorded once. Only a withheld rollback may follow.
+        // The late outcome of an abandoned attempt is recorded once. Only a withheld rollback may follow.
         var number = e.Step ?? 0;
         Unless(number >= 1 && number <= s.Steps.Length, "what became of no step");
         var rollback = e.Flag("is_rollback");

@@ -2,10 +2,10 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>What a step would do is shown by the one before it, and people decide on exactly that.</summary>
+/// <summary>Rules for previews: the preceding step shows what a step would change, and the approval is bound to that result.</summary>
 internal static partial class SessionRules
 {
-    /// <summary>Another result than before is another attempt: what was approved for the former one does not count.</summary>
+    /// <summary>Applies a preview result. A different result starts a new attempt, so earlier approvals no longer count.</summary>
     private static ModelSession Filled(ModelSession s, ModelEvent e)
     {
         s = Holds(s, e);
@@ -25,7 +25,7 @@ internal static partial class SessionRules
         });
     }
 
-    /// <summary>The digest decided on stands for what was seen: for the same always the same, and for nothing else.</summary>
+    /// <summary>Records the digest for the current preview result, and checks that digests and preview results correspond one to one.</summary>
     private static ModelSession WithSeen(ModelSession s, ModelEvent e)
     {
         var (step, digest) = (s.StepAt(s.Next), e.Text("digest")!);
@@ -35,7 +35,7 @@ internal static partial class SessionRules
         return s.With(s.Next, t => t with { Digests = t.Digests.SetItem(t.Seen!, digest) });
     }
 
-    /// <summary>A person let the run go on without the preview, so there is nothing to decide on.</summary>
+    /// <summary>Fails a step whose preview result is missing because a user resumed the session past the preview.</summary>
     private static ModelSession Unseen(ModelSession s, ModelEvent e)
     {
         s = Holds(s, e);

@@ -2,16 +2,15 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Steps that people do, and take back: the run waits for their word, as long as the step says.</summary>
+/// <summary>Rules for manual steps and manual rollbacks: the session waits for a person's answer until the step's timeout.</summary>
 internal static partial class SessionRules
 {
-    /// <summary>What people are asked.</summary>
-    /// <param name="Step">The step.</param>
-    /// <param name="Within">How long they have, in seconds; null for as long as it takes.</param>
-    /// <param name="TakesBack">Whether they are to take it back.</param>
+    /// <summary>A question that a paused session asks a person.</summary>
+    /// <param name="Within">The time limit in seconds, or null for no limit.</param>
+    /// <param name="TakesBack">Whether the question requests a manual rollback of the step.</param>
     internal sealed record Question(int Step, int? Within, bool TakesBack);
 
-    /// <summary>What a paused session asks; null when it waits for a directive.</summary>
+    /// <summary>Returns the open question of a paused session, or null if the session is waiting for a directive.</summary>
     public static Question? Asked(ModelSession s)
     {
         if (s.State != "paused") return null;
@@ -21,7 +20,10 @@ internal static partial class SessionRules
 
     private static bool AsksNext(ModelSession s) => s.Next <= s.Steps.Length && s.Plan.Steps[s.Next - 1].IsAsked;
 
-    /// <summary>After people had their say: a worker where a command comes next and there is none, else what comes next.</summary>
+    /// <summary>
+    /// Returns the follow-up to a user's action: a worker search if a command is next and no worker is assigned, otherwise the next item in
+    /// the plan.
+    /// </summary>
     private static Debt AfterPeople(ModelSession s) =>
         s.Placement.Kind == "none" && s.Next <= s.Steps.Length && !AsksNext(s) ? Debt.Search : new("forward", Reason: "now");
 
@@ -31,7 +33,6 @@ internal static partial class SessionRules
         return s with { Owes = new("answer", asked.Step) };
     }
 
-    /// <summary>The time for an answer is over.</summary>
     private static bool IsLate(ModelSession s, ModelEvent e) =>
         s.Owes.Kind == "nothing" && Asked(s) is { Within: { } seconds } && s.PausedAt + TimeSpan.FromSeconds(seconds) <= e.At;
 

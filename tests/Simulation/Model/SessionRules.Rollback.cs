@@ -2,12 +2,14 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Taking back, last first, each by its own decision.</summary>
+/// <summary>Rules for rollbacks: steps are rolled back in reverse order, each with its own policy decision.</summary>
 internal static partial class SessionRules
 {
     private static Debt TakeBack(ModelRollback rollback) => new("take_back") { Rollback = rollback };
 
-    /// <summary>After a step was stopped for a rollback: of one step (and then a pause), or of all.</summary>
+    /// <summary>
+    /// Returns the follow-up after a step is stopped for a rollback: either roll back one step and pause, or roll back all steps.
+    /// </summary>
     private static Debt AfterStop(ModelSession s, int only, bool lost)
     {
         var targets = only > 0 ? s.CanTakeBack(only) ? [only] : [] : s.ToTakeBack();
@@ -17,7 +19,10 @@ internal static partial class SessionRules
             : TakeBack(new(targets, lost || only > 0 ? "pause" : "fail", reason));
     }
 
-    /// <summary>After a run whose end is unknown: the rollback, if there is one and the run has stopped; then a human, always.</summary>
+    /// <summary>
+    /// Returns the follow-up to an attempt with an unknown outcome: a rollback, if one is defined and the attempt has stopped, and then
+    /// always a pause.
+    /// </summary>
     private static Debt AfterLoss(ModelSession s, int step, string reason, bool hasStopped)
     {
         var facts = s.Plan.Steps[step - 1];
@@ -28,7 +33,7 @@ internal static partial class SessionRules
 
     private static ModelSession RollbackDecided(ModelSession s, ModelEvent e)
     {
-        // A worker became ready for a rollback that waited; otherwise the decision precedes the start that it belongs to.
+        // Either a worker became ready for a waiting rollback, or this decision precedes its rollback-started event.
         var waiting = s is { State: "rollback", Owes.Kind: "nothing", Rollback: not null };
         if (waiting) s = Holds(s, e);
         else if (s.Owes.Kind == "failure") s = s with { Owes = OwedByFailure(s) };
@@ -132,7 +137,7 @@ internal static partial class SessionRules
     private static Debt AfterOneBack(ModelSession s) => !s.Rollback!.Remaining.IsEmpty ? TakeBack(s.Rollback)
         : s.Rollback.Then == "fail" ? new("fail", Reason: "rolled_back") : new("pause", Reason: s.Rollback.Cause);
 
-    /// <summary>What a failed step that is not run again leads to (contract details, "Session rules").</summary>
+    /// <summary>Returns the follow-up to a failed step that is not retried (contract details, "Session rules").</summary>
     private static Debt OwedByFailure(ModelSession s)
     {
         var (number, reason) = (s.Owes.Step, s.Owes.Reason);

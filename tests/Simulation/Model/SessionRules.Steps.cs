@@ -2,10 +2,12 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Commands, their results, retries.</summary>
+/// <summary>Rules for step commands, their results and retries.</summary>
 internal static partial class SessionRules
 {
-    /// <summary>Where an offered worker is ready and the session goes on with it: the next decision says so.</summary>
+    /// <summary>
+    /// Marks an offered worker as ready. No event records readiness, so the model infers it from the session's next decision.
+    /// </summary>
     private static ModelSession Holds(ModelSession s, ModelEvent e)
     {
         if (s.Placement.Kind != "offered" || s.Owes.Kind != "nothing" || s.State is not ("assigning_worker" or "rollback")) return s;
@@ -22,7 +24,7 @@ internal static partial class SessionRules
         if (e.Flag("is_rollback")) return RollbackDecided(s, e);
         s = Holds(s, e);
 
-        // A retry's time has come.
+        // The retry backoff has elapsed.
         if (s is { State: "executing", Run: null, Owes.Kind: "nothing" }) s = s with { Owes = Debt.Forward };
         var debt = Pays(s, e, "forward");
         Unless(!s.PauseAsked, "a command where a pause was asked for");
@@ -61,7 +63,7 @@ internal static partial class SessionRules
         };
     }
 
-    /// <summary>The command is decided on, and nobody gets it before its targets are free.</summary>
+    /// <summary>Applies a policy decision whose command is not dispatched until its targets are free.</summary>
     private static ModelSession Waits(ModelSession s, ModelEvent e, StepFacts facts)
     {
         Unless(facts.HasTargets && !e.Texts("targets").IsEmpty, "a command that nobody gets, and that waits for nothing");
@@ -87,7 +89,7 @@ internal static partial class SessionRules
         return s with { Run = run with { Started = true, ResultBy = e.At + facts.Longest(facts.TimeoutSeconds) + ResultSlack } };
     }
 
-    /// <summary>What has become of hosts is numbered with the output.</summary>
+    /// <summary>Applies a per-host status event. These events share their sequence numbers with the output.</summary>
     private static ModelSession Hosts(ModelSession s, ModelEvent e)
     {
         Pays(s, e, "nothing");
@@ -189,8 +191,8 @@ internal static partial class SessionRules
     }
 
     /// <summary>
-    /// The worker told the end of its processes, and not what became of the work that they had begun elsewhere. Then it also says how long they took.
-    /// A person looks first: nothing is run again or taken back by itself.
+    /// Returns whether the worker reported that its processes ended, with their duration, but not the outcome of the remote work that they
+    /// started. A person must review such a step: it is not retried or rolled back automatically.
     /// </summary>
     public static bool IsOpen(ModelEvent e) => e.Text("outcome") == "unknown" && e.Number("execution_ms") is not null;
 
@@ -222,7 +224,7 @@ internal static partial class SessionRules
         var automatic = debt.Kind == "failure";
         UnlessSame(e.Flag("automatic"), automatic, "automatic");
         var approval = facts.HumanForRetry && (automatic || step.Ran || step.Approval == "human") ? "human" : automatic ? "none" : "as_planned";
-        // The rest of a paused step runs under what was approved, as far as nothing runs a second time.
+        // A paused step continues under its existing approval, provided that nothing runs a second time.
         if (debt.Kind == "held" && e.Text("approval") == "none" && (facts.Hosts > 0 || step.Outcome == "not_run")) approval = "none";
         UnlessSame(e.Text("approval"), approval, "how the retry is approved");
         DateTimeOffset? notBefore = null;
@@ -261,11 +263,14 @@ internal static partial class SessionRules
         return Again(next).Any() ? next : next with { Owes = new("resume_retry", number) };
     }
 
-    /// <summary>What a retry runs again: the failed or rejected step at the cursor, and what a rollback took back before it, last first.</summary>
+    /// <summary>
+    /// Returns the steps that a retry runs again, last first: the failed or rejected step at the cursor, and earlier steps that were rolled
+    /// back.
+    /// </summary>
     public static IEnumerable<int> Again(ModelSession s)
     {
         var last = Math.Min(s.Owes.Kind == "retrying" ? s.Owes.Step - 1 : s.Cursor, s.Steps.Length);
-        // Part of what people saw may be done by now: they see it anew.
+        // Run the preview again, because some of the previewed changes may have been applied.
         var shows = s.Owes.Kind == "retrying" ? s.Plan.Steps[s.Owes.Step - 1].ShownBy : null;
         var group = s.Owes.Kind is "retry" or "retrying" ? s.Owes.Group : GroupNear(s);
         var atEnd = s.Owes.Kind != "retrying" && s.Reason == "rejected" && s.Cursor > s.Steps.Length;

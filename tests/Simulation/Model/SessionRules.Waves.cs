@@ -2,10 +2,12 @@ using static Cavra.Actors.Simulation.Model.Objection;
 
 namespace Cavra.Actors.Simulation.Model;
 
-/// <summary>Steps that are done for one host after the other, and go on without hosts that fail until too many have.</summary>
+/// <summary>Rules for groups of steps that run host by host and continue without failed hosts until the failure limit is reached.</summary>
 internal static partial class SessionRules
 {
-    /// <summary>What a failure in a group leads to: the next host, or, behind the last one, what the step that failed says.</summary>
+    /// <summary>
+    /// Applies a group's failure rules: continue with the next host and, after the last host, apply the failed step's failure setting.
+    /// </summary>
     private static ModelSession InGroup(ModelSession s, ModelEvent e)
     {
         if (s.Owes is { Kind: "failure", Reason: "step_failed", IsLate: false } && e.Type != "execution.step.retrying" && GoesOn(s, s.Owes.Step))
@@ -37,7 +39,10 @@ internal static partial class SessionRules
     private static bool HasNoHost(ModelSession s, int step) =>
         s.Plan.Steps[step - 1] is { Group: { } group } facts && Lost(s, group).IsSupersetOf(facts.DoneFor);
 
-    /// <summary>The first failed step of a group that is over, unless a person let the run go on behind it.</summary>
+    /// <summary>
+    /// Returns the first failed step of the group that just finished, or null if there is none or a user resumed the session after the
+    /// group.
+    /// </summary>
     private static int? LeftBehind(ModelSession s)
     {
         var next = s.Next;
@@ -46,7 +51,7 @@ internal static partial class SessionRules
         return s.Plan.Steps.FirstOrDefault(f => f.Group == group && s.StepAt(f.Number).State == "failed")?.Number;
     }
 
-    /// <summary>The group that the run stands in or has just left: a retry does its steps for the hosts that failed.</summary>
+    /// <summary>Returns the group that the session is in or has just left. A retry repeats that group's steps for the failed hosts.</summary>
     private static string? GroupNear(ModelSession s)
     {
         var at = Math.Min(s.Cursor, s.Steps.Length);

@@ -3,8 +3,9 @@ using static Cavra.Actors.Simulation.Model.Objection;
 namespace Cavra.Actors.Simulation.Model;
 
 /// <summary>
-/// Which events may follow which, and what each must say: the reference model of a session. Throws <see cref="Objection"/> when a history does what
-/// the spec does not allow. What an event leaves undone (a failed step that is neither retried nor rolled back nor ended) it owes to the same commit.
+/// The reference model of a session: the allowed order of events and the required content of each. Throws <see cref="Objection"/> if a
+/// history violates the specification. An event that leaves work open, such as a failed step, requires its follow-up (retry, rollback or
+/// end) in the same commit.
 /// </summary>
 internal static partial class SessionRules
 {
@@ -17,11 +18,11 @@ internal static partial class SessionRules
     public static readonly TimeSpan CrashConfirmationWindow = TimeSpan.FromMinutes(5);
     public const int AssignmentAttempts = 3;
 
-    /// <summary>The gate of an action budget that is used up.</summary>
+    /// <summary>The gate index of an approval that an exhausted action budget requires.</summary>
     public const int BudgetGate = -2;
     private static readonly TimeSpan[] Backoff = [TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(45)];
 
-    /// <summary>The first event.</summary>
+    /// <summary>Creates the model's state from the session's first event.</summary>
     public static ModelSession Begin(long id, PlanFacts plan, ModelEvent e)
     {
         UnlessSame(e.Type, "session.created", "the first event");
@@ -40,7 +41,7 @@ internal static partial class SessionRules
         return created with { Owes = AfterPeople(created) };
     }
 
-    /// <summary>One more event.</summary>
+    /// <summary>Validates the next event and returns the resulting state.</summary>
     public static ModelSession Take(ModelSession s, ModelEvent e)
     {
         UnlessSame(e.Id, s.LastId + 1, "the event's number");
@@ -81,7 +82,7 @@ internal static partial class SessionRules
         return next with { LastId = e.Id, LastAt = e.At };
     }
 
-    /// <summary>After the last event of a commit: nothing is owed, and the state is one in which a session can rest.</summary>
+    /// <summary>Checks the state after a commit's last event: no follow-up is outstanding, and the session can wait in this state.</summary>
     public static ModelSession Rests(ModelSession s, DateTimeOffset at)
     {
         if (s.Owes == Debt.Forward)
@@ -114,11 +115,12 @@ internal static partial class SessionRules
     }
 
     /// <summary>
-    /// The move that an event says, held against the one that it makes: <c>from</c> and <c>to</c> only when the state changes, and then also why.
+    /// Applies a state transition and checks that the event has matching <c>from</c> and <c>to</c> fields, which are present only if the
+    /// state changes.
     /// </summary>
     private static ModelSession Moves(ModelSession s, ModelEvent e, string to, string? reason)
     {
-        // The first move has no state before it.
+        // The first transition has no `from` state.
         var first = s.LastId == 1;
         if (to == s.State && !first)
         {
@@ -134,7 +136,9 @@ internal static partial class SessionRules
         return s with { State = to, Reason = reason };
     }
 
-    /// <summary>The same for events whose <c>reason</c> is the session's.</summary>
+    /// <summary>
+    /// Applies a state transition and also checks the event's <c>reason</c> field, for events that carry the session's reason.
+    /// </summary>
     private static ModelSession MovesBecause(ModelSession s, ModelEvent e, string to, string? reason)
     {
         var moved = Moves(s, e, to, reason);
@@ -142,7 +146,7 @@ internal static partial class SessionRules
         return moved;
     }
 
-    /// <summary>Objects unless one of these is owed; gives it.</summary>
+    /// <summary>Returns the outstanding follow-up. Throws unless it is one of the given kinds.</summary>
     private static Debt Pays(ModelSession s, ModelEvent e, params ReadOnlySpan<string> kinds)
     {
         Unless(kinds.Contains(s.Owes.Kind), $"{e.Type} where {s.Owes.Kind} is owed in {s.State}");

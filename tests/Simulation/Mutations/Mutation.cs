@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// A deliberate bug: a unified diff, kept as data, whose first line says what it breaks. Its hunks are found by their text, not by line numbers, so
-/// that it lives as long as the lines that it is about.
+/// A deliberate bug, stored as a unified diff whose first line describes what it breaks. Hunks are located by their text instead of line
+/// numbers, so the patch applies as long as those lines exist.
 /// </summary>
 internal sealed class Mutation
 {
@@ -12,13 +12,13 @@ internal sealed class Mutation
 
     public string Name { get; }
 
-    /// <summary>What it breaks, in a line.</summary>
+    /// <summary>A one-line description of what the mutation breaks.</summary>
     public string Breaks { get; }
 
-    /// <summary>The files that it changes, from the top of the tree.</summary>
+    /// <summary>The paths of the changed files, relative to the repository root.</summary>
     public IEnumerable<string> Paths => _files.Select(f => f.Path);
 
-    /// <summary>All of a directory's, by name.</summary>
+    /// <summary>Loads all patches in a directory, ordered by name.</summary>
     public static IReadOnlyList<Mutation> All(string directory) =>
         [
             .. Directory
@@ -40,7 +40,7 @@ internal sealed class Mutation
         return mutation;
     }
 
-    /// <summary>The changed texts of its files, by path; fails when one of its places is not there, or is there twice.</summary>
+    /// <summary>Returns the mutated text of each file, by path. Throws if a hunk's context is missing or occurs more than once.</summary>
     public IReadOnlyDictionary<string, string> Apply(Func<string, string> read)
     {
         var changed = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -101,5 +101,5 @@ internal sealed class Mutation
     }
 }
 
-/// <summary>A mutation that does not fit the code.</summary>
+/// <summary>Thrown when a mutation no longer applies to the source code.</summary>
 internal sealed class MutationException(string message) : Exception(message);

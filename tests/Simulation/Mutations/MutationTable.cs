@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// The table of deliberate bugs in <c>tests/Simulation.Tests/Mutations/README.md</c>: which check found each, the seeds that took, and the commit it
-/// was measured at. A run of some of them changes their rows alone; the row of a bug that is gone goes with it.
+/// The results table in <c>tests/Simulation.Tests/Mutations/README.md</c>: for each mutation, the check that detected it, the number of
+/// seeds needed and the commit measured. A partial run updates only its own rows. Rows of deleted mutations are removed.
 /// </summary>
 internal sealed partial class MutationTable
 {
@@ -15,8 +15,8 @@ internal sealed partial class MutationTable
 
     private MutationTable(string before, string after) => (_before, _after) = (before, after);
 
-    /// <summary>The table as a document holds it.</summary>
-    /// <exception cref="MutationException">the document has no place for it.</exception>
+    /// <summary>Parses the table from the Markdown document.</summary>
+    /// <exception cref="MutationException">The document does not contain the table markers.</exception>
     public static MutationTable Read(string document)
     {
         var (begin, end) = (document.IndexOf(Begin, StringComparison.Ordinal), document.IndexOf(End, StringComparison.Ordinal));
@@ -30,9 +30,8 @@ internal sealed partial class MutationTable
 
     private const string NotMeasured = "not measured yet";
 
-    /// <summary>
-    /// What a mutation gave: the seed that broke <paramref name="check"/>, or null when none of <paramref name="tried"/> seeds did.
-    /// </summary>
+    /// <summary>Records a mutation's result.</summary>
+    /// <param name="seed">The seed that violated <paramref name="check"/>, or null if none of the <paramref name="tried"/> seeds did.</param>
     public void Set(string name, string check, int? seed, int tried, string commit) =>
         _rows[name] = (
             seed is null ? "" : check,
@@ -40,7 +39,7 @@ internal sealed partial class MutationTable
             commit
         );
 
-    /// <summary>The document with a row for each of <paramref name="mutations"/> and no other.</summary>
+    /// <summary>Returns the document with exactly one table row for each of <paramref name="mutations"/>.</summary>
     public string Document(IEnumerable<Mutation> mutations)
     {
         var table = new StringBuilder("| Deliberate bug | Found by | Seeds | Measured at |\n|---|---|---|---|\n");

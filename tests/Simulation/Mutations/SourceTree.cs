@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Where the sources are that this was built from.</summary>
+/// <summary>Locates the root of the repository that this assembly was built from.</summary>
 internal static class SourceTree
 {
     public static string Find()

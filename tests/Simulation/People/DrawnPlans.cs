@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Plans of a few steps with gates, rollbacks, retries and timeouts, as the dice say.</summary>
+/// <summary>Generates random plans of a few steps with gates, rollbacks, retries and timeouts.</summary>
 internal static class DrawnPlans
 {
     public static SessionPlan Draw(Dice dice, string name)
@@ -16,14 +16,14 @@ internal static class DrawnPlans
             if (dice.Chance(0.35)) gates.Add(Gate(step.Number, [step.Number], dice.Chance(0.25), TwoKey(dice)));
         if (dice.Chance(0.15)) gates.Add(Gate(1, run, automatic: false, TwoKey(dice)));
         if (dice.Chance(0.1)) gates.Add(Gate(count + 1, run, automatic: false, TwoKey(dice)));
-        // What was not seen yet nobody decides on.
+        // A gate cannot cover a later step whose preview has not run yet.
         for (var i = 0; i < gates.Count; i++)
         {
             var gate = gates[i];
             gates[i] = gate with { StepNumbers = gate.StepNumbers.RemoveAll(n => n > gate.BeforeStep && steps[n - 1].Preview is not null) };
         }
 
-        // Nobody approves what people do.
+        // Manual steps need no approval.
         gates.RemoveAll(g => !g.StepNumbers.Any(run.Contains));
         return new()
         {
@@ -43,11 +43,16 @@ internal static class DrawnPlans
         };
     }
 
-    /// <summary>Some plans do two steps for one host, then for the next one. Not by the dice, so that the steps stay as they are drawn.</summary>
+    /// <summary>
+    /// In some plans, groups the steps so that two run on one host and then two on the next. The choice depends on the plan's name, so it
+    /// consumes no random numbers.
+    /// </summary>
     private static PlannedStep InGroup(PlannedStep step, string name, int count) => count < 3 || name.Sum(c => c) % 3 != 0 ? step
         : step with { Wave = new("group", [$"web-{(step.Number + 1) / 2}"], 2) };
 
-    /// <summary>Some steps are shown by the one before them. Not by the dice, so that the steps stay as they are drawn.</summary>
+    /// <summary>
+    /// In some plans, turns one step into the preview of the next. The choice depends on the plan's name, so it consumes no random numbers.
+    /// </summary>
     private static ImmutableArray<PlannedStep> Previewed(ImmutableArray<PlannedStep> steps, string name)
     {
         const string Found = "steps.preview_1.effect";
@@ -76,7 +81,9 @@ internal static class DrawnPlans
         OnFailure = OnFailure.Pause,
     };
 
-    /// <summary>Some steps are done by people, and taken back by them. Not by the plan's dice, so that the others stay as they are drawn.</summary>
+    /// <summary>
+    /// Turns some steps and their rollbacks into manual steps. It uses a separate random stream, so that the other steps do not change.
+    /// </summary>
     private static PlannedStep ByHand(PlannedStep step, string name)
     {
         var dice = Dice.Of((step.TimeoutSeconds * 10) + step.Number, name + " by hand");
@@ -103,7 +110,7 @@ internal static class DrawnPlans
     private static PlannedStep Step(Dice dice, string name, int number)
     {
         var back = dice.Chance(0.4);
-        // Not by the dice, so that the other steps stay as they are drawn.
+        // Does not use the plan's random stream, so that the other steps do not change.
         var hosts = (name.Sum(c => c) + number) % 4 == 0 ? Dice.Of(number, name).Between(1, 4) : 0;
         return new()
         {

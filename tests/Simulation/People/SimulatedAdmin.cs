@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Switches worker orchestration off, backs out every live session, and switches it on again (F05).</summary>
+/// <summary>Turns worker orchestration off, backs out every active session, and turns orchestration on again (F05).</summary>
 internal sealed class SimulatedAdmin(RunContext run, SimulatedHost host, SimulatedStore store)
 {
     private static readonly Actor Adam = new() { Subject = "adam", Tenant = new("demo"), Roles = ["admin"] };
@@ -21,7 +21,7 @@ internal sealed class SimulatedAdmin(RunContext run, SimulatedHost host, Simulat
         _busy = false;
     }
 
-    /// <summary>What was set last holds, in memory as in the store.</summary>
+    /// <summary>Checks that the feature flag has the same value in memory and in the store.</summary>
     public async Task LookBack()
     {
         var stored = store.Flag(FeatureFlagNames.WorkerOrchestration)?.Enabled ?? true;

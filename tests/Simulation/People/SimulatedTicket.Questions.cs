@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>People do what a run asks of them: most do it soon, some late, twice, wrongly or never.</summary>
+/// <summary>Simulates answers to manual steps. Most arrive promptly, but some are late, duplicated, invalid or missing.</summary>
 internal sealed partial class SimulatedTicket
 {
     private static readonly Actor Bot = Person("bot", "operator") with { Source = SessionSource.Account };
@@ -47,7 +47,7 @@ internal sealed partial class SimulatedTicket
         }
     }
 
-    /// <summary>Answers around the instant at which the question is over.</summary>
+    /// <summary>Sends answers around the moment when the question times out.</summary>
     private async Task AtTheLastMoment(SessionId id, int step, DateTimeOffset? until)
     {
         var left = (until ?? default) - run.Time.GetUtcNow();

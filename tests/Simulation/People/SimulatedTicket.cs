@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>A ticket and the people around it: they start its session, vote, pause, cancel and answer until it has ended.</summary>
+/// <summary>A ticket and its simulated users, who start its session and then vote, pause, cancel and answer until the session ends.</summary>
 internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host, SimulatedStore store, int number)
 {
     private static readonly TenantId Tenant = new("demo");
@@ -37,7 +37,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
         await SeeThrough();
     }
 
-    /// <summary>Attends to whatever session the ticket has, until it has none.</summary>
+    /// <summary>Acts on the ticket's active session until the ticket has none.</summary>
     private async Task SeeThrough()
     {
         while (!run.Over)
@@ -61,7 +61,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
 
             run.Sight.Creates++;
 
-            // Repeats of a create have a number of their own each, as the edge hands them out; the key tells that they are the same.
+            // Each retry gets a new session ID, as it does from the API. The idempotency key identifies the retries as one request.
             var reply = await Ask(
                 new SessionId(id.Value + (tries * 1000)),
                 new CreateSession
@@ -160,7 +160,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
         await Vote(id, step, who, run.Calm || !run.Strikes(0.1, "Rejects"), open);
     }
 
-    /// <summary>Votes around the instant at which the approval expires.</summary>
+    /// <summary>Sends votes around the moment when the approval expires.</summary>
     private async Task AtTheLastMoment(SessionId id, int step, Approval open)
     {
         run.Reach(Situation.VoteAtExpiry);
@@ -206,7 +206,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
 
     private Task<SessionReply?> Direct(SessionId id)
     {
-        // Someone who tries again and again gives up in the end.
+        // Cancel after many rounds, so that the session eventually ends.
         var kind =
             _calmRounds > 20
                 ? DirectiveKind.Cancel
@@ -223,7 +223,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
         _ => Task.WhenAll(Ask(id, new CancelSession("twice") { Actor = Olga }), Ask(id, new CancelSession("twice") { Actor = Ben })),
     };
 
-    /// <summary>Somebody who does not know that the ticket has a session.</summary>
+    /// <summary>Simulates a user who tries to start a session without knowing that the ticket already has one.</summary>
     private async Task StartAnother()
     {
         var mark = _mark! with { Key = $"late-{number}-{++_strangers}" };
@@ -261,7 +261,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
         }
     }
 
-    /// <summary>A reason of its own for each command, by which its effect is known.</summary>
+    /// <summary>Returns a unique reason for each command, so that the model can match events to commands.</summary>
     private string Words() => $"reason {++_said}";
 
     private static string Words(SessionCommand command) => command switch

@@ -2,7 +2,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The reminder table, in the same database as the rest: down when that is down.</summary>
+/// <summary>The simulated reminder table. It shares the simulated database, so it is unavailable during store outages.</summary>
 internal sealed class SimulatedReminders(StoreWeather weather) : IReminderStore
 {
     private readonly List<StoredReminder> _rows = [];

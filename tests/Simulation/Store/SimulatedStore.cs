@@ -7,8 +7,8 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// The database: what is in it outlives hosts, and its fences are those of the real one (versions, one live session per ticket, idempotency keys). It
-/// fails as <see cref="StoreWeather"/> says.
+/// The simulated database. Its data survives server restarts, and it enforces the real store's constraints: versions, one active session
+/// per ticket, and idempotency keys. <see cref="StoreWeather"/> injects its failures.
 /// </summary>
 internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checker)
     : ISessionJournal, IApprovalStore, IWorkerStore, IFeatureFlagStore, IRecoveryReader, IAuditLog
@@ -30,7 +30,7 @@ internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checke
 
     public WorkerRecord? Worker(WorkerId id) => _workers.GetValueOrDefault(id.Value);
 
-    /// <summary>What is checked at each append, with all of the store at hand; set by the cluster.</summary>
+    /// <summary>The checker that runs after each append with access to the whole store. Set by the cluster.</summary>
     public EventRules? Rules { get; set; }
 
     public StoredSession? Find(SessionId session) => _sessions.GetValueOrDefault(session.Value);

@@ -7,13 +7,15 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The table of target locks and counted actions; outlives hosts, fails as the rest of the store does.</summary>
+/// <summary>
+/// The simulated tables of target locks and counted actions. They survive server restarts and fail like the rest of the store.
+/// </summary>
 internal sealed class SimulatedTargets(StoreWeather weather) : ITargetStore
 {
     private readonly SortedDictionary<string, SessionId> _locks = new(StringComparer.Ordinal);
     private readonly List<TargetAction> _actions = [];
 
-    /// <summary>Who has which target.</summary>
+    /// <summary>The session that holds each locked target.</summary>
     public IReadOnlyDictionary<string, SessionId> Locks => _locks;
 
     public async Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(

@@ -3,13 +3,13 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>How reads and writes of the store go wrong, while the run is not yet calm.</summary>
+/// <summary>Injects delays, failures and outages into store reads and writes during the fault period.</summary>
 internal sealed class StoreWeather(RunContext run)
 {
     private static readonly TimeSpan Usual = TimeSpan.FromMilliseconds(1);
     private DateTimeOffset _outageUntil;
 
-    /// <summary>Kills the host; set by the cluster.</summary>
+    /// <summary>The callback that kills the server. Set by the cluster.</summary>
     public Action CrashHost { get; set; } = static () => { };
 
     public bool IsDown => !run.Calm && run.Time.GetUtcNow() < _outageUntil;
@@ -22,7 +22,9 @@ internal sealed class StoreWeather(RunContext run)
         run.Sight.StoreIsAway(now, _outageUntil);
     }
 
-    /// <summary>A read; what cannot be read throws once, here: exceptions are the dearest thing in an outage.</summary>
+    /// <summary>
+    /// Performs a read. During an outage it throws only once, here, because exceptions dominate the cost of simulating an outage.
+    /// </summary>
     public async Task<T> Read<T>(Func<T> read)
     {
         await Delay();
@@ -64,7 +66,9 @@ internal sealed class StoreWeather(RunContext run)
         return AppendOutcome.Unavailable;
     }
 
-    /// <summary>Whatever is asked passes here.</summary>
+    /// <summary>
+    /// Counts a store request and reports a violation if requests arrive in a busy loop. Every request must call this method.
+    /// </summary>
     public void Asked()
     {
         if (run.Sight.AskedTooOften(run.Time.GetUtcNow())) run.Violated("storm", "the store is asked in a loop without a pause");

@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>A session's rows, and the state that its events fold to.</summary>
+/// <summary>A session's rows in the simulated store, and the state folded from its events.</summary>
 internal sealed class StoredSession(SessionCommit first)
 {
     private readonly TenantId _tenant = first.Tenant;
@@ -28,11 +28,11 @@ internal sealed class StoredSession(SessionCommit first)
 
     public long LastSeq => Events.Count;
 
-    /// <summary>Every target of its plan, once a command has gone out to one.</summary>
+    /// <summary>All targets of the plan once a command with targets has been dispatched, and none before.</summary>
     public IReadOnlyCollection<string> Held =>
         Happened.Any(e => e is PolicyDecided { AssignmentId: not null, Targets: not null }) ? SessionTargetRules.GetPlanTargets(Plan) : [];
 
-    /// <summary>Targets on which it may have acted, by what its workers told.</summary>
+    /// <summary>Returns the targets that the session may have acted on, according to its workers' results.</summary>
     public IReadOnlyCollection<string> ActedOn() =>
         [.. Happened.OfType<RunEnded>().Where(e => e.Outcome != StepOutcome.NotRun && !Plan.Steps[e.Step!.Value - 1].Targets.IsDefaultOrEmpty)
             .SelectMany(e => Plan.Steps[e.Step!.Value - 1].Targets).Distinct()];

@@ -3,19 +3,22 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>A worker's channel: frames go down late, twice, in another order or not at all; they end with the channel or with the host.</summary>
+/// <summary>
+/// The channel from the server to a worker. Frames may be delayed, duplicated, reordered or dropped, and are lost when the channel closes
+/// or the server dies.
+/// </summary>
 internal sealed class Connection(RunContext run, SimulatedWorker worker, string id, int generation) : IAgentChannel
 {
     private DateTimeOffset _lastArrival;
 
     public string Id { get; } = id;
 
-    /// <summary>The host process that has the other end.</summary>
+    /// <summary>The generation of the server process at the other end.</summary>
     public int Generation { get; } = generation;
 
     public bool IsOpen { get; private set; } = true;
 
-    /// <summary>Whether a frame went down and did not arrive, which a real channel does not survive.</summary>
+    /// <summary>Whether a frame was lost on its way to the worker. A real channel would have closed in that case.</summary>
     public bool HasLost { get; set; }
 
     public Task Send(SessionFrame frame)
@@ -49,7 +52,7 @@ internal sealed class Connection(RunContext run, SimulatedWorker worker, string 
     }
 }
 
-/// <summary>How long a message takes.</summary>
+/// <summary>Generates simulated network latency.</summary>
 internal static class Latency
 {
     public static TimeSpan Draw(RunContext run) =>

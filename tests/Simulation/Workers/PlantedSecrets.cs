@@ -2,7 +2,7 @@ using Cavra.Actors.Redaction;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>The secrets of a run, and the redactor of the real worker that has to keep them in.</summary>
+/// <summary>The secrets of a simulation run, and the production redactor that must mask them.</summary>
 internal sealed class PlantedSecrets : IDisposable
 {
     private const string Characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=_-@%";
@@ -27,7 +27,7 @@ internal sealed class PlantedSecrets : IDisposable
 
     public SecretForms Forms { get; }
 
-    /// <summary>A stream of output; what could still become a secret is held back.</summary>
+    /// <summary>Opens a redacting output stream, which buffers text that could be the start of a secret.</summary>
     public RedactionStream Open() => _redactor.OpenStream();
 
     public void Dispose()

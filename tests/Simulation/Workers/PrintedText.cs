@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// What a process prints in one run: lines, and now and then a secret that it was given, cut into pieces wherever it falls (E01).
+/// The output of one simulated process: lines that sometimes contain a secret, split into chunks at arbitrary positions (E01).
 /// </summary>
 internal sealed class PrintedText
 {
@@ -11,10 +11,10 @@ internal sealed class PrintedText
 
     public bool HasSecret { get; private init; }
 
-    /// <summary>Whether it is printed in another form than its own (E02).</summary>
+    /// <summary>Whether the secret is printed in an encoded form (E02).</summary>
     public bool IsEncoded { get; private init; }
 
-    /// <summary>Whether a secret lies across a cut.</summary>
+    /// <summary>Whether the secret spans a chunk boundary.</summary>
     public bool IsSplit { get; private init; }
 
     public static PrintedText Draw(Dice dice, IReadOnlyList<string> secrets, int pieces)

@@ -5,17 +5,17 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// Does what steps with <c>connector: sql</c> ask for. It does not end with its client: told to stop it may have heard nothing, and does the work
-/// later. No run may have called the step undone by then, unless a person decided after its outcome was unknown.
+/// The database server for steps with <c>connector: sql</c>. It may miss a stop request and finish the work after its client exits. The
+/// session must not have marked the step as rolled back by then, unless a person decided so after the outcome was unknown.
 /// </summary>
 internal sealed class SimulatedServer(RunContext run, SimulatedStore store)
 {
     private readonly Dice _dice = run.DiceOf("server");
 
-    /// <summary>Whether a step's work is done here.</summary>
+    /// <summary>Returns whether the step's work runs on this server.</summary>
     public static bool Serves(PlannedStep step) => step.Connector == "sql";
 
-    /// <summary>The client of a command asks it to stop; whether it confirms that it did.</summary>
+    /// <summary>Asks the server to stop a command's work. Returns whether the server confirmed the stop.</summary>
     public bool Stops(CommandFrame command)
     {
         if (_dice.Chance(0.4)) return true;

@@ -5,7 +5,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Reporting: what has not been taken goes again, in order, for as long as the worker lives.</summary>
+/// <summary>The worker's outbox, which resends unacknowledged frames in order for as long as the worker is alive.</summary>
 internal sealed partial class SimulatedWorker
 {
     private const int MostAtOnce = 16;
@@ -45,7 +45,7 @@ internal sealed partial class SimulatedWorker
         if (life == _life) _pumped.Remove(session.Value);
     }
 
-    /// <summary>One batch up and its answer down; false when something has to go again.</summary>
+    /// <summary>Sends one batch of frames and processes the receipts. Returns false if any frame must be resent.</summary>
     private async Task<bool> Report(SessionId session, SessionFrame[] frames, int life)
     {
         await run.Pause(Latency.Draw(run));

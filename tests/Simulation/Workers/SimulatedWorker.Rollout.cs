@@ -6,9 +6,11 @@ namespace Cavra.Actors.Simulation;
 
 internal sealed partial class SimulatedWorker
 {
-    /// <summary>Goes from host to host by the product's own schedule. Hosts take their time, so that results come in any order.</summary>
-    /// <param name="tell">Reports what has become of hosts.</param>
-    /// <returns>Null when every host did its work.</returns>
+    /// <summary>
+    /// Runs a step on its hosts using the production rollout schedule. Hosts take random times, so results arrive in any order.
+    /// </summary>
+    /// <param name="tell">Reports each host's progress.</param>
+    /// <returns>Null if every host succeeded.</returns>
     private async Task<StepReason?> RollOut(HeldAssignment held, CommandFrame command, Rollout rollout, int life, Action<HostProgress> tell)
     {
         if (command.IsRollback) rollout = rollout with { StopAfter = int.MaxValue, Canary = 0 };

@@ -46,7 +46,7 @@ internal sealed partial class SimulatedWorker
         if (!held.Checking) await Check(held, life);
     }
 
-    /// <summary>The pre-flight. A worker that is killed before it has told the outcome does not know it afterwards.</summary>
+    /// <summary>Runs the pre-flight checks. The result is not journaled, so it is lost if the worker is killed before reporting it.</summary>
     private async Task Check(HeldAssignment held, int life)
     {
         held.Checking = true;
@@ -112,7 +112,7 @@ internal sealed partial class SimulatedWorker
             : await RollOut(held, command, step.Rollout, life, host => Tell(WorkerFrames.Hosts(command, ++told, host)));
         if (!Lives(life))
             return;
-        // What hosts print is told with them.
+        // A step on hosts reports its output through per-host progress instead.
         for (var at = 0; at <= pieces && step.Rollout is null; at++)
         {
             await run.Pause(length);
@@ -141,7 +141,10 @@ internal sealed partial class SimulatedWorker
         }
     }
 
-    /// <summary>Right before a step its preview runs again. Where it shows something else than people saw, the step does not begin.</summary>
+    /// <summary>
+    /// Reruns the step's preview just before the step starts. If the result differs from the approved one, reports the step as not run and
+    /// returns true.
+    /// </summary>
     private bool LooksOther(HeldAssignment held, CommandFrame command, JournalRun entry)
     {
         var step = held.Frame.RunbookSteps[command.StepNumber - 1];
@@ -156,7 +159,7 @@ internal sealed partial class SimulatedWorker
         return true;
     }
 
-    /// <summary>As many steps run at once as the worker said, in the order in which they came; a rollback waits for nobody.</summary>
+    /// <summary>Waits in FIFO order until the worker is below its declared concurrency. Rollbacks skip this queue.</summary>
     private async Task Turn(HeldAssignment held, int life)
     {
         held.Waits = ++_commands;
@@ -172,7 +175,7 @@ internal sealed partial class SimulatedWorker
         bool HasToWait() => Lives(life) && !held.StopAsked && (StepsAtOnce >= room || _held.Values.Any(h => h.Waits < held.Waits));
     }
 
-    /// <summary>Waits until the orchestrator has been heard within the lease; false when stopped meanwhile (B05).</summary>
+    /// <summary>Waits until the worker's lease is valid. Returns false if the step or the worker was stopped in the meantime (B05).</summary>
     private async Task<bool> HasLease(HeldAssignment held, int life)
     {
         if (_leaseUntil <= run.Time.GetUtcNow() - (Timing.OfflineTimeout - Timing.FailoverGrace)) run.Reach(Situation.ZombieHeldBack);
@@ -223,7 +226,7 @@ internal sealed partial class SimulatedWorker
         _held.Remove(held.Frame.AssignmentId);
     }
 
-    /// <summary>Takes up what the worker before this one left in the journal.</summary>
+    /// <summary>Restores the assignments and unreported results that the previous process left in the journal.</summary>
     private void Recover()
     {
         foreach (var (id, frame) in _journal.Taken)

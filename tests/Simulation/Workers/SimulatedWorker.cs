@@ -7,8 +7,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
-/// A worker by the channel's rules and with a journal, without processes. It is killed and restarted, freezes and thaws, is cut off; what it
-/// starts is held against what was decided.
+/// A worker that follows the channel protocol and keeps a journal, but starts no processes. It can be killed, restarted, frozen and
+/// partitioned. Every step that it starts is checked against the recorded decisions.
 /// </summary>
 internal sealed partial class SimulatedWorker(
     RunContext run,
@@ -77,7 +77,9 @@ internal sealed partial class SimulatedWorker(
         Hang();
     }
 
-    /// <summary>SIGTERM: asks the host for a while whether it may leave. True when it may.</summary>
+    /// <summary>
+    /// Simulates SIGTERM: repeatedly asks the server to drain and unregister the worker. Returns true if the server allows it to exit.
+    /// </summary>
     public async Task<bool> Leave()
     {
         run.Note(Name, "told to stop");
@@ -105,7 +107,7 @@ internal sealed partial class SimulatedWorker(
         return false;
     }
 
-    /// <summary>It starts again with an empty data folder, as a container does.</summary>
+    /// <summary>Discards the journal, as happens when a container restarts with an empty data folder.</summary>
     public void LoseData()
     {
         run.Note(Name, "lost its data folder");
@@ -130,7 +132,7 @@ internal sealed partial class SimulatedWorker(
         PumpAll();
     }
 
-    /// <summary>The socket breaks; the host hears of it now or not at all.</summary>
+    /// <summary>Breaks the socket. The server notices either immediately or not at all.</summary>
     public void Cut()
     {
         if (_connection is { IsOpen: true }) run.Note(Name, "channel cut");
@@ -161,7 +163,7 @@ internal sealed partial class SimulatedWorker(
             _ = Quietly(g => g.GetGrain<IAgentWorker>(Name).CloseChannelAsync(connection.Id, "reset"));
     }
 
-    /// <summary>Heartbeats, and with them the lease; registers when the host does not know the worker.</summary>
+    /// <summary>Sends heartbeats, which renew the lease. Registers the worker if the server does not know it.</summary>
     private async Task Beat(int life)
     {
         while (Lives(life))
@@ -201,7 +203,7 @@ internal sealed partial class SimulatedWorker(
         }
     }
 
-    /// <summary>Keeps a channel open: opens it, answers its pings, opens another when it is gone.</summary>
+    /// <summary>Keeps a channel open: connects, responds to pings and reconnects after a disconnect.</summary>
     private async Task Stay(int life)
     {
         while (Lives(life))
@@ -236,7 +238,7 @@ internal sealed partial class SimulatedWorker(
         var worker = host.Grains.GetGrain<IAgentWorker>(Name);
         var connection = new Connection(run, this, $"{Name}-{++_channels}", host.Generation);
 
-        // Kept: the host holds its observers weakly, and when the collector runs is not in the seed.
+        // Keep a strong reference: the server holds observers weakly, and garbage collection would make the run nondeterministic.
         _connections.Add(connection);
         var sent = run.Time.GetUtcNow();
         if ((await worker.RegisterWorkerAsync(Registration())).Refusal is { } unregistered)
@@ -249,7 +251,7 @@ internal sealed partial class SimulatedWorker(
         if (!Lives(life) || IsFrozen || IsCutOff) return;
         HeardAt = sent;
 
-        // In place first: frames may come before the answer.
+        // Set the connection first, because frames may arrive before the reply.
         _connection = connection;
         var reply = await worker.OpenChannelAsync(connection.Id, host.Observe<IAgentChannel>(connection), TransportChannel.Websocket);
         run.Note(Name, $"channel {connection.Id}: {reply.Refusal?.Code ?? "open"}");

@@ -5,7 +5,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What a worker reports, as the real one words it.</summary>
+/// <summary>Creates the frames that a worker sends, in the same form as the real worker.</summary>
 internal static class WorkerFrames
 {
     public static AssignmentAckFrame Ack(AssignFrame f, string? refusal) =>
@@ -63,6 +63,9 @@ internal static class WorkerFrames
 
     public static StepResultFrame NotHeld(CommandFrame c) => Unknown(c.SessionId, new(c.AssignmentId, c.StepNumber, c.Attempt, c.IsRollback));
 
-    /// <summary>Output that was on its way when the worker died is gone: nothing waits for it.</summary>
+    /// <summary>
+    /// Returns the result as it is resent after a restart. Output that was in flight is lost, so the result no longer makes the session
+    /// wait for it.
+    /// </summary>
     public static StepResultFrame AfterRestart(StepResultFrame result) => result with { Truncated = result.LastStreamSeq > 0, LastStreamSeq = 0 };
 }

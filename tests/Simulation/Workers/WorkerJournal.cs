@@ -4,14 +4,14 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>What a worker keeps on its disk: what it took, what it started, how that ended.</summary>
+/// <summary>A simulated worker's on-disk journal: accepted assignments, started attempts and their results.</summary>
 internal sealed class WorkerJournal
 {
     public Dictionary<AssignmentId, AssignFrame> Taken { get; } = [];
 
     public HashSet<AssignmentId> Released { get; } = [];
 
-    /// <summary>In order of their start; the result is null while nothing is known.</summary>
+    /// <summary>The attempts in the order in which they started. An attempt's result is null until it is known.</summary>
     public Dictionary<RunKey, JournalRun> Runs { get; } = [];
 }
 
@@ -24,24 +24,24 @@ internal sealed class JournalRun(SessionId session)
     public bool Reported { get; set; }
 }
 
-/// <summary>An assignment as a living worker holds it.</summary>
+/// <summary>The in-memory state of an assignment on a running simulated worker.</summary>
 internal sealed class HeldAssignment(AssignFrame frame)
 {
     public AssignFrame Frame { get; } = frame;
 
-    /// <summary>What the pre-flight found, once it has run; not in the journal.</summary>
+    /// <summary>The pre-flight result, once it has run. It is not stored in the journal.</summary>
     public PreflightFrame? Preflight { get; set; }
 
     public bool Checking { get; set; }
 
     public CommandFrame? Running { get; set; }
 
-    /// <summary>The how many-th command of its worker waits for its turn; null when none does.</summary>
+    /// <summary>The sequence number of the command that is waiting for a free slot, or null if none is waiting.</summary>
     public int? Waits { get; set; }
 
     public bool StopAsked { get; set; }
 
-    /// <summary>No further host begins.</summary>
+    /// <summary>Whether a hold was requested, so that no further host starts.</summary>
     public bool HoldAsked { get; set; }
 
     public bool Closing { get; set; }

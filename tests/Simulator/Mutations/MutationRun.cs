@@ -4,14 +4,14 @@ using Cavra.Actors.Simulation;
 namespace Cavra.Actors.Simulator;
 
 /// <summary>
-/// Checks the simulator itself: each deliberate bug has to be found. Prints what found it; with <c>CAVRA_WRITE_DOCS=1</c> its row in
-/// tests/Simulation.Tests/Mutations/README.md is written at once.
+/// Tests the simulator itself by checking that it detects each mutation, and prints the check that did. With <c>CAVRA_WRITE_DOCS=1</c>,
+/// each result is immediately written to tests/Simulation.Tests/Mutations/README.md.
 /// </summary>
 internal sealed class MutationRun(string home, int seeds, TextWriter output)
 {
     /// <summary>
-    /// 0 when all that were chosen were found. Of those, <paramref name="part"/> of <paramref name="parts"/> (1 is the first) are looked at: each
-    /// n-th.
+    /// Tests the selected mutations and returns 0 if all were detected. The selection is split round-robin into <paramref name="parts"/>
+    /// shards, and only the 1-based shard <paramref name="part"/> runs.
     /// </summary>
     public int Run(string? only, int part = 1, int parts = 1)
     {
@@ -74,7 +74,7 @@ internal sealed class MutationRun(string home, int seeds, TextWriter output)
         return 2;
     }
 
-    // Read anew each time: an hour is long, and the page has other parts.
+    // Reread the file for each update, because its other sections may be edited during an hour-long run.
     private void WriteDocs(IReadOnlyList<Mutation> all, Action<MutationTable> change)
     {
         var path = Path.Combine(home, "tests/Simulation.Tests/Mutations/README.md");

@@ -5,8 +5,8 @@ using Cavra.Actors.Simulation;
 namespace Cavra.Actors.Simulator;
 
 /// <summary>
-/// A copy of the simulator and of all that it is built from, in <c>artifacts/mutations</c>, kept for the next time: what changed since is copied
-/// anew.
+/// A copy of the simulator and its sources in <c>artifacts/mutations</c>. The copy is reused between runs, and only changed files are
+/// copied again.
 /// </summary>
 internal sealed class MutationTree : IDisposable
 {
@@ -24,11 +24,10 @@ internal sealed class MutationTree : IDisposable
         _lock = new(Path.Combine(_tree, ".lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
     }
 
-    /// <summary>Where the mutations are kept.</summary>
     public static string Mutations(string home) => Path.Combine(home, "tests", "Simulation.Tests", "Mutations");
 
     /// <summary>
-    /// The commit that the tree stands at, short, with a plus sign when files of its sources differ from it; "?" where there is no git.
+    /// Returns the short hash of the current commit, with a plus sign if source files are modified, or "?" if Git is unavailable.
     /// </summary>
     public static string Commit(string home)
     {
@@ -62,7 +61,7 @@ internal sealed class MutationTree : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    /// <summary>Makes the copy equal to the tree, with the mutation's files as it wants them.</summary>
+    /// <summary>Synchronizes the workspace with the source tree and applies the mutation, if there is one.</summary>
     public void Take(Mutation? mutation)
     {
         var changed = mutation?.Apply(path => File.ReadAllText(Path.Combine(_home, path))) ?? new Dictionary<string, string>();
@@ -76,7 +75,7 @@ internal sealed class MutationTree : IDisposable
                 ? System.Text.Encoding.UTF8.GetBytes(text)
                 : File.ReadAllBytes(Path.Combine(_home, path));
 
-            // Left alone when it is the same, so that only what changed is built.
+            // Skip unchanged files, so that the build stays incremental.
             if (File.Exists(target) && File.ReadAllBytes(target).AsSpan().SequenceEqual(bytes)) continue;
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
             File.WriteAllBytes(target, bytes);
@@ -87,7 +86,7 @@ internal sealed class MutationTree : IDisposable
                 if (!wanted.Contains(Path.GetRelativePath(_tree, file))) File.Delete(file);
     }
 
-    /// <summary>Null, or what the compiler says.</summary>
+    /// <summary>Builds the simulator. Returns null on success, or the compiler output on failure.</summary>
     public string? Build()
     {
         var restore = _restored ? "--no-restore " : "";
@@ -99,7 +98,7 @@ internal sealed class MutationTree : IDisposable
         return code == 0 ? null : output;
     }
 
-    /// <summary>The first seed that fails, as the simulator words it; null when none of <paramref name="seeds"/> does.</summary>
+    /// <summary>Runs the simulator and returns its first failure, or null if none of the <paramref name="seeds"/> seeds fails.</summary>
     public (int Seed, string Check, string What)? FirstFailure(int seeds)
     {
         var (code, output) = Run(
@@ -114,7 +113,7 @@ internal sealed class MutationTree : IDisposable
 
     private (int Code, string Output) Run(string arguments, TimeSpan limit)
     {
-        // Into a file: the compiler server that stays behind must not hold a pipe open.
+        // Redirect to a file, because the compiler server outlives the build and would keep a pipe open.
         var log = Path.Combine(_tree, "run.log");
         var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = _tree };
         foreach (var argument in (string[])["-c", $"exec nice -n 5 \"$0\" {arguments} >\"$1\" 2>&1", _dotnet, log]) start.ArgumentList.Add(argument);
@@ -136,14 +135,14 @@ internal sealed class MutationTree : IDisposable
         var projects = new SortedSet<string>(StringComparer.Ordinal);
         Closure(Path.Combine(_home, Project), projects);
 
-        // The policies are built into the program.
+        // The policies are embedded in the program.
         var folders = projects.Select(p => Path.GetDirectoryName(p)!).Concat(projects.SelectMany(Linked));
         foreach (var folder in folders.Append(Path.Combine(_home, "policies")))
             foreach (var file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
                 yield return Path.GetRelativePath(_home, file);
     }
 
-    /// <summary>Folders of other projects from which a project takes files.</summary>
+    /// <summary>Returns the folders of other projects from which a project includes files.</summary>
     private static IEnumerable<string> Linked(string project) =>
         XDocument.Load(project).Descendants()
             .Where(item => item.Name.LocalName is "Compile" or "EmbeddedResource")

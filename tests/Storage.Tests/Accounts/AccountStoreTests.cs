@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Tests.Accounts;
 
-/// <summary>Service accounts as rows, fenced by their revision, with the starts that their budgets count.</summary>
+/// <summary>Tests storage of service accounts: revision checks, and the session starts that their budgets limit.</summary>
 public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
@@ -39,7 +39,7 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
         loaded.Runbooks.ShouldBe(account.Runbooks);
         loaded.Environments.ShouldBe(account.Environments);
         loaded.Roles.ShouldBe(account.Roles);
-        // Collections of records are compared by reference, so they are set equal here.
+        // Records compare collections by reference, so copy them over before comparing.
         var same = loaded with { Tokens = account.Tokens, Runbooks = account.Runbooks, Environments = account.Environments, Roles = account.Roles };
         same.ShouldBe(account);
     }

@@ -8,7 +8,7 @@ using static Cavra.Actors.Storage.Tests.Operations.StoreTests;
 
 namespace Cavra.Actors.Storage.Tests.Approvals;
 
-/// <summary>What an open approval shows of the steps before it: the end of each, however much it printed.</summary>
+/// <summary>Tests the findings that an open approval shows: the end of each earlier step's output, regardless of its size.</summary>
 public sealed class FindingsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);

@@ -3,7 +3,7 @@ using Cavra.Actors.Storage.Approvals;
 
 namespace Cavra.Actors.Storage.Tests.Approvals;
 
-/// <summary>What people read of a preview: what would change, once for all hosts on which that is the same.</summary>
+/// <summary>Tests the preview excerpt that approvers see, which shows each distinct change once for all hosts that share it.</summary>
 public sealed class PreviewExcerptTests
 {
     [Fact]
@@ -17,7 +17,7 @@ public sealed class PreviewExcerptTests
         isWhole.ShouldBeTrue();
     }
 
-    /// <summary>diff names the time at which it compared.</summary>
+    /// <summary><c>diff</c> prints the time of the comparison in its header.</summary>
     [Fact]
     public void ComparisonsOfAnotherSecond_StandTogether()
     {

@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Tests.Changes;
 
-/// <summary>What changed lately, by the audit log.</summary>
+/// <summary>Tests reading recent changes from the audit log.</summary>
 public sealed class ChangeReaderTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);

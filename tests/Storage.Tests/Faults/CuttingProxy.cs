@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.Storage.Tests.Faults;
 
-/// <summary>Stands between a client and the server's unix socket and cuts the line at a chosen moment.</summary>
+/// <summary>A proxy for the PostgreSQL Unix socket that drops the connection at a chosen point.</summary>
 internal sealed class CuttingProxy : IAsyncDisposable
 {
     private readonly string _directory = System.IO.Directory.CreateTempSubdirectory("cavra-cut-").FullName;
@@ -19,7 +19,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         /// <summary>The next request does not reach the server.</summary>
         BeforeRequest,
 
-        /// <summary>The next request is carried out; its answer does not come back.</summary>
+        /// <summary>The server executes the next request, but its response is lost.</summary>
         BeforeAnswer,
     }
 
@@ -31,7 +31,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>The host to connect to.</summary>
+    /// <summary>The socket directory to use as the host in a connection string.</summary>
     internal string Host => _directory;
 
     internal int Cuts { get; private set; }
@@ -77,7 +77,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // One side is gone; so is the other.
+            // One side has disconnected, so close both.
         }
         from.Dispose();
         to.Dispose();

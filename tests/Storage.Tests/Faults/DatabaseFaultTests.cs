@@ -7,7 +7,7 @@ namespace Cavra.Actors.Storage.Tests.Faults;
 [Trait("Tier", "Slow")]
 public class DatabaseFaultTests
 {
-    /// <summary>Seen when PostgreSQL was killed while an answer was read (F01): Npgsql's reader fails over its own lost connection.</summary>
+    /// <summary>Npgsql's reader throws this exception when PostgreSQL is killed while a response is being read (F01).</summary>
     [Fact]
     public void ReaderThatLostItsConnection_IsADatabaseThatIsAway()
     {

@@ -7,7 +7,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Faults;
 
-/// <summary>The connection breaks in the middle of a commit: nobody knows how it ended until the store has looked.</summary>
+/// <summary>Tests commits whose connection drops midway, so that the outcome is unknown until the store checks it.</summary>
 [Trait("Tier", "Slow")]
 public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<StorageFixture>, IAsyncLifetime
 {
@@ -20,7 +20,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
         _proxy = new(direct.Host!);
         direct.Host = _proxy.Host;
         _storage = await PostgresStorage.OpenAsync(direct.ConnectionString, new(), _ => null, TimeProvider.System, NullLoggerFactory.Instance);
-        // The connection is there and its statements are prepared before anything is cut.
+        // Warm up the connection and its prepared statements before dropping anything.
         for (var n = 0; n < 3; n++) await _storage.Journal.AppendCommitAsync(After(await CreatedAsync()));
     }
 
@@ -64,7 +64,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
     public async Task F01_AnswersLostOfAGroup_EachLearnsItsOwnTruth()
     {
         var creates = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => CreatedAsync()));
-        // Half of them have lost their fence already.
+        // Another writer advances half of the sessions first, so their appends must conflict.
         foreach (var create in creates.Take(10))
             (await fixture.Storage.Journal.AppendCommitAsync(After(create, 2, "rival"))).Outcome.ShouldBe(AppendOutcome.Committed);
         _proxy.Arm(CuttingProxy.Cut.BeforeAnswer);

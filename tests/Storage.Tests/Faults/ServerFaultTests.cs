@@ -11,7 +11,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Faults;
 
-/// <summary>A server of one's own that is killed, stopped, or out of space.</summary>
+/// <summary>Tests storage against a private PostgreSQL server that is killed, stopped or out of disk space.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ServerFaultTests : IAsyncLifetime
 {
@@ -168,7 +168,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
 
     private static async Task AfterRecoveryAsync(PostgresStorage storage, SessionCommit create)
     {
-        // The session is where it was: the append that was answered as unavailable can be made again.
+        // The session is unchanged, so the append that failed as unavailable can be retried.
         (await storage.Journal.AppendCommitAsync(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
         (await storage.Journal.AppendCommitAsync(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
         (await storage.ChainVerifier.FindChainBreakAsync(create.Session)).ShouldBeNull();

@@ -3,7 +3,7 @@ using Cavra.Actors.Storage.LocalServer;
 
 namespace Cavra.Actors.Storage.Tests.Faults;
 
-/// <summary>A disk of 24 MiB in memory that belongs to the server's user.</summary>
+/// <summary>A 24 MiB tmpfs mount owned by the PostgreSQL user.</summary>
 internal sealed class SmallDisk : IDisposable
 {
     private SmallDisk(string directory) => Directory = directory;

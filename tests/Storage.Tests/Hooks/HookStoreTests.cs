@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Hooks;
 
 namespace Cavra.Actors.Storage.Tests.Hooks;
 
-/// <summary>Hooks as rows under a version, and what is kept of their deliveries.</summary>
+/// <summary>Tests versioned storage of hooks and retention of their deliveries.</summary>
 public sealed class HookStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);

@@ -8,7 +8,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Hosts;
 
-/// <summary>What steps did on hosts: written with the commit that says it, found by host, and forgotten after 30 days.</summary>
+/// <summary>Tests per-host step history, which is written with the session's commit, queried by host and deleted after 30 days.</summary>
 public sealed class HostHistoryTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);

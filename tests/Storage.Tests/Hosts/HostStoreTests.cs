@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Tests.Hosts;
 
-/// <summary>The inventory as rows, fenced by its revision.</summary>
+/// <summary>Tests storage of the host inventory and its revision checks.</summary>
 public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
@@ -38,7 +38,7 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
         var loaded = inventory.Items["web-1"];
         loaded.HostKeys.ShouldBe(host.HostKeys);
         loaded.Labels.ShouldBe(host.Labels);
-        // Collections of records are compared by reference, so they are set equal here.
+        // Records compare collections by reference, so copy them over before comparing.
         (loaded with { HostKeys = host.HostKeys, Labels = host.Labels }).ShouldBe(host);
     }
 

@@ -6,7 +6,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Journal;
 
-/// <summary>The commit point: fences, tickets and keys, one append at a time and many at once.</summary>
+/// <summary>Tests sequence checks, ticket exclusivity and idempotency keys of sequential and concurrent appends.</summary>
 public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private ISessionJournal Journal => fixture.Storage.Journal;
@@ -191,7 +191,7 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
         var creates = Enumerable.Range(0, 40).Select(_ => Create(NewSession())).ToList();
         await Task.WhenAll(creates.Select(c => Journal.AppendCommitAsync(c).AsTask()));
         var appends = creates.Select(c => After(c)).ToList();
-        // Not JSON: the server refuses the whole statement that carries it.
+        // The payload is invalid JSON, so PostgreSQL rejects the whole batched statement.
         appends[17] = appends[17] with { Events = [.. appends[17].Events.Select(e => e with { Payload = "{" })] };
         var tasks = appends.Select(a => Journal.AppendCommitAsync(a).AsTask()).ToList();
         await Should.ThrowAsync<InvalidOperationException>(tasks[17]);
@@ -222,7 +222,7 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
     public async Task QueueFull_Append_Overloaded()
     {
         await using var small = await fixture.OpenAsync(new() { MaxQueuedAppends = 5 });
-        // The tenth of them cannot be taken while the first are on their way.
+        // The queue fills up while the first appends are still in flight.
         var results = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => small.Journal.AppendCommitAsync(Create(NewSession())).AsTask()));
         results.ShouldContain(r => r.Outcome == AppendOutcome.Overloaded);
         results.ShouldContain(r => r.Outcome == AppendOutcome.Committed);

@@ -6,7 +6,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Tests.Journal;
 
-/// <summary>The plan of a commit is made once, often while its tables are empty, and is still in use when ten thousand sessions live.</summary>
+/// <summary>
+/// The commit statement's query plan is created once, often while the tables are empty, and must still be efficient with ten thousand
+/// active sessions.
+/// </summary>
 public sealed partial class CommitPlanTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Storage.Tests.Journal;
 
-/// <summary>Commits as a session would make them.</summary>
+/// <summary>Builds sample session commits for storage tests.</summary>
 internal static class Samples
 {
     internal static readonly TenantId Tenant = new("demo");
@@ -41,7 +41,7 @@ internal static class Samples
         })],
     };
 
-    /// <summary>A create with its first events.</summary>
+    /// <summary>Returns a commit that creates a session, with its first events.</summary>
     internal static SessionCommit Create(
         SessionId session,
         string? ticket = null,
@@ -83,7 +83,7 @@ internal static class Samples
         };
     }
 
-    /// <summary>The next commit after <paramref name="before"/>.</summary>
+    /// <summary>Returns the commit that follows <paramref name="before"/>.</summary>
     internal static SessionCommit After(SessionCommit before, int events = 3, string note = "next", SessionState state = SessionState.Executing) =>
         new()
         {
@@ -113,7 +113,7 @@ internal static class Samples
         Hash = default,
     };
 
-    /// <summary>A commit with exactly these events, numbered and sealed.</summary>
+    /// <summary>Returns the next commit with exactly these events, numbered and hash-chained.</summary>
     internal static SessionCommit After(SessionCommit before, params StoredEvent[] events)
     {
         var hash = before.Events[^1].Hash;

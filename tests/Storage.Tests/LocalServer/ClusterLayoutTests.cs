@@ -37,7 +37,7 @@ public sealed class ClusterLayoutTests
     [Fact]
     public void FolderMadeUnderAStrictUmask_MakePassable_LetsTheServersUserThrough()
     {
-        // Temporary folders have mode 0700, as all of root's have with the umask 077.
+        // Temporary directories have mode 0700, like any directory that root creates with umask 077.
         var folder = Directory.CreateTempSubdirectory("cavra-passable-").FullName;
         PostgresFileLayout.CreateTraversableDirectory(folder);
         File.GetUnixFileMode(folder).ShouldBe((UnixFileMode)0b111_001_001);

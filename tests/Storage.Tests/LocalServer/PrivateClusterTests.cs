@@ -7,7 +7,9 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Tests.LocalServer;
 
-/// <summary>A real server from the installed programs; as root it runs as another user.</summary>
+/// <summary>
+/// Tests against a real server started from the installed PostgreSQL binaries. When the tests run as root, the server runs as another user.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class PrivateClusterTests : IAsyncLifetime
 {
@@ -47,7 +49,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
     [Fact]
     public async Task HostKilled_StartAgain_AdoptsTheRunningServer()
     {
-        // A shared cluster keeps running, as the server does when its host is killed.
+        // A shared cluster keeps running after disposal, as PostgreSQL does when the Cavra server is killed.
         var before = await StartAsync(o => o with { IsShared = true });
         await before.DisposeAsync();
         await using var after = await StartAsync();
@@ -63,7 +65,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
             File.Copy(Path.Combine(first.Home, "pgdata", "postmaster.pid"), Path.Combine(first.Home, "saved.pid"));
         var home = Path.Combine(_data, "postgres");
         var lines = await File.ReadAllLinesAsync(Path.Combine(home, "saved.pid"));
-        // The pid has been given to a process that lives and is no server: this one.
+        // Simulate PID reuse with a live process that is not PostgreSQL: the test process.
         lines[0] = Environment.ProcessId.ToString();
         await File.WriteAllLinesAsync(Path.Combine(home, "pgdata", "postmaster.pid"), lines);
         await File.WriteAllLinesAsync(Path.Combine(home, "run", ".s.PGSQL.5432.lock"), lines);
@@ -88,7 +90,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         (await ScalarAsync(cluster, "SELECT n FROM kept")).ShouldBe(7);
     }
 
-    /// <summary>The room for the log's older half is missing where it is needed most: on a disk that is nearly full.</summary>
+    /// <summary>Saving the older half of the log can fail on a nearly full disk, which is when truncation matters most.</summary>
     [Fact]
     public async Task LogThatCannotBeShortened_DoesNotEndTheWatchOverTheServer()
     {
@@ -200,7 +202,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         File.SetUnixFileMode(Path.Combine(_data, "real"), (UnixFileMode)0b111_001_001);
         await using (var cluster = await StartAsync(o => o with { DataDirectory = link }))
             (await ScalarAsync(cluster, "SELECT 1")).ShouldBe(1);
-        // Its process ends an instant after the file.
+        // Check the PID file, because the process exits slightly after removing it.
         PostmasterPidFile.ReadIfRunning(Path.Combine(link, "postgres", "pgdata")).ShouldBeNull();
     }
 
@@ -209,7 +211,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
     {
         await using (await StartAsync())
         {
-            // Only to have been there.
+            // Start and stop once to create the database.
         }
         Directory.Move(Path.Combine(_data, "postgres"), Path.Combine(_data, "elsewhere"));
         var error = await Should.ThrowAsync<StorageStartException>(() => StartAsync());
@@ -242,7 +244,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         return int.Parse(line.Split('\t')[1]);
     }
 
-    /// <summary>Says when a line with a text was logged.</summary>
+    /// <summary>A logger that signals when a message containing the given text is logged.</summary>
     private sealed class AwaitedLine(string text) : ILogger
     {
         internal TaskCompletionSource Written { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

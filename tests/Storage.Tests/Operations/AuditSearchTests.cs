@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Operations;
 
 namespace Cavra.Actors.Storage.Tests.Operations;
 
-/// <summary>The audit log by what its entries have, page by page.</summary>
+/// <summary>Tests filtering and paging of the audit log.</summary>
 public sealed class AuditSearchTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);
@@ -27,7 +27,7 @@ public sealed class AuditSearchTests(StorageFixture fixture) : IClassFixture<Sto
         (await Find(tenant, new() { Refused = false })).ShouldBe(["runbook.put", "session.create"]);
         (await Find(tenant, new() { Text = "inc-7" })).ShouldBe(["session.create"]);
         (await Find(tenant, new() { Since = Noon.AddMinutes(1), Until = Noon.AddMinutes(2) })).ShouldBe(["session.cancel"]);
-        // Signs that stand for anything in a pattern are text here.
+        // SQL wildcard characters are matched literally.
         (await Find(tenant, new() { Text = "100 %" })).ShouldBe(["session.create"]);
         (await Find(tenant, new() { Text = "100_%" })).ShouldBeEmpty();
         (await Find(tenant, new() { Object = "runbook:rb%" })).ShouldBeEmpty();

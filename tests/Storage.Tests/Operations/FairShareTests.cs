@@ -5,7 +5,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Operations;
 
-/// <summary>One tenant's slow reads take neither the others' reads nor anybody's writes with them.</summary>
+/// <summary>One tenant's slow reads must not block other tenants' reads or any writes.</summary>
 public sealed class FairShareTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]

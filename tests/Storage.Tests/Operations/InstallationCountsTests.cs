@@ -6,7 +6,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Operations;
 
-/// <summary>What the gauges of an installation are made of.</summary>
+/// <summary>Tests the database counts that feed the installation's gauges.</summary>
 public sealed class InstallationCountsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]

@@ -10,7 +10,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Operations;
 
-/// <summary>Rows with a version, and what is kept beside sessions.</summary>
+/// <summary>Tests the stores other than the session journal, including their optimistic concurrency checks.</summary>
 public sealed class StoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);

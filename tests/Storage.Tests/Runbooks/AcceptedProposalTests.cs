@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Storage.Tests.Runbooks;
 
-/// <summary>A version that accepts a proposal is stored with the decision, or not at all.</summary>
+/// <summary>Tests that a runbook version and the acceptance of its proposal are stored atomically.</summary>
 public sealed class AcceptedProposalTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly TenantId Tenant = new("demo");

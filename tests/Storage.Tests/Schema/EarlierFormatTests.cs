@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.Storage.Tests.Schema;
 
-/// <summary>Databases of every released format, upgraded and used by this one.</summary>
+/// <summary>Tests upgrading and using a database of each released storage format.</summary>
 public sealed class EarlierFormatTests
 {
     public static TheoryData<string> Formats => [.. StoredFormats.All.Select(f => Path.GetFileName(f)!)];

@@ -5,7 +5,10 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Schema;
 
-/// <summary>An installation whose login is no superuser, on a PostgreSQL where a role that made another may not act as it by that alone.</summary>
+/// <summary>
+/// Tests an installation whose login is not a superuser, on a PostgreSQL version where creating a role does not grant the right to assume
+/// it.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class OrdinaryLoginTests
 {
@@ -80,7 +83,7 @@ public sealed class OrdinaryLoginTests
         await ScalarAsync(database.AdministratorConnectionString, $"REVOKE ALL ON DATABASE {UserOf(database)} FROM {UserOf(stranger)}");
     }
 
-    // Opens the storage, commits an event, reads it as its tenant, and tells who wrote.
+    // Opens the storage, commits a session, reads it back as its tenant, and returns the role that wrote it.
     private static async Task<string> WorksAsync(OwnedDatabase database)
     {
         await using var storage = await OpenAsync(database);

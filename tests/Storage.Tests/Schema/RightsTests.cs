@@ -3,7 +3,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Schema;
 
-/// <summary>What the daily roles may not do, whatever a bug makes them try.</summary>
+/// <summary>Tests that the runtime database roles cannot exceed their privileges, even if a bug makes them try.</summary>
 public sealed class RightsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Theory]
@@ -95,7 +95,7 @@ public sealed class RightsTests(StorageFixture fixture) : IClassFixture<StorageF
     [Fact]
     public async Task ConfiguredLogin_Reads_AsTheLesserRole()
     {
-        // As with CAVRA_DATABASE: one login, a superuser here, that takes on the roles.
+        // As with `CAVRA_DATABASE`, a single login (here a superuser) assumes the roles.
         await using var connections = new Connections.StorageConnections(_ => (fixture.Database.OwnerConnectionString, true), new());
         (await RoleAsync(connections.TenantDataSource)).ShouldBe("cavra_app");
         (await RoleAsync(connections.TenantDataSource)).ShouldBe("cavra_app", "a connection that came back from the pool");

@@ -8,7 +8,9 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Schema;
 
-/// <summary>Shared event rows and session heads of format 6 become one row per event and a position in the run's row.</summary>
+/// <summary>
+/// Tests the upgrade from format 6: packed event rows become one row per event, and session heads become a position in the session's row.
+/// </summary>
 public sealed class SharedRowTests
 {
     private const string Event = "concat_ws('|', session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash)";
@@ -48,7 +50,7 @@ public sealed class SharedRowTests
             (await storage.Sessions.ReadEventsAsync(Tenant, new(1), since, 1, 1 << 20, default))
                 .ShouldHaveSingleItem().Payload.ShouldBe(all[since].Payload);
         (await database.ReadAsync(SharedRuns)).ShouldContain("1");
-        // Newer runs use up the batches of the start.
+        // Add newer sessions to use up the batches that run at startup.
         await database.ExecuteAsync($"""
             INSERT INTO execution_sessions (session_id, tenant_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, validation_mode,
                 environment, environment_profile, sandbox_profile, requested_by, created_at, state, live, last_event_seq, head_hash,

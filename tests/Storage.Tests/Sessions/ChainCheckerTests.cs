@@ -2,7 +2,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Sessions;
 
-/// <summary>Somebody with the owner's rights changes history: the checker says where.</summary>
+/// <summary>Tests that the verifier locates changes made to the history with the database owner's privileges.</summary>
 public sealed class ChainCheckerTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]
@@ -29,7 +29,7 @@ public sealed class ChainCheckerTests(StorageFixture fixture) : IClassFixture<St
         var session = await SessionAsync();
         await fixture.ScalarAsync(tampering.Replace("{0}", session.ToString(), StringComparison.Ordinal));
         var found = await fixture.Storage.ChainVerifier.FindChainBreakAsync(session);
-        // The end cut off shows against the head: at the event that should follow the last one there.
+        // A truncated history is detected against the head hash and reported at the event that should follow the last stored one.
         (found?.EventId).ShouldBe(expected, found?.Reason);
     }
 

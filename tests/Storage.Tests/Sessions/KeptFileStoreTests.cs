@@ -7,7 +7,9 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Sessions;
 
-/// <summary>Kept files in a real database: in pieces, counted, compared, and gone with their run's output.</summary>
+/// <summary>
+/// Tests artifacts in a real database: chunked uploads, size limits, digest verification and removal with the session's output.
+/// </summary>
 public sealed class KeptFileStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly ArtifactSizeLimits Ample = new(1000, 2000, 3000);
@@ -22,7 +24,7 @@ public sealed class KeptFileStoreTests(StorageFixture fixture) : IClassFixture<S
 
         (await Store.StartUploadAsync(file, 100, Worker, Ample, default)).ShouldBe(new(0, false));
         (await Add(file, 0, content[..60])).ShouldBe(new(60, false));
-        // Its answer was lost.
+        // Resend the chunk, as if the response was lost.
         (await Add(file, 0, content[..60])).ShouldBe(new(60, false));
         (await Add(file, 90, content[90..])).ShouldBe(new(60, false));
         (await Store.GetSizeAsync(file, default)).ShouldBeNull("a part of a file is no kept file");

@@ -7,15 +7,15 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Tests.Sessions;
 
 /// <summary>
-/// A list costs the same however many sessions have ended: held by the pages that PostgreSQL touches, never by time. The filters look for what is
-/// oldest, or not there at all.
+/// Tests that the cost of listing sessions does not grow with the number of ended sessions. Cost is measured in pages that PostgreSQL
+/// reads, never in time. The filters match only the oldest sessions, or none.
 /// </summary>
 [Trait("Tier", "Slow")]
 public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History history) : IClassFixture<ManyEndedSessionsTests.History>
 {
     private const int Sessions = 40_000;
 
-    // The whole table has thousands.
+    // The whole table has thousands of pages.
     private const int MostPages = 250;
 
     public static TheoryData<string, SessionFilter> Filters => new()
@@ -99,7 +99,7 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     public async Task AFortnightAmongYears_Histogram_ReadsAnIndexOfThatTimeAlone()
     {
         var filter = new SessionFilter { Since = History.Start.AddDays(10), Until = History.Start.AddDays(11) };
-        // Sessions that nobody changed for a while are counted without a look at them.
+        // Vacuum first, so that an index-only scan can count the unchanged sessions.
         await history.Vacuum();
 
         var read = await history.PagesRead(
@@ -139,7 +139,7 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
         => (await history.PagesRead(new NpgsqlBatchCommand(
             "SELECT count(*) FROM credential_leases WHERE state = 'expired' AND ended_at > now() - interval '1 day'"))).ShouldBeLessThan(10);
 
-    // An update of a running session stays within its page (HOT) as long as no index holds what it changes.
+    // Updates of an active session stay heap-only (HOT) as long as no index contains a column that they change.
     [Fact]
     public async Task NoIndex_HoldsAColumnThatARunningSessionChanges() =>
         (
@@ -154,7 +154,7 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
             )
         ).ShouldBeNull();
 
-    /// <summary>A history made by SQL.</summary>
+    /// <summary>A database with a large session history that is generated in SQL.</summary>
     public sealed class History : IAsyncLifetime
     {
         internal static readonly TenantId Tenant = new("years");
@@ -194,7 +194,7 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
 
         internal Task Vacuum() => _fixture.ScalarAsync("VACUUM execution_sessions");
 
-        /// <summary>Pages that the statement touches, in memory or on disk.</summary>
+        /// <summary>Returns the number of pages that the statement reads from memory or disk.</summary>
         internal async Task<long> PagesRead(NpgsqlBatchCommand command)
         {
             command.CommandText = "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF, FORMAT JSON) " + command.CommandText;

@@ -5,7 +5,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Sessions;
 
-/// <summary>After a start every session that lived is read at the same moment.</summary>
+/// <summary>After a restart, all active sessions load their history at the same time.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ManySessionsTests
 {
@@ -19,7 +19,7 @@ public sealed class ManySessionsTests
         var created = Create(NewSession());
         (await storage.Journal.AppendCommitAsync(created)).Outcome.ShouldBe(AppendOutcome.Committed);
 
-        // More than one connection reads within the second that it may take to get it.
+        // Start more reads than one connection can serve within the one-second connection timeout.
         var read = await Task.WhenAll(Enumerable.Range(0, 10_000).Select(_ => storage.Journal.LoadHistoryAsync(created.Session)));
 
         read.ShouldAllBe(history => history != null);

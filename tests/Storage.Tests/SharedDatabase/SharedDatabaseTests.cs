@@ -6,7 +6,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.SharedDatabase;
 
-/// <summary>What stands between a host and its database, or works on it beside the host.</summary>
+/// <summary>Tests opening a database through a connection pooler or while other servers use it.</summary>
 [Trait("Tier", "Slow")]
 public sealed class SharedDatabaseTests : IAsyncLifetime
 {
@@ -50,7 +50,10 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
         await using var next = await OpenAsync(_database.OwnerConnectionString, single);
     }
 
-    /// <summary>Hosts that look for each other in Redis and others that do so in the database would be two clusters, each with every run.</summary>
+    /// <summary>
+    /// Servers that discover each other through Redis and servers that use the database would form two clusters, and each would run every
+    /// session.
+    /// </summary>
     [Theory]
     [InlineData("Redis cavra", "Postgres cavra")]
     [InlineData("Postgres a", "Postgres b")]
@@ -69,13 +72,13 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
         await using var next = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = second });
     }
 
-    /// <summary>What a host holds as long as it runs must not be what the making of indexes waits for.</summary>
+    /// <summary>Index creation must not wait on anything that a server holds for its whole lifetime.</summary>
     [Fact]
     public async Task SingleHost_Open_MakesTheIndexThatAnInterruptedAttemptLeft()
     {
         await using (await OpenAsync(_database.OwnerConnectionString))
         {
-            // It has all indexes now.
+            // Open the storage once to create all indexes.
         }
 
         await using var connection = new NpgsqlConnection(_database.OwnerConnectionString + ";Pooling=false");

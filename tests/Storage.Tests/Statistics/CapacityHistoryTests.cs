@@ -8,7 +8,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 
 namespace Cavra.Actors.Storage.Tests.Statistics;
 
-/// <summary>How busy workers were: sampled, summed for a tenant, and forgotten after a day.</summary>
+/// <summary>Tests worker utilization history, which is sampled, summed per tenant and deleted after one day.</summary>
 public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Storage.Tests.Statistics;
 
-/// <summary>What the database works out of the runs of a runbook.</summary>
+/// <summary>Tests the statistics that the database computes from a runbook's sessions.</summary>
 public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);
@@ -56,7 +56,7 @@ public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixtu
     {
         await Runs("queue", "(1, 'completed', 1, 0, 70), (2, 'completed', 1, 1, 70), (3, 'completed', 1, 2, 70)");
         await Steps("queue", "(1, 1, 'Look', 'succeeded', 1, 42), (1, 2, 'Act', 'succeeded', 1, 8), (2, 1, 'Look', 'succeeded', 2, 42)");
-        // First steps began 20 s before the end; both runs had their turn 60 s before it.
+        // In both sessions, the first step started 20 s before the end and the session started 60 s before the end.
         await fixture.ScalarAsync($"""
             UPDATE execution_steps t SET started_at = s.completed_at - (25 - step_number * 5) * interval '1 second'
             FROM execution_sessions s WHERE s.session_id = t.session_id AND s.session_id IN ({Base("queue") + 1}, {Base("queue") + 2});
@@ -102,7 +102,7 @@ public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixtu
         fixture.Storage.RunbookStatistics.GetStatisticsAsync(
             new("demo"), runbook, Noon.AddDays(-1), [.. Enum.GetValues<TargetEnvironment>()], CancellationToken.None);
 
-    // Number, state, version, hours after noon, seconds that it took.
+    // Each tuple holds the session's number, state, runbook version, start in hours after noon, and duration in seconds.
     private Task<object?> Runs(string runbook, string runs, string tenant = "demo") =>
         fixture.ScalarAsync(
             $"""
@@ -127,6 +127,6 @@ public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixtu
             """
         );
 
-    // Numbers apart from those of other runbooks here.
+    // Gives each runbook in these tests its own range of session IDs.
     private static long Base(string runbook) => 8_000_000_000 + runbook.Sum(c => c) * 1000L;
 }

@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Storage.Tests.Targets;
 
-/// <summary>The table behind the target locks: all or none, whoever asks at the same time.</summary>
+/// <summary>Tests that target locks are acquired all or none, including under concurrency.</summary>
 public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 0, 0, TimeSpan.Zero);
@@ -34,7 +34,7 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
         (await store.AcquireLocksAsync(_tenant, new(1), ["a", "b"], Now.AddSeconds(6))).ShouldBe([new TargetLockView("b", new(2))]);
         (await store.GetLockHoldersAsync(_tenant, ["a", "b"])).ShouldBe([new("a", new(1)), new("b", new(2))]);
 
-        // A release that arrives late frees nothing that was taken after it was asked for.
+        // A delayed release must not free locks that were acquired after it was requested.
         await store.ReleaseLocksAsync(_tenant, new(2));
         (await store.AcquireLocksAsync(_tenant, new(1), ["a", "b"], Now.AddSeconds(7))).ShouldBeEmpty();
         await store.ReleaseLocksExceptAsync(_tenant, new(1), ["a"], Now.AddSeconds(3));

@@ -6,7 +6,7 @@ using Cavra.Actors.Testing.Npm;
 
 namespace Cavra.Actors.SystemTests.Agents;
 
-/// <summary>An AI agent with the client that most of them are made with, over <c>cavra mcp</c>.</summary>
+/// <summary>Tests an AI agent that connects to <c>cavra mcp</c> with the most widely used MCP client.</summary>
 [Collection(FaultCollection.Name)]
 public sealed class AgentClientTests(FaultInstallation installation)
 {

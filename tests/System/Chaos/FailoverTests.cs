@@ -4,9 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Chaos;
 
-/// <summary>
-/// A real worker killed with SIGKILL while its step runs, default settings.
-/// </summary>
+/// <summary>Tests failover with default settings when a real worker is killed with SIGKILL during a step.</summary>
 [Collection(UsualCollection.Name)]
 public sealed class FailoverTests(UsualInstallation usual)
 {
@@ -46,7 +44,7 @@ public sealed class FailoverTests(UsualInstallation usual)
         (await client.Get(session))["state"]!.GetValue<string>().ShouldBe("paused");
         await client.Directive(session, "cancel");
         if (worker == "local-2") return;
-        // Other tests find local-1, and no other.
+        // Other tests expect `local-1` to be the only worker.
         installation.StartWorker(worker);
         RunningInstallation.Signal(installation.Workers["local-2"], "TERM");
         await installation.Workers["local-2"].WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));

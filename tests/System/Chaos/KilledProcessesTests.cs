@@ -5,8 +5,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Chaos;
 
 /// <summary>
-/// API host and worker killed with SIGKILL at random points while sessions run: ten, with <c>CAVRA_NIGHTLY=1</c> thirty. Every session ends, no step
-/// runs twice, no event is missing (F01, B06).
+/// Kills the API server and workers with SIGKILL at random points while sessions run: 10 rounds, or 30 with <c>CAVRA_NIGHTLY=1</c>. Every
+/// session must end, no step may run twice, and no event may be missing (F01, B06).
 /// </summary>
 public sealed class KilledProcessesTests(ITestOutputHelper output)
 {
@@ -37,7 +37,7 @@ public sealed class KilledProcessesTests(ITestOutputHelper output)
         {
             var started = await client.Start($"CHAOS-{kill}", "rb-system-chaos", "dev-flex", new() { ["mark"] = $"m{kill}" });
             sessions.Add(started);
-            // Somewhere in the session: after its n-th event, which differs from round to round.
+            // Kill after a random number of the session's events.
             var at = random.Next(1, 14);
             await client.Follow(started, e => e["event_id"]!.GetValue<long>() >= at || e["payload"]?["to"]?.ToString() == "paused");
             await Kill(installation, api: random.Next(3) != 1, worker: random.Next(3) != 0 ? random.Next(1, 3) : null);
@@ -65,7 +65,7 @@ public sealed class KilledProcessesTests(ITestOutputHelper output)
         await installation.StartApi();
     }
 
-    // A lost worker's session waits for a human, who ends it: what its step did is not known.
+    // A session that lost its worker pauses because the step's outcome is unknown, so cancel it as an operator would.
     private async Task EndsOnceAndWhole(SessionClient client, long session)
     {
         await client.Follow(session, e => e["payload"]?["to"]?.ToString() == "paused");

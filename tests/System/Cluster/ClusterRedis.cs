@@ -3,10 +3,10 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>The Redis in which the silos of a cluster find each other.</summary>
+/// <summary>Sends commands to the Redis instance that stores the cluster's silo membership.</summary>
 internal static class ClusterRedis
 {
-    /// <summary>Gives it a command; answers what it says.</summary>
+    /// <summary>Sends an inline command and returns the raw response.</summary>
     public static async Task<string> Say(RunningCluster cluster, string command)
     {
         using var redis = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -4,18 +4,19 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>Somebody who watches a session at one host, and goes on at another, after the last event that he saw, when his own is gone.</summary>
+/// <summary>
+/// Streams a session's events from one server. If the connection is lost, it resumes on another server after the last event received.
+/// </summary>
 internal sealed class EventWatcher(RunningCluster cluster, long session, int host)
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(4);
 
-    /// <summary>Every event, as it came.</summary>
+    /// <summary>All events, in the order received.</summary>
     public List<JsonNode> Seen { get; } = [];
 
-    /// <summary>How often he had to go elsewhere.</summary>
+    /// <summary>The number of times that the watcher switched to another server.</summary>
     public int Moves { get; private set; }
 
-    /// <summary>Completes with the session's end.</summary>
     public async Task Watch()
     {
         var poller = new Poller(Bound, TimeSpan.FromMilliseconds(100));
@@ -27,7 +28,7 @@ internal sealed class EventWatcher(RunningCluster cluster, long session, int hos
         }, "the event stream to report the end of the run");
     }
 
-    // True when the host said that the session has ended.
+    // Returns true if the server closed the stream normally, which means that the session has ended.
     private async Task<bool> AtOneHost(CancellationToken cancellationToken)
     {
         using var socket = new ClientWebSocket();

@@ -4,8 +4,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Cluster;
 
 /// <summary>
-/// A real cluster that loses hosts while sessions run: with SIGKILL, and one after the other as for a new version. 24 sessions, with
-/// <c>CAVRA_NIGHTLY=1</c> 200.
+/// Tests a real cluster that loses servers while sessions run, through SIGKILL or a rolling restart. Uses 24 sessions, or 200 with
+/// <c>CAVRA_NIGHTLY=1</c>.
 /// </summary>
 public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelper output) : IClassFixture<ClusterWithEngine>
 {
@@ -17,14 +17,14 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
         using var client = new SessionClient(cluster.Running.Client);
         await client.Put("rb-cluster-gated", Gated);
         var marks = await MarkedSteps.Put(cluster.Running, client, "rb-cluster-killed");
-        // Waits for a person while all of it happens; first, or it would wait behind all others.
+        // This session waits for approval throughout the test. Start it first, or it would be queued after all the others.
         var gated = await client.Start("KILLED-GATED", "rb-cluster-gated", "dev-flex");
         await client.FollowTo(gated, "approval.requested");
         using var page = new OpenPage(cluster.Running, cluster.Running.Hosts[0]);
-        // Each is watched as soon as it is there: were all made first, many would have ended before anything dies.
+        // Watch each session as soon as it starts. If all were started first, many would end before a server is killed.
         var watching = Enumerable.Range(1, Sessions).Select(StartAndWatch).ToList();
 
-        // Of three steps each: in the thick of it, whichever session comes first.
+        // Each session has three steps, so wait until a quarter of all steps have started.
         await marks.Begun(Sessions * 3 / 4);
         var killed = DateTimeOffset.UtcNow;
         RunningInstallation.Signal(cluster.Running.Pid("silo-1"), "KILL");
@@ -46,7 +46,7 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
         }
 
         await marks.EachRanOnce(Sessions);
-        // The next test needs it.
+        // The next test needs this server.
         await cluster.Running.RunsAgain("api-2", host);
         output.WriteLine(
             $"{watchers.Sum(w => w.Moves)} moves to another host; longest silence of a session around the silo's death: {watchers.Max(w => Silence(w.Seen, killed)).TotalSeconds:0.0} s"
@@ -79,7 +79,7 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
         RunningInstallation.Signal(silo, "STOP");
         try
         {
-            // Half of them live there. Each asks its grain; none may wait until Orleans' own limit.
+            // About half of the sessions are on the frozen silo. Each request calls its grain, and none may wait for Orleans' own timeout.
             var answers = await Task.WhenAll(
                     sessions.Select(s => cluster.Balanced.GetAsync(new Uri($"/api/v1/executions/{s}/why", UriKind.Relative)))
                 )
@@ -111,14 +111,14 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
         var one = await client.Get(first[0]);
         (one["worker_id"]!.ToString(), one["transport_channel"]!.ToString()).ShouldBe(("engine-1", "grain"));
 
-        // Told to stop, it finishes what it has; what it had not begun waits for the next one.
+        // On SIGTERM, the engine finishes its current work. Work that has not started waits for the next engine.
         var second = await StartOnEngine(client, first.Length);
         await client.FollowTo(second[0], "execution.step.started");
         await Replaced("engine-1", "TERM");
         foreach (var session in second) await EndsWell(client, session);
         await marks.EachRanOnce(first.Length + second.Length);
 
-        // Of a step that ran when it died nobody knows the outcome: a person decides, and nothing repeats it.
+        // A step that was running when the engine died has an unknown outcome. It waits for a person and is not repeated.
         var held = await MarkedSteps.Put(cluster.Running, client, "rb-cluster-held", ClusterWithEngine.Capability, seconds: "600");
         var third = await client.Start("ENGINE-HELD", "rb-cluster-held", "dev-flex", new() { ["mark"] = "held" });
         await held.Begun(1);
@@ -161,12 +161,12 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
         foreach (var session in sessions)
             (await client.FollowToEnd(session))[^1]["event"]!.ToString().ShouldBe("session.completed", $"session {session}");
         await marks.EachRanOnce(sessions.Count);
-        // Of the engine in the host, whose channel each silo takes along.
+        // The API server's built-in engine loses its channel whenever a silo is replaced, and must not log that as a worker error.
         cluster.Running.Log("api").ShouldNotContain("the connection to the server failed because of an error in the worker");
         cluster.Running.Log("silo-1").ShouldNotContain("potentially indicating lock contention");
     }
 
-    // The gap between two events of a session in which the silo died, unless it only waited for a worker.
+    // Returns the gap between the session's events around the silo's death, or zero if the session was only waiting for a worker.
     private static TimeSpan Silence(List<JsonNode> events, DateTimeOffset death)
     {
         var times = events.ConvertAll(e => DateTimeOffset.Parse(e["timestamp"]!.ToString(), CultureInfo.InvariantCulture));
@@ -186,14 +186,16 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
         """;
 }
 
-/// <summary>One cluster for all tests that leave its hosts running: its start costs more than most of them.</summary>
+/// <summary>
+/// Shares one cluster among all tests that leave its servers running, because starting it takes longer than most of the tests.
+/// </summary>
 [CollectionDefinition(Name)]
 public sealed class ClusterCollection : ICollectionFixture<ClusterOfProcesses>
 {
     internal const string Name = "one cluster";
 }
 
-/// <summary>A cluster of two silos and two API hosts, which find each other in a Redis unless an heir says otherwise.</summary>
+/// <summary>A cluster of two silos and two API servers. Membership is stored in Redis unless a derived class passes other settings.</summary>
 public class ClusterOfProcesses : IAsyncLifetime
 {
     private readonly Dictionary<string, string> _environment;
@@ -209,7 +211,7 @@ public class ClusterOfProcesses : IAsyncLifetime
 
     internal RunningCluster Running { get; private set; } = null!;
 
-    /// <summary>For requests that say themselves who asks; each goes to the next host.</summary>
+    /// <summary>A client that sends each request to the next server in turn. Requests can set their own authorization header.</summary>
     internal HttpClient Balanced { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
@@ -226,7 +228,7 @@ public class ClusterOfProcesses : IAsyncLifetime
     }
 }
 
-/// <summary>With a host that has the role <c>worker</c>, and that alone offers one capability.</summary>
+/// <summary>A cluster with an additional server in the <c>worker</c> role, which is the only one to offer a particular capability.</summary>
 public sealed class ClusterWithEngine()
     : ClusterOfProcesses(new() { ["CAVRA_WORKER__CAPABILITIES"] = "shell," + Capability }, "--engines", "1")
 {

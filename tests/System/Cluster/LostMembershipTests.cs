@@ -2,7 +2,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>A real cluster whose Redis, in which the silos find each other, goes away while sessions run.</summary>
+/// <summary>Tests a real cluster whose Redis membership store fails while sessions run.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class LostMembershipTests(ClusterOfProcesses cluster)
 {
@@ -17,7 +17,7 @@ public sealed class LostMembershipTests(ClusterOfProcesses cluster)
         await client.FollowTo(running[0], "execution.step.started");
 
         var before = cluster.Running.Log("silo-1");
-        // Stopped and not ended: connections stand, and nothing answers.
+        // Suspend Redis instead of killing it, so that connections stay open but get no response.
         RunningInstallation.Signal(cluster.Running.Pid("redis"), "STOP");
         try
         {
@@ -45,7 +45,7 @@ public sealed class LostMembershipTests(ClusterOfProcesses cluster)
         var running = await Start(client, "rb-cluster-forgotten", 0);
         await client.FollowTo(running[0], "execution.step.started");
         RunningInstallation.Signal(cluster.Running.Pid("redis"), "KILL");
-        // That another silo can join, and finds the one that is there, is what Redis is for.
+        // Verify that Redis still works for membership: a new silo must join and find the existing one.
         await KillAndWait("silo-2");
         await AllEnd(client, running);
 

@@ -3,7 +3,9 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>A runbook of three steps that leave a line each in a file of their own: one that ran twice shows.</summary>
+/// <summary>
+/// A three-step runbook in which each step appends a line to its own marker file, so that a step that runs twice is detected.
+/// </summary>
 internal sealed class MarkedSteps
 {
     private readonly RunningCluster _cluster;
@@ -11,7 +13,7 @@ internal sealed class MarkedSteps
 
     private MarkedSteps(RunningCluster cluster, string folder) => (_cluster, _folder) = (cluster, folder);
 
-    /// <summary>Stores it; sessions give a <c>mark</c> of their own.</summary>
+    /// <summary>Uploads the runbook. Each session must pass a unique <c>mark</c> input.</summary>
     public static async Task<MarkedSteps> Put(
         RunningCluster cluster, SessionClient client, string runbook, string capability = "shell", string seconds = "0.3")
     {
@@ -34,21 +36,21 @@ internal sealed class MarkedSteps
         return new(cluster, marks);
     }
 
-    /// <summary>Completes when so many steps of all sessions have begun.</summary>
+    /// <summary>Waits until the given number of steps have started across all sessions.</summary>
     public async Task Begun(int steps)
     {
         var poller = new Poller(TimeSpan.FromMinutes(4), TimeSpan.FromMilliseconds(50));
         await poller.UntilAsync(() => Directory.GetFiles(_folder).Length >= steps, $"{steps} steps to start");
     }
 
-    /// <summary>So many sessions ran, each step of theirs once, and what is stored of all sessions is right.</summary>
+    /// <summary>Asserts that every step of the given number of sessions ran exactly once, and that the stored history is valid.</summary>
     public async Task EachRanOnce(int sessions)
     {
         Directory.GetFiles(_folder).Length.ShouldBe(sessions * 3);
         await NoneRanTwice();
     }
 
-    /// <summary>No step ran twice, whether or not its session came that far, and what is stored of all sessions is right.</summary>
+    /// <summary>Asserts that no step ran twice, even in unfinished sessions, and that the stored history is valid.</summary>
     public async Task NoneRanTwice()
     {
         await HistoryChecker.ShouldHold(_cluster.Database);

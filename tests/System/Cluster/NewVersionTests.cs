@@ -6,7 +6,8 @@ using Npgsql;
 namespace Cavra.Actors.SystemTests.Cluster;
 
 /// <summary>
-/// From an older version to this one with sessions running: every host is replaced in turn, silos first. <c>.ci/upgrade</c> builds the older one.
+/// Tests a rolling upgrade from an older version while sessions run, replacing the silos first. <c>.ci/upgrade</c> builds the older
+/// version.
 /// </summary>
 public sealed class NewVersionTests : IDisposable
 {
@@ -46,7 +47,7 @@ public sealed class NewVersionTests : IDisposable
                 );
             await client.FollowTo(sessions[^3], "execution.step.started");
             await cluster.Replace(host);
-            // Grains of the old version still live on the other hosts, and do not know each call of this one.
+            // Grains of the older version still run on the other servers and do not support every call of this version.
             await HaveReminders(cluster);
             foreach (var _ in cluster.Hosts)
             {
@@ -68,7 +69,7 @@ public sealed class NewVersionTests : IDisposable
         (await incomplete.ExecuteScalarAsync()).ShouldBe(0L, "execution_events has one row per event, whichever release wrote it");
     }
 
-    /// <summary>Schedules whose grains are in memory and whose reminders are gone.</summary>
+    /// <summary>Creates schedules and deletes their reminders while their grains are still active.</summary>
     private static async Task LoseReminders(RunningCluster cluster, SessionClient client)
     {
         for (var n = 0; n < Schedules; n++)
@@ -83,7 +84,7 @@ public sealed class NewVersionTests : IDisposable
         (await command.ExecuteNonQueryAsync()).ShouldBe((int)Schedules);
     }
 
-    /// <summary>Completes when each schedule has a reminder.</summary>
+    /// <summary>Waits until every schedule has a reminder.</summary>
     private static async Task HaveReminders(RunningCluster cluster)
     {
         await using var database = NpgsqlDataSource.Create(cluster.Database + ";Pooling=false");
@@ -97,7 +98,8 @@ public sealed class NewVersionTests : IDisposable
     public void Dispose() => Directory.Delete(_programs, recursive: true);
 
     /// <summary>
-    /// What starts from now on is of this build; what runs keeps its files. The supervisor stays, and with it PostgreSQL and the workers.
+    /// Makes new processes start from the given build, while running processes keep their files. The supervisor, PostgreSQL and the workers
+    /// keep running.
     /// </summary>
     private void Install(string build)
     {
@@ -105,12 +107,13 @@ public sealed class NewVersionTests : IDisposable
         if (!Directory.Exists(cli))
         {
             Directory.CreateDirectory(cli);
-            // A copy: it looks for the others beside itself, and would find them beside the file that a link leads to.
+            // Copy the CLI instead of linking it. It looks for the other programs next to itself and would follow the link to the original
+            // build.
             foreach (var file in Directory.GetFiles(Path.Combine(build, "Cli", RunningCluster.Configuration)))
                 File.Copy(file, Path.Combine(cli, Path.GetFileName(file)));
         }
 
-        // Older builds have no silo program: their supervisor starts the API host with the silo role.
+        // Older builds have no silo program: their supervisor starts the API server with the silo role.
         foreach (var program in new[] { "ApiHost", "Silo", "WorkerAgent" }.Where(name => Directory.Exists(Path.Combine(build, name))))
         {
             var link = Path.Combine(_programs, program);
@@ -120,7 +123,7 @@ public sealed class NewVersionTests : IDisposable
     }
 }
 
-/// <summary>A test that needs the programs of an older version.</summary>
+/// <summary>Marks a test that requires the binaries of an older version, and skips it if they are missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FormerVersionFactAttribute : FactAttribute
 {
@@ -129,6 +132,6 @@ internal sealed class FormerVersionFactAttribute : FactAttribute
         if (Programs is null) Skip = "needs an older version's programs: .ci/upgrade COMMIT builds them";
     }
 
-    /// <summary>The folder of its programs (<c>CAVRA_FORMER</c>), a folder for each project.</summary>
+    /// <summary>The directory of the older version's binaries (<c>CAVRA_FORMER</c>), with one subdirectory per project.</summary>
     public static string? Programs => Environment.GetEnvironmentVariable("CAVRA_FORMER");
 }

@@ -2,7 +2,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>What an open page of the console has: a stream of what changed, at one host.</summary>
+/// <summary>Subscribes to one server's change stream, as an open console page does.</summary>
 internal sealed class OpenPage : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
@@ -16,7 +16,7 @@ internal sealed class OpenPage : IDisposable
         _lines = Open();
     }
 
-    /// <summary>Reads until it is told of a run.</summary>
+    /// <summary>Reads the stream until it reports a change to the given session.</summary>
     public async Task HearsOf(long run)
     {
         using var bound = new CancellationTokenSource(Bound);

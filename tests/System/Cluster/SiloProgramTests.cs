@@ -8,7 +8,7 @@ using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>The <c>cavra-silo</c> program as operators start it.</summary>
+/// <summary>Tests the <c>cavra-silo</c> program as operators start it.</summary>
 public sealed class SiloProgramTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
@@ -60,7 +60,7 @@ public sealed class SiloProgramTests : IDisposable
         error.ShouldContain(variable);
     }
 
-    /// <summary>Installations that predate the silo program start the API host with the silo role.</summary>
+    /// <summary>Installations that predate the silo program start the API server with the silo role.</summary>
     [Theory]
     [InlineData("Silo", "", "dev-silo-*.json")]
     [InlineData("ApiHost", "silo", "dev-*.json")]

@@ -7,7 +7,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>Who reaches the ports between hosts and has no certificate of the cluster.</summary>
+/// <summary>Tests clients that connect to the cluster's internal ports without a cluster certificate.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed partial class StrangerTests(ClusterOfProcesses processes)
 {
@@ -20,7 +20,7 @@ public sealed partial class StrangerTests(ClusterOfProcesses processes)
         var folder = cluster.Data.GetWorkerDirectory(DataDirectory.GetLocalWorkerId(1));
         using var worker = Certificate(Path.Combine(folder, "worker.crt"), Path.Combine(folder, "worker.key"));
         using var member = Certificate(cluster.Certificate, cluster.Key);
-        // Silos that other tests killed are listed too.
+        // Redis also lists silos that other tests killed, so select one that is listening.
         var listening = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(e => e.Port).ToHashSet();
         var ports = Row()
             .Matches(await ClusterRedis.Say(cluster, "HGETALL cavra/members/cavra"))
@@ -29,7 +29,7 @@ public sealed partial class StrangerTests(ClusterOfProcesses processes)
 
         foreach (var port in ports)
         {
-            // First, so that it would also be the first to be hung up on for saying nothing.
+            // Connect the member first, so that an idle timeout would close its connection before the others.
             await using var inside = await Connect(port, member);
             var leaves = HangsUp(inside);
             await using var nobody = await Connect(port, certificate: null);
@@ -54,7 +54,8 @@ public sealed partial class StrangerTests(ClusterOfProcesses processes)
         return tls;
     }
 
-    // The handshake ends before the other side has judged the certificate; then it hangs up, or greets, or listens.
+    // The handshake completes before the server validates the client certificate. The server then closes the connection, sends a greeting
+    // or waits for data.
     private static async Task<bool> HangsUp(SslStream connection)
     {
         try

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.SystemTests.Cluster;
 
-/// <summary>The contract where two hosts could answer differently: every request goes to the host that did not have the one before.</summary>
+/// <summary>Tests API behavior that could differ between two servers. Consecutive requests alternate between the servers.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class TwoHostsTests(ClusterOfProcesses cluster)
 {
@@ -140,7 +140,7 @@ public sealed class TwoHostsTests(ClusterOfProcesses cluster)
         await client.Put("rb-two-hosts", runbook);
     }
 
-    // One client for all, so that the next request really goes to the next host.
+    // All requests share one client, so that consecutive requests go to different servers.
     private async Task<(HttpStatusCode Status, JsonNode Body)> Send(string who, string path, JsonObject body, string? key = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(path, UriKind.Relative))

@@ -4,7 +4,9 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Compatibility;
 
-/// <summary>Runs one scenario against an installation of any release and notes the names in its routes, MCP answers, metrics and tables.</summary>
+/// <summary>
+/// Runs one scenario against an installation of any release and records the names in its routes, MCP responses, metrics and tables.
+/// </summary>
 internal sealed class InterfaceRecorder(RunningInstallation installation) : IDisposable
 {
     private const string Runbook = """
@@ -46,7 +48,7 @@ internal sealed class InterfaceRecorder(RunningInstallation installation) : IDis
         return _snapshot;
     }
 
-    /// <summary>Calls an MCP tool, which must succeed, and returns the text of its answer.</summary>
+    /// <summary>Calls an MCP tool, asserts that it succeeds, and returns the response text.</summary>
     internal async Task<string> CallToolAsync(string name, JsonObject arguments)
     {
         var result = await SendMcpAsync("tools/call", new() { ["name"] = name, ["arguments"] = arguments });
@@ -60,7 +62,7 @@ internal sealed class InterfaceRecorder(RunningInstallation installation) : IDis
         _client.Dispose();
     }
 
-    /// <returns>The id of the run that ended.</returns>
+    /// <summary>Calls the MCP tools and records the names in their responses. Returns the ID of the session that ran to its end.</summary>
     private async Task<long> RecordToolsAsync()
     {
         foreach (var tool in (await SendMcpAsync("tools/list", []))["tools"]!.AsArray())

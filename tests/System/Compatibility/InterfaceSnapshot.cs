@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.SystemTests.Compatibility;
 
-/// <summary>The names that programs rely on, by subject: the fields of a response, the arguments of a tool, the columns of a table.</summary>
+/// <summary>The names that client programs rely on, grouped by subject: a response's fields, a tool's arguments or a table's columns.</summary>
 internal sealed class InterfaceSnapshot
 {
     private readonly SortedDictionary<string, SortedSet<string>> _names = new(StringComparer.Ordinal);
 
-    /// <summary>Reads a recording. Each line has the subjects that share a set of names, a tab, and those names.</summary>
+    /// <summary>Parses a recording. Each line has the subjects that share a set of names, a tab, and those names.</summary>
     internal static InterfaceSnapshot Parse(IEnumerable<string> lines)
     {
         var snapshot = new InterfaceSnapshot();
@@ -20,7 +20,7 @@ internal sealed class InterfaceSnapshot
         return snapshot;
     }
 
-    /// <summary>The paths of all fields in a JSON value, such as <c>steps[].exit_code</c>.</summary>
+    /// <summary>Returns the paths of all fields in a JSON value, such as <c>steps[].exit_code</c>.</summary>
     internal static IEnumerable<string> ListFields(JsonNode? value, string path = "") => value switch
     {
         JsonObject fields => fields.SelectMany(f => ListFields(f.Value, $"{path}{f.Key}.").Prepend(path + f.Key)),

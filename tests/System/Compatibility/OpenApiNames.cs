@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Cavra.Actors.SystemTests.Compatibility;
 
 /// <summary>
-/// Lists the operations of an OpenAPI document with their parameters and fields. Schema names do not count, because clients never send them.
+/// Lists the operations of an OpenAPI document with their parameters and fields. Schema names are ignored, because clients never send them.
 /// </summary>
 internal sealed class OpenApiNames(JsonNode document)
 {

@@ -11,7 +11,10 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Credentials;
 
-/// <summary>Real processes, the sealed store with a planted value, and real Vault. Its tests are <see cref="RealVaultFactAttribute"/>s.</summary>
+/// <summary>
+/// An installation with real processes, a known secret in the sealed store, and a real Vault. Its tests use
+/// <see cref="RealVaultFactAttribute"/>.
+/// </summary>
 public sealed class CredentialInstallation : IAsyncLifetime
 {
     public const string Name = "credentials";
@@ -28,14 +31,14 @@ public sealed class CredentialInstallation : IAsyncLifetime
     /// <summary>The database in which Vault creates users.</summary>
     internal TestDatabase Target { get; private set; } = null!;
 
-    /// <summary>Where host and worker send their spans.</summary>
+    /// <summary>The receiver of the server's and the worker's trace spans.</summary>
     internal OtlpReceiver Traces { get; private set; } = null!;
 
     internal RunningInstallation Installation { get; private set; } = null!;
 
     internal SessionClient Client { get; private set; } = null!;
 
-    /// <summary>Every value that must be nowhere.</summary>
+    /// <summary>All secret values that must not appear in any output or storage.</summary>
     internal IEnumerable<string> Planted => _planted.Concat(File.ReadAllText(_rawAuditLog).Split('\n')[..^1]
         .Select(line => JsonNode.Parse(line)!["response"])
         .SelectMany(response => new[] { (string?)response?["data"]?["password"], (string?)response?["auth"]?["client_token"] })
@@ -93,7 +96,7 @@ public sealed class CredentialInstallation : IAsyncLifetime
         return JsonNode.Parse(await auditor.GetStringAsync(new Uri($"/api/v1/credentials/leases?session_id={session}", UriKind.Relative)))!;
     }
 
-    /// <summary>All that the event socket shows of a session from its first event to its end.</summary>
+    /// <summary>Returns everything that the event WebSocket sends for a session, from its first event to its end.</summary>
     internal async Task<string> Watch(long session)
     {
         using var socket = new ClientWebSocket();
@@ -110,7 +113,7 @@ public sealed class CredentialInstallation : IAsyncLifetime
         return seen.ToString();
     }
 
-    /// <summary>Members of the evidence bundle, unpacked.</summary>
+    /// <summary>Returns the concatenated text of all files in the session's evidence bundle.</summary>
     internal async Task<string> Evidence(long session)
     {
         using var auditor = Installation.Client("auditor");
@@ -127,7 +130,7 @@ public sealed class CredentialInstallation : IAsyncLifetime
         return text.ToString();
     }
 
-    /// <summary>Every row of every table as text.</summary>
+    /// <summary>Returns every row of every table as text.</summary>
     internal async Task<string> Database()
     {
         await using var source = NpgsqlDataSource.Create(Installation.Dev.Database);
@@ -152,7 +155,7 @@ public sealed class CredentialInstallation : IAsyncLifetime
         return text.ToString();
     }
 
-    /// <summary>Files of the whole data directory (logs, journals, the database's own) that hold a value.</summary>
+    /// <summary>Returns the files in the data directory, including logs, journals and database files, that contain the value.</summary>
     internal List<string> OnDisk(string value)
     {
         var bytes = Encoding.UTF8.GetBytes(value);
@@ -171,14 +174,14 @@ public sealed class CredentialInstallation : IAsyncLifetime
             }
             catch (IOException)
             {
-                // A file of the running database that has gone.
+                // The running database deleted the file.
             }
         }
 
         return found;
     }
 
-    /// <summary>Processes of this machine, but those inside a step's sandbox, whose arguments or environment show a value.</summary>
+    /// <summary>Returns the <c>/proc</c> files of processes outside step sandboxes whose arguments or environment contain the value.</summary>
     internal static List<string> InProcesses(string value)
     {
         var own = new FileInfo("/proc/self/ns/pid").LinkTarget;
@@ -194,7 +197,7 @@ public sealed class CredentialInstallation : IAsyncLifetime
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // Gone meanwhile.
+                // The process has exited.
             }
         }
 
@@ -227,13 +230,13 @@ public sealed class CredentialInstallation : IAsyncLifetime
         settings["REVOKER_TOKEN_FILE"] = Vault.WriteFile(revoker);
         (settings["SSH_TOKEN_FILE"], settings["SSH_ROLE"]) = (Vault.WriteFile(signer), "ssh/cavra");
         _planted.AddRange([revoker, signer, (await File.ReadAllTextAsync(settings["SECRET_ID_FILE"]!)).Trim()]);
-        // Shows the tests the passwords and tokens that Vault generates.
+        // The raw audit log lets the tests see the passwords and tokens that Vault generates.
         _rawAuditLog = Vault.WriteFile("");
         await Vault.WriteAsync("sys/audit/raw", new { type = "file", options = new { file_path = _rawAuditLog, log_raw = "true" } });
         return settings;
     }
 }
 
-/// <summary>One installation for all tests that need it.</summary>
+/// <summary>Shares one Vault installation among all credential tests.</summary>
 [CollectionDefinition(CredentialInstallation.Name)]
 public sealed class CredentialCollection : ICollectionFixture<CredentialInstallation>;

@@ -4,7 +4,8 @@ using Cavra.Actors.Testing.Vault;
 namespace Cavra.Actors.SystemTests.Credentials;
 
 /// <summary>
-/// Planted values are nowhere but in the step; Vault's audit log and the ledger tell the same; a dead worker's leases are revoked.
+/// Tests that secrets appear only inside their step, that Vault's audit log matches the lease ledger, and that a dead worker's leases are
+/// revoked.
 /// </summary>
 [Collection(CredentialInstallation.Name)]
 public sealed class PlantedSecretTests(CredentialInstallation given)

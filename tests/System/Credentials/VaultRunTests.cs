@@ -7,7 +7,7 @@ using Cavra.Actors.Testing.Vault;
 
 namespace Cavra.Actors.SystemTests.Credentials;
 
-/// <summary>What operators and auditors see of runs that use real Vault.</summary>
+/// <summary>Tests what operators and auditors see of runs that use a real Vault.</summary>
 [Collection(CredentialInstallation.Name)]
 public sealed class VaultRunTests(CredentialInstallation given)
 {
@@ -122,12 +122,12 @@ public sealed class VaultRunTests(CredentialInstallation given)
         return output;
     }
 
-    /// <summary>Runs the control on all runs so far, and returns its items.</summary>
+    /// <summary>Runs the <c>vault-reads</c> control on all runs so far and returns its items.</summary>
     private async Task<List<JsonNode>> AuditAsync(int exitCode, params string[] options)
     {
         var archive = $"{Guid.NewGuid():N}.zip";
         await RunCliAsync("evidence", "archive", "--since", "1h", "--output", archive);
-        // A copy of the complete lines, because Vault may be writing one.
+        // Copy only the complete lines, because Vault may be writing one.
         var text = await File.ReadAllTextAsync(given.Vault.AuditLogFile);
         var log = given.Vault.WriteFile(text[..(text.LastIndexOf('\n') + 1)]);
         var (code, output) = await TypedClient.Run(

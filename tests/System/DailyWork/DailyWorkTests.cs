@@ -6,7 +6,9 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.DailyWork;
 
-/// <summary>What operators do on ordinary days, on the hosts of <c>cavra demo hosts</c>: one file for dev, staging and prod.</summary>
+/// <summary>
+/// Tests routine operations runbooks on the hosts of <c>cavra demo hosts</c>. The same runbook file is used for dev, staging and prod.
+/// </summary>
 public sealed class DailyWorkTests
 {
     private static readonly (string Runbook, JsonObject Inputs)[] Kinds =
@@ -28,13 +30,13 @@ public sealed class DailyWorkTests
     {
         await using var installation = await RunningInstallation.Start();
         using var client = new SessionClient(installation);
-        // As they are, but for the pauses between the questions whether a server is back.
+        // Use the shipped runbooks, but poll faster for a rebooted host.
         foreach (var (runbook, _) in Kinds)
             await client.Put(runbook, (await File.ReadAllTextAsync(FileOf(runbook)))
                 .Replace("max_attempts: 10, backoff: 30s", "max_attempts: 5, backoff: 1s", StringComparison.Ordinal));
         try
         {
-            // prod-critical is what a runbook for prod gets by itself.
+            // `prod-critical` is the default profile for a prod runbook.
             foreach (var (environment, profile) in new[] { ("dev", "dev-flex"), ("staging", "staging-standard"), ("prod", "prod-critical") })
             {
                 await StartHosts(installation, environment);
@@ -64,7 +66,9 @@ public sealed class DailyWorkTests
         await new DemoInventoryClient(api).RegisterHostsAsync(machines, environment, CancellationToken.None);
     }
 
-    /// <summary>The host that did not come back stays out of the balancer, and the run goes on once it is there again.</summary>
+    /// <summary>
+    /// Asserts that the host that failed to reboot stays out of the load balancer, then restarts the host and retries the session.
+    /// </summary>
     private static async Task<JsonNode> Repair(RunningInstallation installation, SessionClient client, long session, JsonNode pause)
     {
         pause["payload"]!["detail"]!.GetValue<string>().ShouldContain("Wait for the reboot (web-3)");
@@ -76,7 +80,9 @@ public sealed class DailyWorkTests
         return end;
     }
 
-    /// <summary>Approves whatever a run asks; answers the event of its end, or of a pause after <paramref name="since"/>.</summary>
+    /// <summary>
+    /// Approves every request of a session. Returns its final event, or its first pause after event <paramref name="since"/>.
+    /// </summary>
     private static async Task<JsonNode> Decide(SessionClient client, long session, long since = 0)
     {
         var decided = new HashSet<string>();

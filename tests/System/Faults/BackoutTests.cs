@@ -3,7 +3,7 @@ using Cavra.Actors.SystemTests.History;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>The way back from worker orchestration, while it works.</summary>
+/// <summary>Tests backing out of worker orchestration while sessions are running.</summary>
 [Collection(FaultCollection.Name)]
 public sealed class BackoutTests(FaultInstallation installation)
 {

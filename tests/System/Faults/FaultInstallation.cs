@@ -4,14 +4,16 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>One installation for tests that leave it as they found it: worker local-1 running, local-2 allowed.</summary>
+/// <summary>
+/// Shares one installation among tests that restore its initial state: worker <c>local-1</c> running and <c>local-2</c> allowed.
+/// </summary>
 [CollectionDefinition(Name)]
 public sealed class FaultCollection : ICollectionFixture<FaultInstallation>
 {
     internal const string Name = "one installation";
 }
 
-/// <summary>Processes that judge each other quickly, and what the tests ask of them.</summary>
+/// <summary>An installation with short failure-detection timeouts, and helpers for fault tests.</summary>
 public sealed class FaultInstallation : IAsyncLifetime
 {
     internal static readonly TimeSpan OfflineAfter = TimeSpan.FromSeconds(8);
@@ -25,7 +27,7 @@ public sealed class FaultInstallation : IAsyncLifetime
 
     internal string Database => Processes.Dev.Database;
 
-    /// <summary>Where steps leave marks.</summary>
+    /// <summary>The directory in which steps write marker files.</summary>
     internal string Marks { get; private set; } = "";
 
     public async ValueTask InitializeAsync()
@@ -39,7 +41,8 @@ public sealed class FaultInstallation : IAsyncLifetime
                 ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamples,
                 ["CAVRA_WORKERS__HEARTBEAT"] = "1s",
                 ["CAVRA_WORKERS__OFFLINE_AFTER"] = $"{OfflineAfter.TotalSeconds}s",
-                // Together far below the offline limit: sessions move on while a frozen worker is not offline yet.
+                // The ping interval plus the grace period is far below the offline timeout, so sessions fail over before a frozen worker is
+                // marked offline.
                 ["CAVRA_WORKERS__PING"] = "500ms",
                 ["CAVRA_WORKERS__FAILOVER_GRACE"] = "2s",
                 ["CAVRA_ASSIGNMENT__BACKOFF"] = "1s,1s,1s",
@@ -70,7 +73,7 @@ public sealed class FaultInstallation : IAsyncLifetime
         await WorkerIs(id, w => w["transport"] is not null && w["state"]!.GetValue<string>() == "idle");
     }
 
-    /// <summary>Lets a worker end as an operator would.</summary>
+    /// <summary>Stops a worker with SIGTERM, as an operator would, and waits for it to exit.</summary>
     internal async Task StopWorker(string id)
     {
         RunningInstallation.Signal(Processes.Workers[id], "TERM");
@@ -80,11 +83,11 @@ public sealed class FaultInstallation : IAsyncLifetime
     internal Task WorkerIs(string id, Func<JsonNode, bool> so) =>
         Poller.UntilAsync(async () => await Client.Worker(id) is { } worker && worker["state"] is not null && so(worker));
 
-    /// <summary>A word that no other process has on its command line.</summary>
+    /// <summary>Returns a <c>sleep</c> argument that no other process has on its command line.</summary>
     internal static string Word() =>
         string.Create(CultureInfo.InvariantCulture, $"600.{Environment.ProcessId}{Interlocked.Increment(ref number):000}");
 
-    /// <summary>Processes of this machine that have the word on their command line.</summary>
+    /// <summary>Returns the IDs of the local processes whose command line contains the marker.</summary>
     internal static IReadOnlyList<int> ProcessesWith(string word)
     {
         var found = new List<int>();
@@ -97,14 +100,14 @@ public sealed class FaultInstallation : IAsyncLifetime
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // It has ended.
+                // The process has exited.
             }
         }
 
         return found;
     }
 
-    /// <summary>How many audit rows fit.</summary>
+    /// <summary>Returns the number of audit rows that match the SQL condition.</summary>
     internal async Task<long> Audited(string condition, params object[] values)
     {
         await using var source = NpgsqlDataSource.Create(Database + ";Pooling=false");

@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>A whole installation on a small disk that fills up, and on a database that takes no writes (F02).</summary>
+/// <summary>Tests a full installation on a disk that fills up and on a read-only database (F02).</summary>
 [Collection(UsualCollection.Name)]
 public sealed class FullDiskTests(UsualInstallation usual)
 {
@@ -57,7 +57,7 @@ public sealed class FullDiskTests(UsualInstallation usual)
         await HistoryChecker.ShouldHold(installation.Dev.Database);
     }
 
-    /// <summary>What a load balancer and whoever looks for the cause are told.</summary>
+    /// <summary>Waits until <c>/readyz</c> returns the given status and its body contains the given text.</summary>
     private static async Task Ready(RunningInstallation installation, HttpStatusCode status, string word)
     {
         using var http = installation.Client();
@@ -79,19 +79,19 @@ public sealed class FullDiskTests(UsualInstallation usual)
         return session;
     }
 
-    /// <summary>What would write is refused, also what would write no more than that it was refused.</summary>
+    /// <summary>Asserts that write requests return 503, including a request that would write only the audit row of its refusal.</summary>
     private static async Task Unavailable(SessionClient client, long session, bool maySucceed)
     {
         (string Path, JsonObject Body)[] writes =
         [
             ("/api/v1/executions", SessionClient.Creation("DISK-2", "rb-full-disk")),
-            // Refused, were it not for the row that must say so.
+            // This request would be refused, but its refusal needs an audit row.
             ($"/api/v1/executions/{session}/directive", new() { ["directive"] = "resume", ["reason"] = "not paused" }),
         ];
         var unavailable = 0;
         foreach (var (path, body) in writes)
         {
-            // On a disk that has just filled up a page may still have room.
+            // A database page may still have free space just after the disk fills up.
             for (var tries = 0; tries < (maySucceed ? 20 : 1); tries++)
             {
                 if (maySucceed && path == "/api/v1/executions") body["ticket_id"] = $"DISK-{Guid.NewGuid():N}";
@@ -111,7 +111,7 @@ public sealed class FullDiskTests(UsualInstallation usual)
 
     private static async Task GoesOn(SessionClient client, long session)
     {
-        // The client asks again as Retry-After says; no one repairs anything.
+        // The client retries according to `Retry-After`. No manual repair is needed.
         await client.Approve(session, 2);
         (await client.FollowToEnd(session))[^1]["event"]!.GetValue<string>().ShouldBe("session.completed");
         var next = await client.Start("DISK-LATER", "rb-full-disk", "dev-flex");
@@ -132,7 +132,7 @@ public sealed class FullDiskTests(UsualInstallation usual)
         }
     }
 
-    /// <summary>A disk of 256 MiB in memory.</summary>
+    /// <summary>A 256 MiB tmpfs mount.</summary>
     private sealed class SmallDisk : IDisposable
     {
         private readonly string _root = Directory.CreateTempSubdirectory("cavra-disk-").FullName;
@@ -160,14 +160,14 @@ public sealed class FullDiskTests(UsualInstallation usual)
                 }
                 catch (IOException)
                 {
-                    // Full, to blocks of this size.
+                    // The disk has no space for another block of this size.
                 }
             }
         }
 
         internal void Free() => File.Delete(Filler);
 
-        // The installation removes its files; the mount and what is left go here.
+        // The installation deletes its own files. This removes the mount and any remaining files.
         public void Dispose()
         {
             _ = Run("umount", "--lazy", _root);
@@ -183,7 +183,7 @@ public sealed class FullDiskTests(UsualInstallation usual)
     }
 }
 
-/// <summary>Runs where a small disk can be mounted; elsewhere it is skipped and says why.</summary>
+/// <summary>Marks a test that mounts a small disk, and skips it with a reason if mounting is not permitted.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SmallDiskFactAttribute : FactAttribute
 {

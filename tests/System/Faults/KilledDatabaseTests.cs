@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>PostgreSQL killed under a running session, and the API between a commit and its answer (F01).</summary>
+/// <summary>Tests killing PostgreSQL during a session, and killing the API server between a commit and its response (F01).</summary>
 [Collection(UsualCollection.Name)]
 public sealed class KilledDatabaseTests(UsualInstallation usual)
 {
@@ -58,10 +58,10 @@ public sealed class KilledDatabaseTests(UsualInstallation usual)
             Guid.NewGuid().ToString("N")
         );
 
-        // A commit that waits for a standby that does not exist is on disk, and nobody is told: exactly the moment between commit and answer.
+        // A commit that waits for a nonexistent standby is durable but unacknowledged, which holds the request between commit and response.
         await Execute("ALTER SYSTEM SET synchronous_standby_names = 'nobody'", "SELECT pg_reload_conf()");
         var first = _client.Try(HttpMethod.Post, "/api/v1/executions", creation, key);
-        // Other writes, such as the history of capacity each minute, wait too and read the same table.
+        // Match only the insert: other writes, such as the capacity sample each minute, also wait and read the same table.
         await FaultInstallation.Poller.UntilAsync(async () =>
             await Scalar("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE '%INSERT INTO execution_sessions%'") > 0
         );
@@ -90,7 +90,7 @@ public sealed class KilledDatabaseTests(UsualInstallation usual)
         await FaultInstallation.Poller.UntilAsync(() => _installation.Postmaster is > 0 and var now && now != before);
     }
 
-    // The postmaster ends all others too and recovers.
+    // The postmaster then terminates all other backends and runs crash recovery.
     private async Task KillBackend()
     {
         int victim;
@@ -103,7 +103,7 @@ public sealed class KilledDatabaseTests(UsualInstallation usual)
         }
         catch (Exception e) when (e is NpgsqlException or InvalidOperationException)
         {
-            // It recovers from the last one; that is a point too.
+            // PostgreSQL is still recovering from the previous kill, which is also a valid fault point.
             return;
         }
 

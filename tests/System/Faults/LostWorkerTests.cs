@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>Workers that are silent but not dead, as processes (B04, B05, B06).</summary>
+/// <summary>Tests real worker processes that are unresponsive but still alive (B04, B05, B06).</summary>
 [Collection(FaultCollection.Name)]
 public sealed class LostWorkerTests(FaultInstallation installation)
 {

@@ -3,7 +3,10 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>A stretch of network between a worker and the agent port that can be lost: bytes vanish, no connection ends.</summary>
+/// <summary>
+/// A TCP proxy between a worker and the server's worker port that simulates a network partition: it discards bytes without closing
+/// connections.
+/// </summary>
 internal sealed class NetworkGate : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -20,12 +23,12 @@ internal sealed class NetworkGate : IAsyncDisposable
         _accepting = Accept();
     }
 
-    /// <summary>What the worker is told instead of the agent port's address.</summary>
+    /// <summary>The URL that the worker uses instead of the server's worker port.</summary>
     internal string Address => $"https://{_target.Host}:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
     internal void Lose() => _lost = true;
 
-    /// <summary>The network is back; what was under way when it went is gone.</summary>
+    /// <summary>Restores the network and closes all existing connections.</summary>
     internal void Return()
     {
         lock (_open)
@@ -68,7 +71,7 @@ internal sealed class NetworkGate : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            // One side is gone, and so is the other.
+            // One side has disconnected, so close both.
             near.Dispose();
             far.Dispose();
         }

@@ -5,10 +5,12 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
-/// <summary>A host that is killed while workers run steps of a great many sessions. <c>CAVRA_TEST_SESSIONS=10000</c> measures more of them.</summary>
+/// <summary>
+/// Tests killing the server while workers run steps for many sessions. Set <c>CAVRA_TEST_SESSIONS=10000</c> to measure at a larger scale.
+/// </summary>
 public sealed class RestartTests(ITestOutputHelper output)
 {
-    // Longer than elsewhere: ten thousand of anything take their time on two cores.
+    // The timeout is longer than in other tests, because ten thousand sessions are slow on two cores.
     private static readonly Poller Poller = new(TimeSpan.FromMinutes(10), TimeSpan.FromMilliseconds(50));
     private static readonly int Sessions = int.Parse(
         Environment.GetEnvironmentVariable("CAVRA_TEST_SESSIONS") ?? "300", CultureInfo.InvariantCulture);
@@ -52,7 +54,7 @@ public sealed class RestartTests(ITestOutputHelper output)
             await starting;
             output.WriteLine($"ready after {clock.Elapsed.TotalSeconds:0.0} s");
 
-            // The sweep has looked at each of them when it says so; a worker's silence would have been noticed by then.
+            // Recovery logs this message after it has visited every session. Any silent worker would have been detected by then.
             await Poller.UntilAsync(() => Log(installation).Contains($"Recovery: reactivated {Sessions} active runs", StringComparison.Ordinal));
             output.WriteLine($"all woken after {clock.Elapsed.TotalSeconds:0.0} s");
             (await Count(installation, "worker.lost")).ShouldBe(0);

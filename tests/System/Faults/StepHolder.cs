@@ -10,12 +10,12 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Faults;
 
 /// <summary>
-/// A worker that takes up to 1,000 sessions, says that their steps run, and never ends one. It speaks the agents' protocol with the certificate of a
-/// local worker, and comes back by itself after a lost connection, as a real one does.
+/// A stand-in worker that accepts up to 1,000 sessions, reports their steps as started and never finishes them. It uses the worker protocol
+/// with a local worker's certificate and reconnects like a real worker.
 /// </summary>
 internal sealed class StepHolder : IAsyncDisposable
 {
-    /// <summary>Sessions that one takes.</summary>
+    /// <summary>The maximum number of sessions per worker.</summary>
     public const int Room = 1000;
 
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(5);
@@ -47,12 +47,11 @@ internal sealed class StepHolder : IAsyncDisposable
         _work = Work();
     }
 
-    /// <summary>How many steps run here.</summary>
     public int Running => _running.Count;
 
     private readonly ConcurrentDictionary<long, bool> _running = new();
 
-    /// <summary>Starts the workers that the installation has certificates for.</summary>
+    /// <summary>Starts the given number of workers, using the installation's local worker certificates.</summary>
     public static IReadOnlyList<StepHolder> Start(RunningInstallation installation, int count) =>
         [.. Enumerable.Range(1, count).Select(n => new StepHolder(installation, DataDirectory.GetLocalWorkerId(n)))];
 
@@ -76,7 +75,7 @@ internal sealed class StepHolder : IAsyncDisposable
             }
             catch (Exception e) when (e is HttpRequestException or WebSocketException or OperationCanceledException or IOException)
             {
-                // The host is away.
+                // The server is unavailable, so retry.
             }
 
             try
@@ -134,7 +133,7 @@ internal sealed class StepHolder : IAsyncDisposable
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
-            // The channel says whether the host is there.
+            // Ignore the error, because the WebSocket detects a lost server.
         }
     }
 

@@ -3,7 +3,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Guides;
 
-/// <summary>What the shipped policy gives as examples, tried on a made-up past as docs/guides/changing-policy.md describes it.</summary>
+/// <summary>Tries the example rules in the shipped policy against sample history, as docs/guides/changing-policy.md describes.</summary>
 public sealed class PolicyExampleTests
 {
     [Fact]

@@ -6,12 +6,13 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Guides;
 
-/// <summary>The commands of a page, typed in their order on a new installation: each ends well.</summary>
+/// <summary>Runs each guide's commands in order on a new installation and checks that they succeed.</summary>
 [Collection(UsualCollection.Name)]
 public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposable
 {
     /// <summary>
-    /// What needs other machines, a look at this one or other programs' files, fills the installation for other tests, or is refused by the page.
+    /// Commands that need other machines, inspect this machine, need another program's files, fill the shared installation with data, or
+    /// that the guide expects to be refused.
     /// </summary>
     private static readonly string[] NotHere =
     [
@@ -22,7 +23,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-guide-").FullName;
 
-    /// <summary>The last run that the page started, by the number that the page gives it.</summary>
+    /// <summary>The ID of the last run that the guide started, which replaces the example ID in its commands.</summary>
     private string _run = "";
 
     private string _token = "";
@@ -58,7 +59,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
         }
 
         typed.ShouldBeGreaterThanOrEqualTo(least);
-        // Its ticket is free again for other tests.
+        // Free the run's ticket for other tests.
         await usual.Client.Cancel(Run);
         await usual.Client.FollowToEnd(Run);
     }
@@ -67,7 +68,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
 
     private async Task Type(string command)
     {
-        // A watch that shows an approval waits for the next command, which another person types.
+        // Remove `--watch`, which would block on an approval that only the next command grants.
         var words = CommandLineParser.SplitCommandLine(command.Replace('\'', '"')).Where(w => w != "--watch").Select(Known).ToArray();
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         var context = new CliContext
@@ -96,7 +97,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
     [GeneratedRegex("^```sh\n.*?^```", RegexOptions.Multiline | RegexOptions.Singleline, 10_000)]
     private static partial Regex Blocks();
 
-    // At the start of a line or behind a pipe, up to what the shell takes for itself.
+    // Matches a command at the start of a line or after a pipe, up to the next shell metacharacter.
     [GeneratedRegex("""(^|\| )(\./)?cavra (?<words>('[^']*'|"[^"]*"|[^\s"'|;&<>#][^\s"'|;&<>]*| )+)""", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Command();
 

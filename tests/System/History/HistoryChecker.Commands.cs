@@ -8,12 +8,14 @@ namespace Cavra.Actors.SystemTests.History;
 
 internal sealed partial class HistoryChecker
 {
-    /// <summary>I2: what ran was decided, and where people must decide, they decided on exactly that.</summary>
+    /// <summary>
+    /// Invariant I2: every command that ran has a policy decision and, where required, an approval bound to that exact command.
+    /// </summary>
     private void CommandsWereAllowed(Session begun, List<SessionEvent> events)
     {
         HashSet<(int Step, int Attempt)> approved = [];
         Dictionary<(int Step, int Attempt, bool IsRollback), PolicyDecided> decided = [];
-        // With what earlier steps had found by then in its commands.
+        // Tracks the plan as the outputs of earlier steps are substituted into its commands.
         var now = begun;
         for (var at = 0; at < events.Count; at++)
         {
@@ -58,7 +60,10 @@ internal sealed partial class HistoryChecker
             Violated("I2", $"event {at}: step {step} attempt {decision.Attempt} was sent without its approval");
     }
 
-    /// <summary>I5: an attempt starts once and ends once, its output is whole; a rollback ends no more often than it began.</summary>
+    /// <summary>
+    /// Invariant I5: each attempt starts once and ends once, its output has no gaps, and a rollback never completes more often than it
+    /// starts.
+    /// </summary>
     private void StepsOnce(List<SessionEvent> events)
     {
         HashSet<(int?, int)> started = [], ended = [];
@@ -85,7 +90,7 @@ internal sealed partial class HistoryChecker
                     Violated("I5", $"event {at + 1}: the rollback of step {e.Step} ended more often than it began");
                     break;
                 case StepFailed { Reason: StepReason.PolicyDenied or StepReason.Rejected, ExitCode: null }:
-                    // Nothing ran; the attempt may still be asked for again.
+                    // Nothing ran, so the same attempt may be requested again.
                     break;
                 case RunEnded e and not RollbackCompleted:
                     if (!ended.Add((e.Step, e.Attempt)))
@@ -96,18 +101,20 @@ internal sealed partial class HistoryChecker
             }
         }
 
-        // States of hosts are numbered with the output.
+        // Per-host status events share their sequence numbers with the output.
         void Follows(int at, (int? Step, int Attempt, bool IsRollback) run, long number)
         {
             var last = output.GetValueOrDefault(run);
-            // A rollback that goes to another assignment counts its output anew.
+            // A rollback that moves to another assignment restarts its output numbering.
             if (number != last + 1 && !(run.IsRollback && number == 1))
                 Violated("I5", $"event {at + 1}: output {number} of step {run.Step} follows {last}");
             output[run] = number;
         }
     }
 
-    /// <summary>I6: fences rise by one, and what a worker reports counts only while it holds the fence.</summary>
+    /// <summary>
+    /// Invariant I6: each assignment increments the fence by one, and a worker's reports are accepted only while it holds the fence.
+    /// </summary>
     private void FencesRise(List<SessionEvent> events)
     {
         var fence = 0;
@@ -127,7 +134,8 @@ internal sealed partial class HistoryChecker
             )
                 Violated("I6", $"event {at + 1}: {events[at].Type} of {events[at].CausedBy} was taken while {holder?.Value ?? "nobody"} had the session");
             if (events[at] is WorkerLost { Fenced: true }) holder = null;
-            // What LoseRun writes after it is the session's own word in the turn of the one who told.
+            // The unknown results after a worker loss are written by the session itself, although they name the reporting worker as their
+            // actor.
             if (events[at] is WorkerLost { Fenced: true }) at = SkipLoss(events, at);
         }
     }
@@ -139,7 +147,7 @@ internal sealed partial class HistoryChecker
         return at;
     }
 
-    /// <summary>I6: no two assignments have one name.</summary>
+    /// <summary>Invariant I6: assignment IDs are unique.</summary>
     private void FencesAreApart(IReadOnlyList<StoredSession> sessions)
     {
         foreach (var same in sessions.SelectMany(s => s.Assignments.Select(a => (s.Id, a))).GroupBy(p => p.a.Id).Where(g => g.Count() > 1))

@@ -9,7 +9,7 @@ namespace Cavra.Actors.SystemTests.History;
 
 internal sealed partial class HistoryChecker
 {
-    /// <summary>I8: each move stands in an audit row of the same transaction, and no such row stands there without its move.</summary>
+    /// <summary>Invariant I8: every state transition has an audit row in the same transaction, and every such row has its transition.</summary>
     private void MovesAreAudited(StoredSession session, List<SessionEvent> events)
     {
         var moved = new Dictionary<long, string>();
@@ -25,7 +25,7 @@ internal sealed partial class HistoryChecker
             .ToLookup(a => a.Transaction);
         foreach (var (transaction, way) in moved)
         {
-            // Two turns in one transaction: the second row begins where the first ended.
+            // If two turns share a transaction, the second row starts in the state where the first ended.
             var said = told[transaction]
                 .Aggregate("", (all, row) => all.Length == 0 ? Way(row) : all + Way(row)[Way(row).IndexOf(" > ", StringComparison.Ordinal)..]);
             if (said != way)
@@ -44,7 +44,7 @@ internal sealed partial class HistoryChecker
                 Violated("I8", $"audit row {row.Id} ({row.Action}) stands without its events");
     }
 
-    /// <summary>I8 for approval tasks.</summary>
+    /// <summary>Invariant I8: opening and resolving an approval task each have an audit row.</summary>
     private void ApprovalsAreAudited(StoredSession session)
     {
         foreach (var task in session.Approvals)
@@ -72,7 +72,7 @@ internal sealed partial class HistoryChecker
 
     private static Session Replayed(Session begun, IEnumerable<SessionEvent> events) => events.Skip(1).Aggregate(begun, SessionFold.ApplyEvent);
 
-    /// <summary>The read tables are what a replay of the events gives.</summary>
+    /// <summary>Checks that the read tables match a replay of the events.</summary>
     private void Tables(StoredSession session, Session replayed)
     {
         var (row, view) = (session.Row, SessionViewBuilder.BuildSessionView(replayed));
@@ -123,7 +123,7 @@ internal sealed partial class HistoryChecker
         var task = session.Approvals.FirstOrDefault(t => t.Id == approval.ApprovalId.Value);
         if (task is null)
         {
-            // The host may have died before it was opened; then a later turn voided it, or opens it soon.
+            // The server may have died before it created the task. A later turn then voids the approval or creates the task.
             if (approval.State is ApprovalState.Approved or ApprovalState.Rejected)
                 Violated("tables", $"{approval.ApprovalId} was decided, and there is no such task");
             return;
@@ -143,6 +143,6 @@ internal sealed partial class HistoryChecker
 
     private static string Name(SessionState? state) => state is { } s ? JsonNamingPolicy.SnakeCaseLower.ConvertName(s.ToString()) : "none";
 
-    // Behind the way stands who was given the session.
+    // The text after the semicolon names the worker that was assigned the session.
     private static string Way(AuditRow row) => row.Detail!.Split(';')[0];
 }

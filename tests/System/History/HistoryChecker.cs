@@ -7,17 +7,19 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.History;
 
-/// <summary>A rule that does not hold.</summary>
-/// <param name="Rule">I1 to I8 of docs/internals/invariants.md; <c>moves</c>, <c>tables</c>, or <c>left</c> for what may take a moment after a
-/// session's end.</param>
+/// <summary>A violated rule.</summary>
+/// <param name="Rule">
+/// I1 to I8 from docs/internals/invariants.md, <c>moves</c>, <c>tables</c>, or <c>left</c> for cleanup that may finish shortly after a
+/// session ends.
+/// </param>
 internal sealed record Violation(string Rule, long Session, string What)
 {
     public override string ToString() => $"{Rule}: session {Session}: {What}";
 }
 
 /// <summary>
-/// Judges what lies in the database after a fault: events, read tables and audit rows, held against each other and against the invariants
-/// (docs/internals/invariants.md) (I1 to I6, I8). Knows nothing of what the test did.
+/// Checks the events, read tables and audit rows in the database against each other and against invariants I1 to I6 and I8
+/// (docs/internals/invariants.md). It is independent of the faults that the test injected.
 /// </summary>
 internal sealed partial class HistoryChecker
 {
@@ -25,7 +27,7 @@ internal sealed partial class HistoryChecker
     private readonly List<Violation> _violations = [];
     private long _session;
 
-    /// <summary>Everything that does not hold.</summary>
+    /// <summary>Returns all violations in the given sessions.</summary>
     public static IReadOnlyList<Violation> Check(IReadOnlyList<StoredSession> sessions)
     {
         var checker = new HistoryChecker();
@@ -40,10 +42,12 @@ internal sealed partial class HistoryChecker
         return checker._violations;
     }
 
-    /// <summary>Fails with all that does not hold; what effects have to tidy up after an end has ten seconds.</summary>
+    /// <summary>
+    /// Reads the stored history and fails the test on any violation. Cleanup after a session's end is allowed about ten seconds to finish.
+    /// </summary>
     public static async Task<IReadOnlyList<StoredSession>> ShouldHold(string connectionString)
     {
-        // Attempts are counted because one read of a large history can take longer than ten seconds.
+        // Limit attempts instead of time, because one read of a large history can take longer than ten seconds.
         var retriesLeft = 50;
         IReadOnlyList<StoredSession> sessions = [];
         var poller = new Poller(TimeSpan.FromMinutes(10), TimeSpan.FromMilliseconds(200));
@@ -59,7 +63,7 @@ internal sealed partial class HistoryChecker
             }
             catch (NpgsqlException e) when (e.IsTransient && canRetry)
             {
-                // It may still recover from a test's last kill.
+                // PostgreSQL may still be recovering from the test's last kill.
             }
 
             return false;
@@ -69,7 +73,7 @@ internal sealed partial class HistoryChecker
 
     private void One(StoredSession session)
     {
-        // What breaks the order makes the rest meaningless.
+        // The remaining checks are meaningless if the event sequence is broken.
         if (!Dense(session)) return;
         List<SessionEvent> events;
         try
@@ -91,7 +95,9 @@ internal sealed partial class HistoryChecker
         if (Replay(session, events) is { } replayed) Tables(session, replayed);
     }
 
-    /// <summary>I3: 1, 2, 3, ..., each hash over the one before, the head is the last.</summary>
+    /// <summary>
+    /// Invariant I3: event IDs count up from 1 without gaps, each hash covers the previous one, and the head hash matches the last event.
+    /// </summary>
     private bool Dense(StoredSession session)
     {
         if (EventChain.FindFirstBreak(session.Tenant, session.Id, session.Events.Select(e => e.Stored), session.Row.HeadHash) is { } broken)
@@ -103,7 +109,7 @@ internal sealed partial class HistoryChecker
         return session.Events is [{ Stored.EventType: EventTypes.SessionCreated }, ..] || Violated("I3", "it does not begin with its creation");
     }
 
-    /// <summary>I4.</summary>
+    /// <summary>Invariant I4: no event follows a terminal event, and the row is active only while there is none.</summary>
     private bool EndsOnce(StoredSession session, List<SessionEvent> events)
     {
         var end = events.FindIndex(e => EventTypes.IsTerminalEvent(e.Type));
@@ -113,7 +119,9 @@ internal sealed partial class HistoryChecker
             || Violated("I4", end < 0 ? $"the row says {session.Row.State}, no event ends it" : $"{events[end].Type}, but the row is live");
     }
 
-    /// <summary>States move as their diagrams (docs/concepts.md) allow, each from where the one before led.</summary>
+    /// <summary>
+    /// Checks that each state transition is allowed by the diagrams in docs/concepts.md and starts where the previous one ended.
+    /// </summary>
     private bool Moves(List<SessionEvent> events)
     {
         SessionState? state = null;
@@ -187,7 +195,9 @@ internal sealed partial class HistoryChecker
     private static IEnumerable<(SessionState?, SessionState)> Ways(params (SessionState? From, SessionState[] To)[] ways) =>
         ways.SelectMany(w => w.To.Select(to => (w.From, to)));
 
-    /// <summary>I1, by the rows and by the times of first and last events.</summary>
+    /// <summary>
+    /// Invariant I1: a ticket has at most one active session, according to both the rows and the times of the first and last events.
+    /// </summary>
     private void OneLive(IReadOnlyList<StoredSession> sessions)
     {
         foreach (var ticket in sessions.Where(s => s.Events.Length > 0).GroupBy(s => (s.Tenant, s.Row.TicketId)))

@@ -5,7 +5,7 @@ using Cavra.Actors.SystemTests.Faults;
 
 namespace Cavra.Actors.SystemTests.History;
 
-/// <summary>The checker itself: a real history is fine, and each way of breaking it is found, by its rule.</summary>
+/// <summary>Tests the checker itself: a real history passes, and each kind of corruption is reported under the expected rule.</summary>
 [Collection(FaultCollection.Name)]
 public sealed class HistoryCheckerTests(FaultInstallation installation)
 {
@@ -127,11 +127,11 @@ public sealed class HistoryCheckerTests(FaultInstallation installation)
 
     private static EventRow Copy(StoredSession whole, string type) => whole.Events.First(e => e.Stored.EventType == type);
 
-    /// <summary>The first event of the type, once more right after itself.</summary>
+    /// <summary>Returns the events with a duplicate inserted after the first event of the given type.</summary>
     private static ImmutableArray<EventRow> Insert(StoredSession whole, string type) =>
         whole.Events.Insert(whole.Events.IndexOf(Copy(whole, type)) + 1, Copy(whole, type));
 
-    /// <summary>Numbered and chained anew, so that only the meaning is wrong.</summary>
+    /// <summary>Renumbers the events and recomputes the hash chain, so that only their content is wrong.</summary>
     private static StoredSession Sealed(StoredSession whole, ImmutableArray<EventRow> events)
     {
         var previous = EventChain.ComputeGenesisHash(whole.Tenant, whole.Id);

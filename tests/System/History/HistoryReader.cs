@@ -6,11 +6,11 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.History;
 
-/// <summary>Reads whole histories with plain SQL, not with the product's readers: a fault of those must not hide one of the writers.</summary>
+/// <summary>Reads session histories with plain SQL instead of the product's readers, so that a reader bug cannot hide a writer bug.</summary>
 internal static class HistoryReader
 {
-    /// <summary>Every session of the database, all of the same instant.</summary>
-    /// <param name="connectionString">Of a superuser: no row is hidden.</param>
+    /// <summary>Reads every session in the database from one consistent snapshot.</summary>
+    /// <param name="connectionString">A superuser's connection string, so that row-level security hides no rows.</param>
     public static async Task<IReadOnlyList<StoredSession>> ReadAsync(string connectionString)
     {
         await using var connection = new NpgsqlConnection(connectionString + ";Pooling=false;Options=-c default_transaction_read_only=on");
@@ -67,7 +67,7 @@ internal static class HistoryReader
         {
             var id = new SessionId(r.GetInt64(0));
             var tasks = approvals[id].ToImmutableArray();
-            // Splitting the shared rows of format 6 rewrites event 1, so everything before the split counts as one transaction.
+            // Splitting the packed rows of format 6 rewrites event 1, so treat everything before the split as one transaction.
             var first = events[id].FirstOrDefault()?.Transaction ?? 0;
             return new()
             {

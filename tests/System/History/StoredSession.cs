@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.SystemTests.History;
 
-/// <summary>All that the database holds of one session, as it lies there: what the checker judges.</summary>
+/// <summary>All database rows of one session, as input for the history checker.</summary>
 internal sealed record StoredSession
 {
     public required TenantId Tenant { get; init; }
@@ -15,13 +15,13 @@ internal sealed record StoredSession
     public required ImmutableArray<AssignmentColumns> Assignments { get; init; }
     public required ImmutableArray<ApprovalColumns> Approvals { get; init; }
 
-    /// <summary>Audit rows about the session and about its approvals, oldest first.</summary>
+    /// <summary>The audit rows of the session and its approvals, oldest first.</summary>
     public required ImmutableArray<AuditRow> Audit { get; init; }
 
     public SessionId Id => Row.Id;
 }
 
-/// <summary>The read row.</summary>
+/// <summary>A row of <c>execution_sessions</c>.</summary>
 internal sealed record SessionColumns
 {
     public required SessionId Id { get; init; }
@@ -42,7 +42,7 @@ internal sealed record SessionColumns
 /// <summary>A stored event and the transaction that wrote it.</summary>
 internal sealed record EventRow(StoredEvent Stored, string Tenant, long Transaction);
 
-/// <summary>The read row of a step.</summary>
+/// <summary>A row of <c>execution_steps</c>.</summary>
 internal sealed record StepColumns(
     int Number,
     string State,
@@ -55,10 +55,10 @@ internal sealed record StepColumns(
     DateTimeOffset? CompletedAt
 );
 
-/// <summary>A row of the assignments.</summary>
+/// <summary>A row of <c>agent_worker_assignments</c>.</summary>
 internal sealed record AssignmentColumns(string Id, string WorkerId, int Attempt, string Status);
 
-/// <summary>An approval task.</summary>
+/// <summary>A row of <c>approval_tasks</c>.</summary>
 internal sealed record ApprovalColumns(string Id, string State, bool Undecided, string Digest);
 
 /// <summary>An audit row and the transaction that wrote it.</summary>

@@ -3,7 +3,9 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.SystemTests.Notifications;
 
-/// <summary>At least once: a host that is killed between sending a notification and noting it sends it again, under the same id.</summary>
+/// <summary>
+/// Tests at-least-once delivery: a server that is killed between sending a notification and recording it resends it with the same ID.
+/// </summary>
 public sealed class KilledSenderTests
 {
     [Fact]
@@ -26,7 +28,7 @@ public sealed class KilledSenderTests
             environments: [dev]
             steps: [{name: one, command: ["/bin/true"], confidence_score: 0.99}]
             """);
-        // The request has arrived and its answer has not: the host dies in between.
+        // Kill the server after its request arrives and before it receives the response.
         receiver.Script(async context =>
         {
             RunningInstallation.Signal(installation.Api, "KILL");

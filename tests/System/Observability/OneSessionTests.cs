@@ -6,7 +6,7 @@ using Cavra.Actors.Testing.Vault;
 
 namespace Cavra.Actors.SystemTests.Observability;
 
-/// <summary>On real processes: what an operator finds of one session in logs and traces.</summary>
+/// <summary>Tests the logs and traces that real processes produce for one session.</summary>
 [Collection(CredentialInstallation.Name)]
 public sealed class OneSessionTests(CredentialInstallation given)
 {
@@ -37,8 +37,8 @@ public sealed class OneSessionTests(CredentialInstallation given)
             "a call of a grain"
         );
         string[] below = ["worker.assign", "step.execute", "step.execute", "step.execute", "approval.wait", "rollback.execute"];
-        // On a busy machine a worker may miss its ACK: that attempt has a span of its own, marked as failed.
-        // Calls of grains are named INTERFACE/METHOD.
+        // On a busy machine a worker may miss its ACK, which adds a failed span for that attempt. Grain call spans are named
+        // `INTERFACE/METHOD`.
         spans.Where(s => s.ParentSpanId == session.SpanId && !s.Name.Contains('/') && s is not { Name: "worker.assign", IsError: true })
             .Select(s => s.Name).Order(StringComparer.Ordinal).ShouldBe(below.Order(StringComparer.Ordinal));
         spans.Where(s => s.Name is "step.execute" or "rollback.execute" or "vault.fetch").ShouldAllBe(s => s.Service == "cavra-worker");
@@ -83,7 +83,7 @@ public sealed class OneSessionTests(CredentialInstallation given)
         host.Single(l => l["event_type"]?.ToString() == "execution.step.failed")["reason"]!.ToString().ShouldBe("exit_code");
         host.Where(l => l["event_type"]?.ToString() == "execution.step.output").ShouldBeEmpty();
         var worker = await Logged("local-1.log", id, lines => lines.Count(l => l["step_number"] is not null) >= 8);
-        // Assigned, each step, over: one search by trace or tenant finds them all.
+        // One search by trace or tenant must find all worker lines: the assignment, each step and the end.
         worker.ShouldAllBe(l => l["trace_id"]!.ToString() == trace && l["tenant_id"]!.ToString() == "demo");
         worker.Where(l => l["level"]!.ToString() == "ERROR").ShouldHaveSingleItem()["reason"]!.ToString().ShouldBe("exit_code");
         var steps = worker.Where(l => l["step_number"] is not null).ToList();
@@ -117,7 +117,7 @@ public sealed class OneSessionTests(CredentialInstallation given)
         return spans;
     }
 
-    // Lines are written in batches, a moment after what they tell.
+    // Log lines are written in batches, shortly after the events that they describe.
     private async Task<List<JsonObject>> Logged(string name, long session, Predicate<List<JsonObject>> complete)
     {
         List<JsonObject> lines = [];
@@ -130,7 +130,7 @@ public sealed class OneSessionTests(CredentialInstallation given)
         return lines;
     }
 
-    // Each line is a JSON object of its own, or this throws.
+    // Throws unless every line is a separate JSON object.
     private static List<JsonObject> Lines(string folder, string name) =>
         [.. File.ReadLines(Path.Combine(folder, name)).Select(l => JsonNode.Parse(l)!.AsObject())];
 }

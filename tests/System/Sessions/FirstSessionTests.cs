@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
-/// <summary>The main job on real processes: start, watch, approve, complete, and find it all again after a restart.</summary>
+/// <summary>Tests the main workflow on real processes: start, watch, approve and complete a session, then read it after a restart.</summary>
 [Collection(UsualCollection.Name)]
 [Trait("Tier", "Fast")]
 public sealed class FirstSessionTests(UsualInstallation usual)

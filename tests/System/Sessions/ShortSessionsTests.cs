@@ -5,7 +5,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
-/// <summary>Many short sessions at once with a real worker that executes nothing: none of them is ever forgotten.</summary>
+/// <summary>Runs many short sessions concurrently on a real worker with a no-op executor, and checks that none is lost.</summary>
 public sealed class ShortSessionsTests(ITestOutputHelper output)
 {
     private const int AtOnce = 48;

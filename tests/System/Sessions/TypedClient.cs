@@ -4,14 +4,14 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
-/// <summary>The client, as a person types its commands in a folder.</summary>
+/// <summary>Runs the CLI in process, as if a user typed its commands in a given directory.</summary>
 internal static class TypedClient
 {
-    /// <summary>Its exit code, and all that it printed.</summary>
+    /// <summary>Runs a CLI command and returns its exit code and combined output.</summary>
     public static Task<(int Code, string Output)> Run(RunningInstallation installation, string folder, params string[] words) =>
         Run(installation.Data, folder, words);
 
-    /// <summary>The same for the installation in a data directory.</summary>
+    /// <summary>Runs a CLI command against the installation in a data directory, and returns its exit code and combined output.</summary>
     public static async Task<(int Code, string Output)> Run(DataDirectory data, string folder, params string[] words)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
@@ -26,7 +26,7 @@ internal static class TypedClient
         return (await CliApplication.RunAsync(words, context), output.ToString());
     }
 
-    /// <summary>What it printed, when all went well.</summary>
+    /// <summary>Runs a CLI command, asserts that it succeeds, and returns its output.</summary>
     public static async Task<string> Type(RunningInstallation installation, string folder, params string[] words)
     {
         var (code, output) = await Run(installation, folder, words);

@@ -2,13 +2,13 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
-/// <summary>A runbook that uses another one, run by a real worker.</summary>
+/// <summary>Tests a runbook that calls another runbook with <c>use</c>, on a real worker.</summary>
 [Collection(UsualCollection.Name)]
 public sealed class UsedRunbookTests(UsualInstallation usual)
 {
     private const string Hostile = "it's \"quoted\" $(id) `id` ${HOME} ; exit 9 #\n{{inputs.other}} \\\n'\"'\"' & last";
 
-    // What an author writes may hold templates of other tools, but a template of ours would be one.
+    // A literal in a runbook may contain another tool's template syntax, but Cavra would expand its own, so replace that part.
     private static readonly string Written = Hostile.Replace("inputs.other", ".Other", StringComparison.Ordinal);
 
     [Fact]
@@ -43,7 +43,6 @@ public sealed class UsedRunbookTests(UsualInstallation usual)
         string.Concat(said).ShouldBe($"{Hostile}|{Written}|a{Hostile}|b|");
     }
 
-    /// <summary>What a step finds goes into a used runbook; what that one finds comes back to a later step.</summary>
     [Fact]
     public async Task ValuesThatStepsFind_GoIntoAUsedRunbookAndComeBack()
     {

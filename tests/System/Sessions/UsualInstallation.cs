@@ -3,21 +3,21 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
-/// <summary>One installation for tests that need no settings of their own, and leave host, database and worker running.</summary>
+/// <summary>Shares one installation among tests that use default settings and leave the server, database and worker running.</summary>
 [CollectionDefinition(Name)]
 public sealed class UsualCollection : ICollectionFixture<UsualInstallation>
 {
     internal const string Name = "usual settings";
 }
 
-/// <summary>A host and worker local-1 as they are without any settings; local-2 is allowed.</summary>
+/// <summary>A server and worker <c>local-1</c> with default settings. Worker <c>local-2</c> is allowed but not started.</summary>
 public sealed class UsualInstallation : IAsyncLifetime
 {
     internal RunningInstallation Processes { get; private set; } = null!;
 
     internal SessionClient Client { get; private set; } = null!;
 
-    /// <summary>Where steps leave marks.</summary>
+    /// <summary>The directory in which steps write marker files.</summary>
     internal string Marks { get; private set; } = "";
 
     public async ValueTask InitializeAsync()

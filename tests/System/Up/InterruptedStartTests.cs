@@ -5,25 +5,25 @@ using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.SystemTests.Up;
 
-/// <summary>Ctrl-C within seconds of <c>cavra up</c>: whatever had been started by then is gone with it.</summary>
+/// <summary>Tests that interrupting <c>cavra up</c> during startup stops everything that it has started.</summary>
 public sealed class InterruptedStartTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-up-").FullName;
 
-    /// <summary>What a start has made, in this order.</summary>
+    /// <summary>The stages of startup, in order.</summary>
     public enum Moment
     {
-        /// <summary>The private PostgreSQL.</summary>
+        /// <summary>The private PostgreSQL server has started.</summary>
         Database,
 
-        /// <summary>The sandbox that the engine within the API tries.</summary>
+        /// <summary>The API server's built-in engine is probing its sandbox.</summary>
         Engine,
 
-        /// <summary>The data folder of the first worker.</summary>
+        /// <summary>The first worker's data folder exists.</summary>
         Worker,
 
-        /// <summary>The sandbox that a worker tries.</summary>
+        /// <summary>The first worker is probing its sandbox.</summary>
         WorkerSandbox,
     }
 
@@ -38,7 +38,7 @@ public sealed class InterruptedStartTests : IDisposable
     [InlineData(Moment.WorkerSandbox, "TERM")]
     public async Task Up_InterruptedAtAnyMomentOfItsStart_LeavesNothing(Moment moment, string signal)
     {
-        // PostgreSQL's user must be able to pass through.
+        // The PostgreSQL user needs permission to traverse the directory.
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         using var up = Start();
         using var limit = new CancellationTokenSource(Bound);
@@ -116,7 +116,7 @@ public sealed class InterruptedStartTests : IDisposable
     private static EnumerationOptions All =>
         new() { RecurseSubdirectories = true, IgnoreInaccessible = true, AttributesToSkip = FileAttributes.None };
 
-    /// <summary>Processes that name the folder, or were started by one that did; control groups of processes that are gone; mounts.</summary>
+    /// <summary>Returns leftover resources: processes that reference the folder or its sandboxes, control groups and mounts.</summary>
     private IEnumerable<string> Left()
     {
         string[] workers = ["in-process", "local-1"];

@@ -5,7 +5,9 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Up;
 
-/// <summary><c>cavra up</c> with an issuer of its owner's, which goes on running whatever is done beside it.</summary>
+/// <summary>
+/// Tests <c>cavra up</c> with an external identity provider. The instance must keep running when other commands act on a copy of its data.
+/// </summary>
 public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : IClassFixture<OwnIssuerTests.Installation>
 {
     private readonly RunningUp _up = installation.Up;
@@ -24,7 +26,7 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
         var dev = DevFile.Read(_up.Data.DevFilePath)!;
         var pids = PidsFile.Read(_up.Data.PidsFilePath)!;
         var copy = Path.Combine(_up.Folder, "copy");
-        // The server writes meanwhile: a file may be gone before it is copied.
+        // Ignore the exit code, because the running server may delete a file before it is copied.
         using (var cp = Process.Start("cp", ["-a", _up.Data.Root, copy])) await cp.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
 
         _up.Variables["CAVRA_DATA"] = copy;
@@ -42,7 +44,7 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
         (await http.GetAsync(new Uri(dev.Api + "/readyz"))).IsSuccessStatusCode.ShouldBeTrue();
     }
 
-    /// <summary>One for both tests: neither ends it.</summary>
+    /// <summary>One instance shared by both tests. Neither test stops it.</summary>
     public sealed class Installation : IAsyncLifetime
     {
         internal RunningUp Up { get; } = new();

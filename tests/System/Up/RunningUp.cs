@@ -4,7 +4,9 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Up;
 
-/// <summary><c>cavra up</c> as a process in a folder of its own, with the real programs below it, and other commands that are typed there.</summary>
+/// <summary>
+/// Runs <c>cavra up</c> and its real child processes in a temporary directory, and runs other CLI commands in that directory.
+/// </summary>
 internal sealed class RunningUp : IAsyncDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
@@ -13,14 +15,14 @@ internal sealed class RunningUp : IAsyncDisposable
     private Process? _up;
 
     public RunningUp() =>
-        // PostgreSQL's user must be able to pass through.
+        // The PostgreSQL user needs permission to traverse the directory.
         File.SetUnixFileMode(Folder, File.GetUnixFileMode(Folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("cavra-up-").FullName;
 
     public DataDirectory Data => DataDirectory.FromConfiguredPath(null, Folder);
 
-    /// <summary>Of what is started from now on.</summary>
+    /// <summary>The environment variables for processes that are started later.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
     public bool HasExited => _up!.HasExited;
@@ -33,8 +35,7 @@ internal sealed class RunningUp : IAsyncDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    /// <summary>Sends a signal and waits for the end.</summary>
-    /// <returns>The exit code.</returns>
+    /// <summary>Sends a signal to <c>cavra up</c>, waits for it to exit, and returns its exit code.</summary>
     public async Task<int> EndAsync(string signal)
     {
         RunningInstallation.Signal(_up!, signal);
@@ -42,8 +43,7 @@ internal sealed class RunningUp : IAsyncDisposable
         return _up.ExitCode;
     }
 
-    /// <summary>Whether a process runs.</summary>
-    // One that ended and that nobody has asked about yet (no init here) still has a folder, but no command line.
+    // Check the command line, because there is no init process here and an unreaped process keeps its `/proc` directory.
     public static bool IsAlive(int pid)
     {
         try
@@ -56,7 +56,7 @@ internal sealed class RunningUp : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts it; ready when it returns.</summary>
+    /// <summary>Starts <c>cavra up</c> and waits until it is ready.</summary>
     public async Task StartAsync()
     {
         _up = Start("up");
@@ -68,7 +68,7 @@ internal sealed class RunningUp : IAsyncDisposable
         await LineAsync("Cavra Actors is running.");
     }
 
-    /// <summary>Runs another command to its end.</summary>
+    /// <summary>Runs another CLI command to completion and returns its exit code and output.</summary>
     public async Task<(int Code, string Output)> RunAsync(params string[] arguments)
     {
         using var process = Start(arguments);
@@ -96,7 +96,7 @@ internal sealed class RunningUp : IAsyncDisposable
         return Process.Start(start)!;
     }
 
-    /// <summary>Completes when it has said so.</summary>
+    /// <summary>Waits until <c>cavra up</c> has printed the given text.</summary>
     public Task LineAsync(string text) => Poller.UntilAsync(() =>
     {
         if (_up!.HasExited) throw new InvalidOperationException("up ended:\n" + Lines());

@@ -3,7 +3,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.SystemTests.Up;
 
-/// <summary><c>cavra up</c> and what it does when something below it dies, or it ends itself.</summary>
+/// <summary>Tests how <c>cavra up</c> handles the death of a child process and its own termination.</summary>
 public sealed class SupervisorTests : IAsyncDisposable
 {
     private readonly RunningUp _up = new();
@@ -23,7 +23,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         await _up.LineAsync("worker local-1 restarted");
         Kill(first.Api);
         await _up.LineAsync("API restarted");
-        // It has said so; the address is the same, and it answers.
+        // After the restart message, the API must respond at the same URL.
         using var http = new HttpClient();
         await RunningUp.Poller.UntilAsync(async () =>
         {
@@ -57,7 +57,7 @@ public sealed class SupervisorTests : IAsyncDisposable
     {
         await _up.StartAsync();
         var first = PidsFile.Read(_up.Data.PidsFilePath)!.Postgres;
-        // As on a full disk: the file cannot be written, and what dies is started again all the same.
+        // Make the PIDs file unwritable, as on a full disk. A killed process must still be restarted.
         var worker = PidsFile.Read(_up.Data.PidsFilePath)!.Workers[0];
         File.Delete(_up.Data.PidsFilePath);
         Directory.CreateDirectory(_up.Data.PidsFilePath);

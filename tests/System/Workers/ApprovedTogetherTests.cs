@@ -4,7 +4,10 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Workers;
 
-/// <summary>Runs that wait for a person take no place on their worker, so more of them may go on together than it runs steps at once.</summary>
+/// <summary>
+/// Sessions that wait for approval do not occupy a worker slot, so more of them can resume together than the worker's concurrency limit
+/// allows to run.
+/// </summary>
 [Collection(FaultCollection.Name)]
 public sealed class ApprovedTogetherTests(FaultInstallation installation)
 {

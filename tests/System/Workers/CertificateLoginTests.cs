@@ -5,7 +5,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Workers;
 
-/// <summary>A host that trusts the installation's SSH CA and no key, as docs/guides/ssh-certificates.md describes it.</summary>
+/// <summary>Uses a host that trusts the installation's SSH CA and has no authorized key. See docs/guides/ssh-certificates.md.</summary>
 [Collection(UsualCollection.Name)]
 public sealed class CertificateLoginTests(UsualInstallation usual)
 {

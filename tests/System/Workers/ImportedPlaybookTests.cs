@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Workers;
 
-/// <summary>A job template of AWX, brought over as the guide for authors says, on a host that takes certificates only.</summary>
+/// <summary>Imports an AWX job template as the authoring guide describes, and runs it on a host that accepts only certificates.</summary>
 [Collection(UsualCollection.Name)]
 public sealed class ImportedPlaybookTests(UsualInstallation usual) : IDisposable
 {

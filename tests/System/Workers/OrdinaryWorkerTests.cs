@@ -6,11 +6,11 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Workers;
 
-/// <summary>A worker that was not started by root, as docs/guides/workers.md describes it.</summary>
+/// <summary>Tests a worker that runs as a non-root user. See docs/guides/workers.md.</summary>
 [Collection(FaultCollection.Name)]
 public sealed class OrdinaryWorkerTests(FaultInstallation installation)
 {
-    // Nobody's account.
+    // A user ID that belongs to no account.
     private const int User = 61001;
 
     private const string Runbook = """
@@ -29,7 +29,7 @@ public sealed class OrdinaryWorkerTests(FaultInstallation installation)
     public async Task WorkerOfAnOrdinaryUser_RunsSteps_InItsSandboxOnItsMachineAndOnHosts()
     {
         await using var hosts = await SshHosts.Start(new SshHostSetup("reached"));
-        // The other worker may not look at the machine.
+        // The other worker has no host access, so only this one can take the run.
         var worker = installation.Processes.StartWorkerAs(User, "local-2", "--environments", "dev", "--host-access", "read");
         await installation.WorkerIs("local-2", w => w["state"]!.GetValue<string>() == "idle" && w["transport"] is not null);
         var client = installation.Client;

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Workers;
 
-/// <summary>Playbooks with the real server, worker, Ansible and SSH hosts.</summary>
+/// <summary>Runs playbooks with a real server, worker, Ansible and SSH hosts.</summary>
 [Collection(UsualCollection.Name)]
 public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
 {
@@ -75,7 +75,7 @@ public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
 
     private static string ReadFile(SshHost host, string path) => File.ReadAllText(Path.Combine(host.Root, path));
 
-    /// <summary>Stores a runbook with one playbook step, starts it with its id as the ticket, and approves it.</summary>
+    /// <summary>Stores a runbook with one playbook step, starts it with the runbook ID as the ticket ID, and approves the step.</summary>
     private async Task<long> StartAsync(string id, string play, string fields)
     {
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "playbooks")).FullName, "site.yml"), play);
@@ -92,7 +92,7 @@ public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
         return run;
     }
 
-    /// <summary>Waits for the run's approval request with this number, and approves it.</summary>
+    /// <summary>Waits for the session's nth approval request (counted from 1) and approves it.</summary>
     private async Task ApproveAsync(long run, int request)
     {
         await usual.Client.Follow(run, e => (string?)e["event"] == "approval.requested" && --request == 0);

@@ -7,7 +7,8 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.SystemTests.Workers;
 
 /// <summary>
-/// A host that has no authorized key and trusts the installation's SSH CA (docs/guides/ssh-certificates.md). It is removed when its test ends.
+/// A host that has no authorized key and trusts the installation's SSH CA (docs/guides/ssh-certificates.md). Disposing removes the host
+/// from the inventory.
 /// </summary>
 internal sealed class TrustingHost : IAsyncDisposable
 {
@@ -17,11 +18,12 @@ internal sealed class TrustingHost : IAsyncDisposable
     private TrustingHost(Func<string, HttpClient> client, string name) =>
         (_client, _path) = (client, new Uri("/api/v1/hosts/" + name, UriKind.Relative));
 
-    /// <summary>Makes the CA, brings its key to the host, and adds the host to the inventory.</summary>
+    /// <summary>Creates the CA, installs its public key on the host, and adds the host to the inventory.</summary>
     public static Task<TrustingHost> Add(RunningInstallation installation, SshHost host, string group = "trusting", string? jumpHost = null) =>
         Add(installation.Client, host, group, jumpHost);
 
-    /// <summary>The same for any installation, given its API client for a token name.</summary>
+    /// <summary>Creates the CA, installs its public key on the host, and adds the host to the inventory of any installation.</summary>
+    /// <param name="client">Creates an API client for a token name.</param>
     public static async Task<TrustingHost> Add(Func<string, HttpClient> client, SshHost host, string group = "trusting", string? jumpHost = null)
     {
         using var admin = client("admin");

@@ -4,14 +4,14 @@ using System.Xml.Linq;
 
 namespace Cavra.Actors.Testing.Documents;
 
-/// <summary>The summaries of an assembly's types and properties as plain Markdown, for pages that are made from the code.</summary>
+/// <summary>Reads the XML summaries of an assembly's types and properties as Markdown, for generated documentation pages.</summary>
 public sealed partial class CodeSummaries
 {
     private readonly Dictionary<string, XElement> _members;
 
     private CodeSummaries(Dictionary<string, XElement> members) => _members = members;
 
-    /// <summary>Reads the documentation file beside an assembly.</summary>
+    /// <summary>Loads the XML documentation file next to the assembly.</summary>
     public static CodeSummaries Of(Assembly assembly) =>
         new(
             XDocument.Load(Path.ChangeExtension(assembly.Location, ".xml"))
@@ -19,10 +19,10 @@ public sealed partial class CodeSummaries
                 .ToDictionary(m => m.Attribute("name")!.Value, m => m, StringComparer.Ordinal)
         );
 
-    /// <summary>What a type is; empty when nothing is said.</summary>
+    /// <summary>Returns the summary of the type, or an empty string if it has none.</summary>
     public string Of(Type type) => Text($"T:{type.FullName}");
 
-    /// <summary>What a property holds; empty when nothing is said.</summary>
+    /// <summary>Returns the summary of the property, or an empty string if it has none.</summary>
     public string Of(PropertyInfo property) => Text($"P:{property.DeclaringType!.FullName}.{property.Name}");
 
     private string Text(string member) =>

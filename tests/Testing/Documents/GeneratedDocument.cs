@@ -1,15 +1,20 @@
 namespace Cavra.Actors.Testing.Documents;
 
-/// <summary>A page under docs/ that a test makes from the code: the test fails when the page says something else than the code does.</summary>
+/// <summary>
+/// Compares a page under docs/ with content that a test generates from the code, so that the test fails when the page is out of date.
+/// </summary>
 public static class GeneratedDocument
 {
-    /// <summary>Set to 1, tests write the pages instead of comparing them.</summary>
+    /// <summary>When this environment variable is 1, tests write the pages instead of comparing them.</summary>
     public const string WriteVariable = "CAVRA_WRITE_DOCS";
 
-    /// <summary>The checkout's root: the folder of the solution file above the test's binaries.</summary>
+    /// <summary>The repository root: the nearest folder above the test binaries that contains the solution file.</summary>
     public static string Root { get; } = FindRoot();
 
-    /// <summary>Compares <paramref name="path"/> (below the root) with what the code says; null when they agree, else what to do.</summary>
+    /// <summary>
+    /// Compares the file at <paramref name="path"/> (relative to the root) with the generated content. Returns null if they match, or else
+    /// a message that explains how to update the file.
+    /// </summary>
     public static string? Difference(string path, string content)
     {
         var file = Path.Combine(Root, path);

@@ -3,28 +3,28 @@ using System.Text.Json.Nodes;
 namespace Cavra.Actors.Testing.Documents;
 
 /// <summary>
-/// What released versions said on the agent port, kept in the repository and never rewritten: <c>tests/Frames/VERSION/</c> with <c>up.jsonl</c>
-/// (worker to orchestrator), <c>down.jsonl</c>, and <c>bodies.json</c> (requests of the worker, answers of the orchestrator). A new version adds a
-/// folder: set <c>CAVRA_RECORD_FRAMES</c> to its name and run the tests of both sides.
+/// Reads the worker protocol messages recorded from released versions. The recordings are committed and must never be rewritten. Each
+/// <c>tests/Frames/VERSION/</c> folder has <c>up.jsonl</c> (worker to orchestrator), <c>down.jsonl</c>, and <c>bodies.json</c> (worker
+/// requests and orchestrator responses). To record a new version, set <c>CAVRA_RECORD_FRAMES</c> to its name and run the tests of both
+/// sides.
 /// </summary>
 public static class RecordedFrames
 {
-    /// <summary>The version to be recorded now; null when none is.</summary>
+    /// <summary>The version to record in this test run, or null if recording is off.</summary>
     public static string? Recording => Environment.GetEnvironmentVariable("CAVRA_RECORD_FRAMES") is { Length: > 0 } version ? version : null;
 
-    /// <summary>Folders of all versions.</summary>
     public static IReadOnlyList<string> Versions =>
         [.. Directory.GetDirectories(Path.Combine(GeneratedDocument.Root, "tests", "Frames")).Order(StringComparer.Ordinal)];
 
-    /// <summary>A version's folder, made unless it is there.</summary>
+    /// <summary>Returns the folder of a version, and creates it if necessary.</summary>
     public static string Folder(string version) =>
         Directory.CreateDirectory(Path.Combine(GeneratedDocument.Root, "tests", "Frames", version)).FullName;
 
-    /// <summary>All frames that any version sent in this direction, each with the version's name.</summary>
+    /// <summary>Returns the frames that all versions recorded in the given file, each with its version name.</summary>
     public static IReadOnlyList<(string Version, JsonObject Frame)> All(string file) =>
         [.. Versions.SelectMany(v => File.ReadLines(Path.Combine(v, file)).Select(line => (Path.GetFileName(v), JsonNode.Parse(line)!.AsObject())))];
 
-    /// <summary>The frame as a later version might say it: a member more in every object.</summary>
+    /// <summary>Returns a copy of the frame with an unknown member added to every object, as a later version might send it.</summary>
     public static JsonObject WithMore(JsonObject frame)
     {
         var copy = frame.DeepClone().AsObject();
@@ -38,7 +38,10 @@ public static class RecordedFrames
         }
     }
 
-    /// <summary>Where <paramref name="read"/> does not say what <paramref name="recorded"/> says; null when it says all of it.</summary>
+    /// <summary>
+    /// Returns the JSON path of the first value in <paramref name="recorded"/> that is missing or different in <paramref name="read"/>, or
+    /// null if there is none.
+    /// </summary>
     public static string? Missing(JsonNode? recorded, JsonNode? read, string path = "$")
     {
         switch (recorded)

@@ -5,29 +5,28 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cavra.Actors.Testing.Documents;
 
 /// <summary>
-/// What released versions left behind, kept in the repository and never rewritten: <c>tests/Stored/FORMAT/</c> with <c>rows-MIGRATION.sql</c> (the
-/// database's rows after that migration), <c>journal</c> (a worker's) and <c>data</c> (keys and a credential of a data directory, with a text that
-/// was signed). <c>tests/Stored/README.md</c> explains how to record a release.
+/// Reads the data stored by released versions. The data is committed and must never be rewritten. Each <c>tests/Stored/FORMAT/</c> folder
+/// has <c>rows-MIGRATION.sql</c> (the database rows after that migration), <c>journal</c> (a worker journal) and <c>data</c> (the keys and
+/// a credential of a data directory, plus a signed text). <c>tests/Stored/README.md</c> explains how to record a release.
 /// </summary>
 public static class StoredFormats
 {
-    /// <summary>Folders of all formats; others beside them hold what tests recorded of the code.</summary>
+    /// <summary>The folders of all formats. Sibling folders that hold snapshots recorded by tests are excluded.</summary>
     public static IReadOnlyList<string> All =>
     [
         .. Directory.GetDirectories(Path.Combine(WorkingCopy.Root, "tests", "Stored")).Where(f => Directory.GetFiles(f, "rows-*.sql").Length > 0)
             .Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>Folders of the formats that kept keys and credentials as files in the data directory.</summary>
+    /// <summary>The folders of the formats that stored keys and credentials as files in the data directory.</summary>
     public static IReadOnlyList<string> WithKeyFiles => [Get(1), Get(2)];
 
-    /// <summary>When the data of format 1 was written; its approvals are open for half an hour from then.</summary>
+    /// <summary>The time at which the data of format 1 was written. Its approval requests expire 30 minutes later.</summary>
     public static DateTimeOffset FirstWrittenAt { get; } = new(2026, 12, 20, 19, 16, 30, TimeSpan.Zero);
 
-    /// <summary>The folder of one format.</summary>
     public static string Get(int format) => Path.Combine(WorkingCopy.Root, "tests", "Stored", format.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Copies a release's data directory, as private as that release made it.</summary>
+    /// <summary>Copies a release's data directory with the owner-only permissions that the release used.</summary>
     public static void CopyData(string folder, string target)
     {
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -41,7 +40,7 @@ public static class StoredFormats
         }
     }
 
-    // The rows come with their numbers; the next ones follow them.
+    // The restored rows have explicit IDs, so each sequence must continue after the highest one.
     private const string Numbers = """
         DO $$ DECLARE c record; BEGIN
             FOR c IN SELECT table_name AS t, column_name AS n FROM information_schema.columns WHERE table_schema = 'public' AND is_identity = 'YES' LOOP
@@ -51,7 +50,7 @@ public static class StoredFormats
         END $$;
         """;
 
-    /// <summary>A database as that release left it: its own migrations and no later one.</summary>
+    /// <summary>Restores the database of a release, with only the migrations that the release had.</summary>
     public static async Task<TestDatabase> RestoreAsync(string folder)
     {
         var rows = Directory.GetFiles(folder, "rows-*.sql").Single();
@@ -60,7 +59,7 @@ public static class StoredFormats
         await SchemaMigrator.ApplyMigrationsAsync(
             database.OwnerConnectionString, [.. SchemaMigrator.EmbeddedMigrations.Where(m => m.Version <= last)], NullLogger.Instance,
             CancellationToken.None);
-        // Rows come table by table, whatever refers to what.
+        // Disable foreign key checks: the tables are not restored in dependency order.
         await database.ExecuteAsync("SET session_replication_role = replica;" + await File.ReadAllTextAsync(rows));
         await database.ExecuteAsync(Numbers);
         return database;

@@ -2,12 +2,16 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Testing.Facts;
 
-/// <summary>A test that only root can run; for others, and for a root that may not mount, it is skipped and says why.</summary>
+/// <summary>
+/// Marks a test that requires root. The test is skipped, with a reason, for other users and for a root user without a required mount
+/// permission.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class RootFactAttribute : Xunit.FactAttribute
 {
-    /// <param name="what">What root is needed for; said when the test is skipped.</param>
-    /// <param name="mounts">Whether it mounts, which not every root may.</param>
+    /// <summary>Skips the test unless the process has the required privileges.</summary>
+    /// <param name="what">Why the test needs root. Included in the skip message.</param>
+    /// <param name="mounts">Whether the test mounts file systems, which requires <c>CAP_SYS_ADMIN</c>.</param>
     public RootFactAttribute(string what, bool mounts = false)
     {
         (What, Mounts) = (what, mounts);
@@ -15,10 +19,9 @@ public sealed class RootFactAttribute : Xunit.FactAttribute
         else if (mounts && !MayMount()) Skip = $"root may not mount here (no CAP_SYS_ADMIN): {what}";
     }
 
-    /// <summary>What root is needed for.</summary>
+    /// <summary>Why the test needs root.</summary>
     public string What { get; }
 
-    /// <summary>Whether it mounts.</summary>
     public bool Mounts { get; }
 
     private static bool MayMount()

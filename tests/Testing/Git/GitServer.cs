@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Testing.Git;
 
 /// <summary>
-/// A real repository on loopback: git's own <c>http-backend</c> answers over HTTPS, and a real sshd of this object's own over SSH. Its working copy
-/// is what a person has.
+/// Serves a real Git repository on loopback, over HTTPS with <c>git http-backend</c> and over SSH with a dedicated sshd. A working copy
+/// plays the part of a developer's clone.
 /// </summary>
 public sealed class GitServer : IAsyncDisposable
 {
@@ -24,30 +24,30 @@ public sealed class GitServer : IAsyncDisposable
 
     private GitServer() { }
 
-    /// <summary>Where it answers over HTTPS.</summary>
+    /// <summary>The HTTPS URL of the repository.</summary>
     public string Url => $"https://localhost:{_port}/ops{_repositories}.git";
 
-    /// <summary>Where it answers over SSH, once <see cref="StartSsh"/> was called.</summary>
+    /// <summary>The SSH URL of the repository. Requires a call to <see cref="StartSsh"/>.</summary>
     public string SshUrl => $"ssh://{Environment.UserName}@localhost:{_sshPort}{At($"ops{_repositories}.git")}";
 
-    /// <summary>What a host may reach: <c>host:port</c> of both.</summary>
+    /// <summary>The HTTPS and SSH endpoints as a comma-separated <c>host:port</c> list, for a server's allowlist.</summary>
     public string Targets => $"localhost:{_port},localhost:{_sshPort}";
 
-    /// <summary>The certificate that a client must trust.</summary>
+    /// <summary>The path of the server certificate that clients must trust.</summary>
     public string Certificate => At("server.crt");
 
-    /// <summary>User and password that it asks for; nothing when null.</summary>
+    /// <summary>The required HTTP Basic credentials as <c>user:password</c>, or null to allow anonymous access.</summary>
     public string? Login { get; set; }
 
-    /// <summary>The key that sshd shows, <c>TYPE BASE64</c>.</summary>
+    /// <summary>The public host key of sshd, as <c>TYPE BASE64</c>.</summary>
     public string HostKey => string.Join(' ', File.ReadAllText(At("host.pub")).Split(' ')[..2]);
 
-    /// <summary>The private key that may log in.</summary>
+    /// <summary>The private key that is authorized to log in.</summary>
     public string SshKey => File.ReadAllText(At("user"));
 
     private string Copy => At($"copy{_repositories}");
 
-    /// <summary>Starts it with an empty repository.</summary>
+    /// <summary>Starts the HTTPS server with an empty repository.</summary>
     public static async Task<GitServer> Start()
     {
         var server = new GitServer();
@@ -69,7 +69,7 @@ public sealed class GitServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Goes on with another, empty repository, which asks for no login.</summary>
+    /// <summary>Switches to a new, empty repository that allows anonymous access.</summary>
     public async Task Renew()
     {
         (_repositories, Login) = (_repositories + 1, null);
@@ -77,7 +77,6 @@ public sealed class GitServer : IAsyncDisposable
         await Run("git", "init", "-q", "-b", "main", Copy);
     }
 
-    /// <summary>Starts the SSH server.</summary>
     public async Task StartSsh()
     {
         foreach (var name in (string[])["host", "user"]) await Run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", At(name));
@@ -98,8 +97,8 @@ public sealed class GitServer : IAsyncDisposable
         while (await _sshd.StandardError.ReadLineAsync(bound.Token) is { } line && !line.Contains("listening", StringComparison.Ordinal)) { }
     }
 
-    /// <summary>Commits files of the working copy, null to remove one, and pushes them.</summary>
-    /// <returns>The commit.</returns>
+    /// <summary>Commits and pushes files in the working copy. A null text deletes the file.</summary>
+    /// <returns>The commit hash.</returns>
     public async Task<string> Push(params (string Path, string? Text)[] files)
     {
         foreach (var (path, text) in files)
@@ -116,13 +115,13 @@ public sealed class GitServer : IAsyncDisposable
         return (await Git("rev-parse", "HEAD")).Trim();
     }
 
-    /// <summary>Puts a symbolic link into the working copy.</summary>
+    /// <summary>Creates a symbolic link in the working copy.</summary>
     public void Link(string target, string path) => File.CreateSymbolicLink(Path.Combine(Copy, path), target);
 
     /// <summary>Runs git in the working copy.</summary>
     public Task<string> Git(params string[] arguments) => Run("git", ["-C", Copy, .. arguments]);
 
-    /// <summary>A file of the server's folder.</summary>
+    /// <summary>Returns the path of a file in the server's temporary folder.</summary>
     public string At(string name) => Path.Combine(_folder, name);
 
     /// <inheritdoc/>
@@ -139,7 +138,7 @@ public sealed class GitServer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Runs a program; what it says when it fails is the exception's.</summary>
+    /// <summary>Runs a program and returns its standard output. On a nonzero exit code, throws an exception that contains the output.</summary>
     public async Task<string> Run(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
@@ -155,7 +154,7 @@ public sealed class GitServer : IAsyncDisposable
             : throw new InvalidOperationException($"{program} {string.Join(' ', arguments)}: {await error}{output}");
     }
 
-    // CGI (RFC 3875), as far as git's program needs it.
+    // Implements the subset of CGI (RFC 3875) that `git http-backend` needs.
     private async Task Answer(HttpContext context)
     {
         if (Login is not null && context.Request.Headers.Authorization != "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(Login)))

@@ -2,15 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Testing.Git;
 
-/// <summary>Agents for SSH keys that outlive the command which they were started for.</summary>
+/// <summary>Detects ssh-agent processes that outlive the command that started them.</summary>
 public static partial class KeyAgents
 {
     private const int SetChildSubreaper = 36;
 
-    /// <summary>From now on this process inherits what its children leave behind, as a host does that runs a worker itself.</summary>
+    /// <summary>Makes this process adopt its orphaned descendants, like a server that runs an in-process worker.</summary>
     public static void Inherit() => _ = Prctl(SetChildSubreaper, 1, 0, 0, 0);
 
-    /// <summary>Those that are children of this process, also dead ones.</summary>
+    /// <summary>Returns the <c>/proc</c> stat lines of ssh-agent processes that are children of this process, including zombies.</summary>
     public static IReadOnlyList<string> Left()
     {
         var ours = string.Create(CultureInfo.InvariantCulture, $" {Environment.ProcessId} ");
@@ -26,7 +26,7 @@ public static partial class KeyAgents
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // No process, or one that has just ended.
+            // The folder is not a process, or the process has just exited.
             return "";
         }
     }

@@ -3,10 +3,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Testing.Hosts;
 
-/// <summary>An inventory that every sample runbook's selectors fit; nothing answers at its addresses.</summary>
+/// <summary>An inventory that matches the host selectors of every sample runbook. Its addresses are not real hosts.</summary>
 internal static class SampleInventory
 {
-    /// <summary>The hosts of one environment, by name.</summary>
+    /// <summary>Returns the hosts of one environment, keyed by name.</summary>
     internal static IReadOnlyDictionary<string, InventoryHost> Of(TargetEnvironment environment) => new[]
     {
         ("web-1", "web"), ("web-2", "web"), ("web-3", "web"), ("lb-1", "lb"), ("db-1", "db"),

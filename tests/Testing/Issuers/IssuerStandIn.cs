@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Testing;
 
 /// <summary>
-/// An OpenID Connect provider over HTTP: discovery, keys, code flow with PKCE, refresh tokens that are good once, end of session. Whoever comes is
-/// signed in as the same person without a question. Strict where a real one is.
+/// An OpenID Connect provider over HTTP. Supports discovery, JWKS, the authorization code flow with PKCE, single-use refresh tokens and
+/// logout. Signs every caller in as the same user without a prompt, but validates requests as strictly as a real provider.
 /// </summary>
 public sealed class IssuerStandIn : IAsyncDisposable
 {
@@ -29,58 +29,55 @@ public sealed class IssuerStandIn : IAsyncDisposable
         Jwks = $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","alg":"ES256","kid":"own","x":"{{x}}","y":"{{y}}"}]}""";
     }
 
-    /// <summary>Its address, which is the claim <c>iss</c> too.</summary>
+    /// <summary>The base URL, which is also the <c>iss</c> claim.</summary>
     public string Address => _app.Urls.First();
 
-    /// <summary>Its keys, as <c>/jwks</c> gives them.</summary>
+    /// <summary>The key set that <c>/jwks</c> returns.</summary>
     public string Jwks { get; set; }
 
-    /// <summary>How often it was asked for its keys.</summary>
+    /// <summary>The number of requests to <c>/jwks</c>.</summary>
     public int KeyRequests { get; private set; }
 
-    /// <summary>The secret that the console has to show; null asks for none.</summary>
+    /// <summary>The client secret that the console must send, or null if none is required.</summary>
     public string? Secret { get; set; }
 
-    /// <summary>Whether the secret may stand in the form; else it must come by HTTP basic.</summary>
+    /// <summary>Whether the client secret may be sent in the form body. Otherwise, HTTP Basic authentication is required.</summary>
     public bool TakesSecretInForm { get; set; }
 
-    /// <summary>How long access tokens are good.</summary>
     public TimeSpan AccessTokenLasts { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Whether it gives refresh tokens.</summary>
     public bool GivesRefreshTokens { get; set; } = true;
 
-    /// <summary>Its clock's distance from this machine's.</summary>
+    /// <summary>How far the issuer's clock is ahead of the system clock.</summary>
     public TimeSpan ClockAhead { get; set; }
 
-    /// <summary>Whom its access tokens are for.</summary>
+    /// <summary>The <c>aud</c> claim of access tokens.</summary>
     public string Audience { get; set; } = "cavra";
 
-    /// <summary>The person's roles.</summary>
+    /// <summary>The roles of the signed-in user.</summary>
     public string[] Roles { get; set; } = ["operator"];
 
-    /// <summary>A further client without a secret: an AI agent of the person's, which listens on this machine for its code.</summary>
+    /// <summary>The ID of an additional public client: an AI agent that receives its authorization code at a loopback redirect URI.</summary>
     public string? AgentClient { get; set; }
 
-    /// <summary>Whether it answers nothing but 503.</summary>
+    /// <summary>Whether every request returns 503.</summary>
     public bool IsAway { get; set; }
 
-    /// <summary>How many access tokens it gave for refresh tokens.</summary>
+    /// <summary>The number of access tokens issued in exchange for refresh tokens.</summary>
     public int Renewals { get; private set; }
 
-    /// <summary>How many people signed out here.</summary>
     public int SignOuts { get; private set; }
 
-    /// <summary>Waits for the next renewal that was not waited for yet.</summary>
+    /// <summary>Waits for a token refresh. Each refresh satisfies one call, even if the refresh happened earlier.</summary>
     public async Task Renewed(TimeSpan atMost)
     {
         if (!await _renewed.WaitAsync(atMost)) throw new TimeoutException($"nobody asked for another access token within {atMost}");
     }
 
-    /// <summary>Ends every session: refresh tokens are refused from here on.</summary>
+    /// <summary>Ends all sign-in sessions, so that existing refresh tokens are rejected.</summary>
     public void EndSessions() => _refreshTokens.Clear();
 
-    /// <summary>Starts it on a free port.</summary>
+    /// <summary>Starts the issuer on the given port, or on a free port by default.</summary>
     public static async Task<IssuerStandIn> Start(int port = 0)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -107,7 +104,7 @@ public sealed class IssuerStandIn : IAsyncDisposable
         return issuer;
     }
 
-    /// <summary>An access token of the person, as the token endpoint gives it.</summary>
+    /// <summary>Creates an access token for the user, like the one that the token endpoint returns.</summary>
     public string AccessToken() => Sign(Audience, AccessTokenLasts, null);
 
     /// <inheritdoc/>
@@ -199,7 +196,7 @@ public sealed class IssuerStandIn : IAsyncDisposable
         return Results.Redirect(back);
     }
 
-    // RFC 6749, section 2.3.1: one way at a time.
+    // RFC 6749, section 2.3.1: a client must use only one authentication method per request.
     private bool IsClient(HttpRequest request, IFormCollection form)
     {
         var basic = request.Headers.Authorization.ToString();

@@ -5,10 +5,10 @@ using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Testing.Keys;
 
-/// <summary>A worker CA in files, as an operator has one, or as earlier releases kept theirs in a data directory.</summary>
+/// <summary>Creates a file-based worker CA, as an operator supplies one or as earlier releases stored one in the data directory.</summary>
 public static class TestAuthority
 {
-    /// <summary>Reads the folder's CA; makes it when it is absent.</summary>
+    /// <summary>Loads the CA from the data directory, or creates it if there is none.</summary>
     public static WorkerCertificateAuthority LoadOrCreate(DataDirectory data, TimeProvider time)
     {
         if (WorkerCertificateAuthority.LoadLegacyCa(data) is { } known) return known;

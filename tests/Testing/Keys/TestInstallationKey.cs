@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Testing.Keys;
 
-/// <summary>Key files of installations, as <c>openssl rand -base64 32</c> makes them.</summary>
+/// <summary>Creates installation key files in the format of <c>openssl rand -base64 32</c>.</summary>
 public static class TestInstallationKey
 {
     private static readonly Lazy<string> Made = new(MakeForThisProcess);
 
-    /// <summary>One for all hosts of this test process, so that one host may go on with another's database.</summary>
+    /// <summary>The path of a key file that all servers in this test process share, so that one server can reuse another's database.</summary>
     public static string Shared => Made.Value;
 
     private static string MakeForThisProcess()
@@ -17,8 +17,7 @@ public static class TestInstallationKey
         return Make(Path.Combine(folder, "installation.key"));
     }
 
-    /// <summary>Makes a file.</summary>
-    /// <returns>Its path.</returns>
+    /// <summary>Creates a file with a random key and returns its path.</summary>
     public static string Make(string path)
     {
         File.WriteAllText(path, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n");

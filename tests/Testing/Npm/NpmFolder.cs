@@ -2,14 +2,15 @@ using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.Testing.Npm;
 
-/// <summary>Packages of the npm registry that tests use, installed once for a working copy as a lock file names them.</summary>
+/// <summary>Installs the npm packages that tests use, once per working copy, at the versions in a lock file.</summary>
 public static class NpmFolder
 {
-    /// <summary>Installs them in a folder below artifacts.</summary>
-    /// <param name="source">The folder with package.json and package-lock.json, from the working copy's root; its other files are copied
-    /// along.</param>
-    /// <param name="name">The name of the installed folder.</param>
-    /// <returns>The installed folder.</returns>
+    /// <summary>Installs the packages in a folder under <c>artifacts</c>.</summary>
+    /// <param name="source">
+    /// The folder with package.json and package-lock.json, relative to the repository root. Its other files are copied too.
+    /// </param>
+    /// <param name="name">The name of the target folder.</param>
+    /// <returns>The path of the target folder.</returns>
     public static async Task<string> InstallAsync(string source, string name)
     {
         var installed = Path.Combine(WorkingCopy.Root, "artifacts", name);

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.Testing.Postgres;
 
-/// <summary>A lock between processes that is waited for; the kernel gives it back when its holder ends.</summary>
+/// <summary>A blocking cross-process lock. The kernel releases the lock when its holder exits.</summary>
 internal sealed partial class FileLock : IDisposable
 {
     private const int ReadWriteCreateCloseOnExec = 0x2 | 0x40 | 0x80000;
@@ -16,7 +16,7 @@ internal sealed partial class FileLock : IDisposable
 
     internal static Task<FileLock> TakeAsync(string path) => Task.Run(() =>
     {
-        // Opened without .NET's own sharing rules: with any FileShare its open tries a flock and fails instead of waiting.
+        // Open through libc: with any FileShare value, .NET attempts its own flock and fails instead of waiting.
         var file = new SafeFileHandle(Open(path, ReadWriteCreateCloseOnExec, OwnerOnly), ownsHandle: true);
         if (file.IsInvalid) throw new IOException($"{path} cannot be opened: {Marshal.GetLastPInvokeErrorMessage()}");
         while (Flock((int)file.DangerousGetHandle(), Exclusive) != 0)

@@ -3,15 +3,18 @@ using Xunit.v3;
 namespace Cavra.Actors.Testing.Postgres;
 
 /// <summary>
-/// The server programs of a PostgreSQL that is newer than the distribution's: what a role may do changed since. conda-forge builds them for every
-/// Linux.
+/// Installs a PostgreSQL version that is newer than the distribution's, because role privileges differ between the versions. The binaries
+/// come from conda-forge, which builds them for every Linux distribution.
 /// </summary>
 internal static class NewerPrograms
 {
     private const string Wanted = "postgresql=18";
 
-    /// <summary>Installs the programs below <paramref name="place"/>, which the server's user can enter as it may not enter the working copy.</summary>
-    /// <returns>The folder of the programs.</returns>
+    /// <summary>
+    /// Installs the binaries under <paramref name="place"/>. The PostgreSQL user must have access to that folder; it may have no access to
+    /// the working copy.
+    /// </summary>
+    /// <returns>The folder that contains the binaries.</returns>
     internal static async Task<string> InstallAsync(string place)
     {
         var folder = Path.Combine(place, "programs");
@@ -26,7 +29,7 @@ internal static class NewerPrograms
         var found = new[] { "micromamba", "mamba", "conda" }.FirstOrDefault(name => folders.Any(f => File.Exists(Path.Combine(f, name))));
         if (found is not null) return found;
         const string Missing = "needs micromamba, mamba or conda on PATH, for a PostgreSQL that is newer than the distribution's";
-        // Whoever changes the code need not have one; CI must.
+        // Skip the test on a developer's machine, but fail it in CI.
         throw new InvalidOperationException((Environment.GetEnvironmentVariable("CI") is null ? DynamicSkipToken.Value : "") + Missing);
     }
 }

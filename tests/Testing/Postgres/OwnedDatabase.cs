@@ -3,8 +3,8 @@ using Npgsql;
 namespace Cavra.Actors.Testing.Postgres;
 
 /// <summary>
-/// An empty database as an administrator makes it for an installation: its owner is a login that may create roles and is no superuser. On a newer
-/// PostgreSQL than the installed one, where such a login may do less.
+/// An empty database as an administrator would create it for an installation. Its owner is a login role that has <c>CREATEROLE</c> but is
+/// not a superuser. Runs on a newer PostgreSQL than the installed one, where such a role has fewer privileges.
 /// </summary>
 public sealed class OwnedDatabase : IAsyncDisposable
 {
@@ -13,14 +13,14 @@ public sealed class OwnedDatabase : IAsyncDisposable
 
     private OwnedDatabase(SharedPostgres server, string name) => (_server, _name) = (server, name);
 
-    /// <summary>What <c>CAVRA_DATABASE</c> would be; it holds a password.</summary>
+    /// <summary>The owner's connection string, for use as <c>CAVRA_DATABASE</c>. Contains a password.</summary>
     public string ConnectionString =>
         new NpgsqlConnectionStringBuilder(AdministratorConnectionString) { Username = _name, Password = _name }.ConnectionString;
 
-    /// <summary>The same database for the server's superuser.</summary>
+    /// <summary>The superuser's connection string for the same database.</summary>
     public string AdministratorConnectionString => _server.ConnectionString("cavra_owner", _name);
 
-    /// <summary>Makes login and database.</summary>
+    /// <summary>Creates the login role and its database.</summary>
     public static async Task<OwnedDatabase> CreateAsync()
     {
         var server = await SharedPostgres.GetNewerAsync();
@@ -30,7 +30,7 @@ public sealed class OwnedDatabase : IAsyncDisposable
         return new(server, name);
     }
 
-    /// <summary>Drops the database, the login and the roles that it made.</summary>
+    /// <summary>Drops the database, the login role and every role that the login role created.</summary>
     public async ValueTask DisposeAsync()
     {
         await _server.DropDatabaseAsync(_name);

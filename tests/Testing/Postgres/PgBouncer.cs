@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Testing.Postgres;
 
-/// <summary>A real PgBouncer before the tests' server, on a unix socket of its own.</summary>
+/// <summary>A real PgBouncer in front of the test PostgreSQL server, listening on its own Unix socket.</summary>
 public sealed class PgBouncer : IDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
@@ -14,11 +14,11 @@ public sealed class PgBouncer : IDisposable
 
     private PgBouncer(string folder, Process process) => (_folder, _process) = (folder, process);
 
-    /// <summary>The path of its socket.</summary>
     public string SocketPath => Path.Combine(_folder, ".s.PGSQL.6432");
 
-    /// <param name="server">Connection string of the database that it leads to.</param>
-    /// <param name="mode">When it takes a server connection back: session, transaction or statement.</param>
+    /// <summary>Starts PgBouncer and waits until it accepts connections.</summary>
+    /// <param name="server">The connection string of the upstream database.</param>
+    /// <param name="mode">The pool mode: <c>session</c>, <c>transaction</c> or <c>statement</c>.</param>
     public static async Task<PgBouncer> StartAsync(string server, string mode)
     {
         var target = new NpgsqlConnectionStringBuilder(server);
@@ -37,7 +37,7 @@ public sealed class PgBouncer : IDisposable
             pool_mode = {mode}
             default_pool_size = 40
             """);
-        // It refuses root, as PostgreSQL does.
+        // Like PostgreSQL, PgBouncer refuses to run as root.
         var argv = PostgresOsUser.ResolveUser().BuildCommandLine("/usr/sbin/pgbouncer", "-q", settings);
         var start = new ProcessStartInfo(argv[0], argv.Skip(1))
         {
@@ -51,7 +51,7 @@ public sealed class PgBouncer : IDisposable
         return bouncer;
     }
 
-    // The socket's file is there a moment before anybody listens.
+    // Try to connect, because the socket file exists shortly before PgBouncer listens on it.
     private static async Task<bool> AnswersAsync(string path, CancellationToken cancellationToken)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -66,7 +66,7 @@ public sealed class PgBouncer : IDisposable
         }
     }
 
-    /// <summary>The same connection string, through this pooler.</summary>
+    /// <summary>Rewrites a connection string to connect through this pooler.</summary>
     public string Through(string server) => new NpgsqlConnectionStringBuilder(server) { Host = _folder, Port = 6432 }.ConnectionString;
 
     public void Dispose()

@@ -9,8 +9,8 @@ using Npgsql;
 namespace Cavra.Actors.Testing.Postgres;
 
 /// <summary>
-/// One PostgreSQL for all test processes of a working copy: the first starts it, a watchdog ends it a minute after the last has gone. Not
-/// safe against a power cut, so it is fast; a killed process loses nothing all the same.
+/// A PostgreSQL server that all test processes of a working copy share. The first process starts it, and a watchdog stops it one minute
+/// after the last process exits. Durability is off for speed: a power failure can lose data, but a killed process cannot.
 /// </summary>
 internal sealed class SharedPostgres
 {
@@ -31,7 +31,10 @@ internal sealed class SharedPostgres
         lock (Gate) return instance ??= Task.Run(StartAsync);
     }
 
-    /// <summary>A newer PostgreSQL than the installed one, for this process alone: tests make and drop its roles.</summary>
+    /// <summary>
+    /// Returns a server with a newer PostgreSQL version than the installed one. The server is private to this process, because tests create
+    /// and drop its roles.
+    /// </summary>
     internal static Task<SharedPostgres> GetNewerAsync()
     {
         lock (Gate) return newer ??= Task.Run(StartNewerAsync);
@@ -92,12 +95,12 @@ internal sealed class SharedPostgres
         await using var exists = new NpgsqlCommand("SELECT 1 FROM pg_database WHERE datname = $1", connection);
         exists.Parameters.Add(new() { Value = _template });
         if (await exists.ExecuteScalarAsync() is not null) return;
-        // Made under another name and renamed, so that a half-made template is never used.
+        // Build the template under a temporary name and then rename it, so that an incomplete template is never used.
         await ExecuteAsync("DROP DATABASE IF EXISTS template_draft WITH (FORCE)");
         await ExecuteAsync("CREATE DATABASE template_draft TEMPLATE template0");
         var draft = ConnectionString("cavra_owner", "template_draft") + ";Pooling=false";
         await SchemaMigrator.ApplyMigrationsAsync(draft, NullLogger.Instance, CancellationToken.None);
-        // As the first host of an empty database does.
+        // Set the newest format level, as the first server does on an empty database.
         await using (var source = NpgsqlDataSource.Create(draft))
         await using (var raise = source.CreateCommand($"UPDATE installation SET format_level = {FormatLevel.Newest}"))
             await raise.ExecuteNonQueryAsync();
@@ -111,7 +114,7 @@ internal sealed class SharedPostgres
         return connection;
     }
 
-    // A shell outlives the test host, however that ends.
+    // The watchdog is a detached shell, so that it outlives the test process even after a crash.
     private static void StartWatchdog(string directory, string home)
     {
         const string script = """

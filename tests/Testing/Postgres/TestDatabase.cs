@@ -2,7 +2,9 @@ using Npgsql;
 
 namespace Cavra.Actors.Testing.Postgres;
 
-/// <summary>A fresh database on the shared server, with all migrations applied (from a template, so it is quick); dropped on dispose.</summary>
+/// <summary>
+/// A new database on the shared server, with all migrations applied. It is copied from a template for speed, and dropped on dispose.
+/// </summary>
 public sealed class TestDatabase : IAsyncDisposable
 {
     private readonly SharedPostgres _server;
@@ -13,16 +15,15 @@ public sealed class TestDatabase : IAsyncDisposable
         Name = name;
     }
 
-    /// <summary>The database's name.</summary>
     public string Name { get; }
 
-    /// <summary>Connection string of the schema's owner, a superuser; what <c>CAVRA_DATABASE</c> would be.</summary>
+    /// <summary>The connection string of the schema owner, which is a superuser. Use it as <c>CAVRA_DATABASE</c>.</summary>
     public string OwnerConnectionString => _server.ConnectionString("cavra_owner", Name);
 
-    /// <summary>Connection string for one of the roles <c>cavra_owner</c>, <c>cavra_writer</c>, <c>cavra_app</c>.</summary>
+    /// <summary>Returns the connection string for the role <c>cavra_owner</c>, <c>cavra_writer</c> or <c>cavra_app</c>.</summary>
     public string ConnectionStringFor(string role) => _server.ConnectionString(role, Name);
 
-    /// <summary>Makes a database, with the schema unless <paramref name="migrated"/> is false.</summary>
+    /// <summary>Creates a database. The database has the schema unless <paramref name="migrated"/> is false.</summary>
     public static async Task<TestDatabase> CreateAsync(bool migrated = true)
     {
         var server = await SharedPostgres.GetAsync();
@@ -31,7 +32,7 @@ public sealed class TestDatabase : IAsyncDisposable
         return new(server, name);
     }
 
-    /// <summary>Runs a statement as the owner.</summary>
+    /// <summary>Executes a SQL statement as the schema owner.</summary>
     public async Task ExecuteAsync(string statement)
     {
         await using var connection = new NpgsqlConnection(OwnerConnectionString + ";Pooling=false");
@@ -42,7 +43,7 @@ public sealed class TestDatabase : IAsyncDisposable
         await command.ExecuteNonQueryAsync();
     }
 
-    /// <summary>The first column of a query's rows, as the owner sees them.</summary>
+    /// <summary>Runs a query as the schema owner and returns the first column of each row.</summary>
     public async Task<IReadOnlyList<string>> ReadAsync(string query)
     {
         await using var connection = new NpgsqlConnection(OwnerConnectionString + ";Pooling=false");

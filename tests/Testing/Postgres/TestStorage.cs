@@ -3,17 +3,16 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.Testing.Postgres;
 
-/// <summary>The product's storage on a fresh database of its own, for tests that read no sessions' views from it.</summary>
+/// <summary>The production stores on a new test database, for tests that do not read session views.</summary>
 public sealed class TestStorage : IAsyncDisposable
 {
     private readonly TestDatabase _database;
 
     private TestStorage(TestDatabase database, PostgresStorage stores) => (_database, Stores) = (database, stores);
 
-    /// <summary>The stores.</summary>
     public PostgresStorage Stores { get; }
 
-    /// <summary>Makes the database and opens it.</summary>
+    /// <summary>Creates the database and opens the stores.</summary>
     public static async Task<TestStorage> OpenAsync()
     {
         var database = await TestDatabase.CreateAsync();

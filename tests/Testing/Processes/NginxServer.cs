@@ -9,11 +9,12 @@ using Cavra.Actors.Testing.Documents;
 namespace Cavra.Actors.Testing;
 
 /// <summary>
-/// A real nginx with the sample of deploy/proxy, on a free port of loopback. Only places are changed: certificate, ports, the API's address.
+/// Runs a real nginx on a free loopback port with the sample configuration from deploy/proxy. Only the certificate, ports, paths and API
+/// address are replaced.
 /// </summary>
 public sealed class NginxServer : IAsyncDisposable
 {
-    /// <summary>Its public name.</summary>
+    /// <summary>The public host name of the proxy.</summary>
     public const string Name = "cavra.example";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-nginx-").FullName;
@@ -50,14 +51,14 @@ public sealed class NginxServer : IAsyncDisposable
         { RedirectStandardError = true, UseShellExecute = false })!;
     }
 
-    /// <summary>Where it listens on loopback.</summary>
+    /// <summary>The loopback port that nginx listens on.</summary>
     public int Port { get; }
 
-    /// <summary>Starts it.</summary>
-    /// <param name="api">The API's own address.</param>
-    /// <param name="port">Where to listen; a free port when not given.</param>
-    /// <param name="path">Below which path the API lies.</param>
-    /// <param name="takesPathOff">Whether the API is asked without that path.</param>
+    /// <summary>Starts nginx and waits until it listens.</summary>
+    /// <param name="api">The address of the upstream API.</param>
+    /// <param name="port">The port to listen on. Defaults to a free port.</param>
+    /// <param name="path">The path prefix under which the proxy serves the API.</param>
+    /// <param name="takesPathOff">Whether the proxy removes the prefix before it forwards a request.</param>
     public static async Task<NginxServer> Start(Uri api, int? port = null, string path = "/", bool takesPathOff = false)
     {
         var server = new NginxServer(api, port ?? FreePort(), path, takesPathOff);
@@ -71,7 +72,7 @@ public sealed class NginxServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>A client that knows the proxy by its public name and comes from an address of its own.</summary>
+    /// <summary>Creates a client that addresses the proxy by its public host name and connects from the given source IP address.</summary>
     public HttpClient Client(string from = "127.0.0.1") => new(new SocketsHttpHandler
     {
         ConnectCallback = async (_, cancellationToken) =>
@@ -116,7 +117,7 @@ public sealed class NginxServer : IAsyncDisposable
         }
     }
 
-    /// <summary>A port that nothing listens on now.</summary>
+    /// <summary>Returns a loopback port that is currently unused.</summary>
     public static int FreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

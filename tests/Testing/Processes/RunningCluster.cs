@@ -5,8 +5,8 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Testing;
 
 /// <summary>
-/// <c>cavra cluster up</c> as a process: two silos, two API hosts, two workers and PostgreSQL, any of which a test may kill. Between hosts
-/// goes mutual TLS, with the certificates that <c>deploy/compose/prepare</c> makes.
+/// Runs <c>cavra cluster up</c> as a process: two silos, two API servers, two workers and PostgreSQL. A test may kill any of them. The
+/// servers use mutual TLS with certificates from <c>deploy/compose/prepare</c>.
 /// </summary>
 public sealed class RunningCluster : IAsyncDisposable
 {
@@ -17,7 +17,7 @@ public sealed class RunningCluster : IAsyncDisposable
 
     private RunningCluster(IReadOnlyDictionary<string, string> environment, string programs, string[] arguments)
     {
-        // PostgreSQL's user must be able to pass through.
+        // The PostgreSQL user must be able to traverse this folder.
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         var cli = Path.Combine(programs, "Cli", Configuration, "Cavra.Actors.Cli.dll");
         var start = new ProcessStartInfo("dotnet", [cli, "cluster", "up", .. arguments])
@@ -42,47 +42,48 @@ public sealed class RunningCluster : IAsyncDisposable
         _up.BeginOutputReadLine();
     }
 
-    /// <summary>The data directory that all share; removed at the end.</summary>
+    /// <summary>The data directory that all processes share. It is deleted on dispose.</summary>
     public DataDirectory Data => DataDirectory.FromConfiguredPath(null, _folder);
 
-    /// <summary>The certificate that the hosts show each other.</summary>
+    /// <summary>The path of the certificate that the servers use for mutual TLS.</summary>
     public string Certificate => Path.Combine(Certificates, "cluster.crt");
 
-    /// <summary>Its key.</summary>
+    /// <summary>The path of the private key for <see cref="Certificate"/>.</summary>
     public string Key => Path.Combine(Certificates, "cluster.key");
 
     private string Certificates => Path.Combine(_folder, "certificates");
 
-    /// <summary>The API hosts' addresses.</summary>
     public IReadOnlyList<Uri> Hosts { get; private set; } = [];
 
     /// <summary>Development tokens by name.</summary>
     public IReadOnlyDictionary<string, string> Tokens { get; private set; } = new Dictionary<string, string>();
 
-    /// <summary>The database's connection string.</summary>
     public string Database { get; private set; } = "";
 
-    /// <summary>Process of a host by its name among the cluster's: api, api-2, silo-1, silo-2, database, engine-1; or redis.</summary>
+    /// <summary>
+    /// Returns the process ID of a cluster member: <c>api</c>, <c>api-2</c>, <c>silo-1</c>, <c>silo-2</c>, <c>database</c>, <c>engine-1</c>
+    /// or <c>redis</c>.
+    /// </summary>
     public int Pid(string name)
     {
         var pids = PidsFile.Read(Data.PidsFilePath)!;
         if (name == "redis") return pids.Redis;
-        // The other API hosts first, then the silos, the database and the engines.
+        // The PID file lists the additional API servers first, then the silos, the database and the engines.
         string[] hosts = Hosts.Count > 1 ? ["api-2", "silo-1", "silo-2", "database", "engine-1"] : ["silo-1", "silo-2", "database", "engine-1"];
         return name == "api" ? pids.Api : pids.Hosts[Array.IndexOf(hosts, name)];
     }
 
-    /// <summary>Where this build's programs are, a folder for each project.</summary>
+    /// <summary>The output folder of this build, which has one subfolder per project.</summary>
     public static string Programs { get; } = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "..", ".."));
 
-    /// <summary>The folder within a project's: debug or release.</summary>
+    /// <summary>The name of the configuration subfolder in a project's output: <c>debug</c> or <c>release</c>.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
 
-    /// <summary>Starts it, with arguments of <c>cluster up</c>; ready when it returns.</summary>
+    /// <summary>Starts the cluster with additional <c>cluster up</c> arguments and waits until it is ready.</summary>
     public static Task<RunningCluster> Start(IReadOnlyDictionary<string, string>? environment = null, params string[] arguments) =>
         Start(Programs, environment, arguments);
 
-    /// <summary>The same with the programs of another build.</summary>
+    /// <summary>Starts the cluster from the binaries of a specific build and waits until it is ready.</summary>
     public static async Task<RunningCluster> Start(
         string programs,
         IReadOnlyDictionary<string, string>? environment = null,
@@ -107,7 +108,7 @@ public sealed class RunningCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A client of the cluster: each request goes to the next host, as behind a balancer that knows nothing.</summary>
+    /// <summary>Creates a client that sends requests to the API servers in round-robin order, like a load balancer without affinity.</summary>
     public HttpClient Client(string token)
     {
         var http = new HttpClient(new NextHost(Hosts)) { BaseAddress = Hosts[0] };
@@ -115,7 +116,7 @@ public sealed class RunningCluster : IAsyncDisposable
         return http;
     }
 
-    /// <summary>Tells a host to stop and waits until another runs in its place and is ready.</summary>
+    /// <summary>Stops a server with SIGTERM and waits until its replacement is ready.</summary>
     public async Task Replace(string name)
     {
         var former = Pid(name);
@@ -123,7 +124,7 @@ public sealed class RunningCluster : IAsyncDisposable
         await RunsAgain(name, former);
     }
 
-    /// <summary>Waits until another process runs in a host's place and is ready.</summary>
+    /// <summary>Waits until a new process has replaced the server and is ready.</summary>
     public async Task RunsAgain(string name, int former)
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
@@ -142,7 +143,7 @@ public sealed class RunningCluster : IAsyncDisposable
         });
     }
 
-    /// <summary>What a host has logged.</summary>
+    /// <summary>Returns the entire log of a server or worker.</summary>
     public string Log(string host)
     {
         using var log = new StreamReader(
@@ -150,11 +151,11 @@ public sealed class RunningCluster : IAsyncDisposable
         return log.ReadToEnd();
     }
 
-    /// <summary>Completes when a host has logged a text after what it had logged before.</summary>
+    /// <summary>Waits until the text appears in the part of the log that follows <paramref name="before"/>.</summary>
     public Task Logs(string host, string text, string before) =>
         Until($"{host} to log '{text}'", () => Task.FromResult(Log(host)[before.Length..].Contains(text, StringComparison.Ordinal)));
 
-    /// <summary>Completes when the supervisor has said it.</summary>
+    /// <summary>Waits until the supervisor has printed the text.</summary>
     private Task Said(string text) => Until($"the output '{text}'", () => Task.FromResult(Output().Contains(text, StringComparison.Ordinal)));
 
     private async Task Until(string awaited, Func<Task<bool>> condition)

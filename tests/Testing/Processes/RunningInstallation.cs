@@ -6,13 +6,14 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Testing;
 
 /// <summary>
-/// The real API host and real workers as processes of their own, on free ports and a data directory of their own: what <c>./cavra up</c> starts,
-/// without its supervisor, so that a test may kill any of them and start it again.
+/// Runs a real API server and real workers as separate processes, on free ports and with their own data directory. Matches
+/// <c>./cavra up</c> without the supervisor, so that a test can kill and restart any process.
 /// </summary>
 public sealed class RunningInstallation : IAsyncDisposable
 {
     /// <summary>
-    /// <c>CAVRA_RUNBOOKS</c> of hosts whose tests bring their own runbooks: reading all samples for each tenant takes a fifth of a start.
+    /// A <c>CAVRA_RUNBOOKS</c> value for tests that supply their own runbooks. Loading all samples for each tenant takes a fifth of the
+    /// startup time.
     /// </summary>
     public const string NoSamples = "/no/samples";
 
@@ -29,19 +30,19 @@ public sealed class RunningInstallation : IAsyncDisposable
         _programs = programs;
     }
 
-    /// <summary>The data directory; removed at the end.</summary>
+    /// <summary>The data directory. It is deleted on dispose.</summary>
     public DataDirectory Data { get; }
 
-    /// <summary>The API host's process; replaced by <see cref="StartApi"/>.</summary>
+    /// <summary>The process of the API server. <see cref="StartApi"/> replaces it.</summary>
     public Process Api { get; private set; } = null!;
 
-    /// <summary>The workers' processes by id.</summary>
+    /// <summary>The worker processes, keyed by worker ID.</summary>
     public Dictionary<string, Process> Workers { get; } = [];
 
-    /// <summary>Addresses at which workers find the agent port, where they are not the port's own.</summary>
+    /// <summary>Overrides the URL that a worker connects to, keyed by worker ID. Other workers connect directly to the worker port.</summary>
     public Dictionary<string, string> Routes { get; } = [];
 
-    /// <summary>The postmaster that runs now; 0 when none does.</summary>
+    /// <summary>The process ID of the running PostgreSQL postmaster, or 0 if none is running.</summary>
     public int Postmaster
     {
         get
@@ -62,17 +63,20 @@ public sealed class RunningInstallation : IAsyncDisposable
         }
     }
 
-    /// <summary>The addresses and tokens.</summary>
+    /// <summary>The URLs and tokens from dev.json.</summary>
     public DevFile Dev { get; private set; } = null!;
 
-    /// <summary>Starts an API host and so many workers; ready when it returns.</summary>
+    /// <summary>Starts an API server and the given number of workers. Returns when the server is ready.</summary>
     public static Task<RunningInstallation> Start(
         int workers = 1,
         IReadOnlyDictionary<string, string>? environment = null,
         params string[] workerArguments
     ) => Start(Directory.CreateTempSubdirectory("cavra-").FullName, workers, workers, environment, workerArguments);
 
-    /// <summary>The same in a folder that is there; of the workers that may be started only the first few are.</summary>
+    /// <summary>
+    /// Starts an installation in an existing folder. Configures <paramref name="workers"/> workers, but starts only the first
+    /// <paramref name="started"/> of them.
+    /// </summary>
     public static Task<RunningInstallation> Start(
         string folder,
         int workers,
@@ -81,7 +85,9 @@ public sealed class RunningInstallation : IAsyncDisposable
         params string[] workerArguments
     ) => Start(RunningCluster.Programs, folder, workers, started, environment, workerArguments);
 
-    /// <summary>The same with the programs of another build: a folder with one for each project.</summary>
+    /// <summary>
+    /// Starts an installation from the binaries of a specific build. <paramref name="programs"/> has one subfolder per project.
+    /// </summary>
     public static async Task<RunningInstallation> Start(
         string programs,
         string folder,
@@ -114,7 +120,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         return installation;
     }
 
-    /// <summary>Starts the API host (again) on the same ports and waits until it is ready.</summary>
+    /// <summary>Starts the API server and waits until it is ready. A restart reuses the same ports.</summary>
     public async Task StartApi()
     {
         File.Delete(Data.DevFilePath);
@@ -131,7 +137,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         }, "the API host to be ready");
     }
 
-    /// <summary>Starts a worker (again).</summary>
+    /// <summary>Starts or restarts a worker.</summary>
     public Process StartWorker(string id, params string[] arguments)
     {
         var keys = Data.GetWorkerDirectory(id);
@@ -165,7 +171,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         );
     }
 
-    /// <summary>Starts a worker as a user of this number, who owns nothing but a folder with the worker's keys and data. Only root can.</summary>
+    /// <summary>Starts a worker under the given user ID. That user owns only a folder with the worker's keys and data. Requires root.</summary>
     public Process StartWorkerAs(int user, string id, params string[] arguments)
     {
         var folder = Directory.CreateDirectory(Path.Combine(Data.Root, $"{id}-{user}")).FullName;
@@ -178,7 +184,7 @@ public sealed class RunningInstallation : IAsyncDisposable
             "setpriv", $"--reuid={user}", $"--regid={user}", "--clear-groups");
     }
 
-    /// <summary>A client with one of dev.json's tokens.</summary>
+    /// <summary>Creates an API client that uses the named token from dev.json.</summary>
     public HttpClient Client(string token = "operator")
     {
 #pragma warning disable CA2000 // The client owns its handler.
@@ -192,10 +198,9 @@ public sealed class RunningInstallation : IAsyncDisposable
         return http;
     }
 
-    /// <summary>Sends a signal, e.g. <c>KILL</c>, <c>STOP</c>.</summary>
+    /// <summary>Sends a signal such as <c>KILL</c> or <c>STOP</c> to a process.</summary>
     public static void Signal(Process process, string signal) => Signal(process.Id, signal);
 
-    /// <summary>Sends a signal to a process by its id.</summary>
     public static void Signal(int process, string signal)
     {
         using var kill = Process.Start(
@@ -204,7 +209,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         kill.WaitForExit();
     }
 
-    /// <summary>The last lines that a process wrote.</summary>
+    /// <summary>Returns the last 30 lines of a process's output.</summary>
     public string LogTail(string name)
     {
         var path = Path.Combine(Data.Root, name + ".out");
@@ -233,7 +238,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         Directory.Delete(Data.Root, recursive: true);
     }
 
-    // The host stops its PostgreSQL; one whose host was killed is still there.
+    // The API server normally stops its PostgreSQL, but a killed server leaves PostgreSQL running.
     private async Task KillPostgres()
     {
         var found = Directory.EnumerateFiles(Data.Root, "postmaster.pid", SearchOption.AllDirectories).FirstOrDefault();
@@ -246,7 +251,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         }
         catch (ArgumentException)
         {
-            // Ended meanwhile.
+            // The process has already exited.
         }
     }
 
@@ -259,7 +264,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
-            // Not listening yet, or no answer in time: asked again until the start's own bound.
+            // The server is not listening yet or the request timed out. The caller retries until the start timeout.
             return false;
         }
     }
@@ -268,7 +273,7 @@ public sealed class RunningInstallation : IAsyncDisposable
     {
         var assembly = Path.Combine(_programs, project, RunningCluster.Configuration, $"Cavra.Actors.{project}.dll");
         if (!File.Exists(assembly)) throw new FileNotFoundException("not built: run ./cavra up or dotnet build first", assembly);
-        // A file, not a pipe: a killed parent must not block its children, and the output is there to read afterwards.
+        // Redirect output to a file instead of a pipe. A killed parent then cannot block its children, and the output stays available.
         const string toFile = "out=\"$1\"; shift; exec \"$@\" >>\"$out\" 2>&1 </dev/null";
         string[] command = [.. through, "dotnet", assembly, .. arguments];
         var start = new ProcessStartInfo("/bin/sh", ["-c", toFile, "sh", Path.Combine(Data.Root, name + ".out"), .. command]);

@@ -2,13 +2,12 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Testing;
 
-/// <summary>Programs that set up what tests need.</summary>
+/// <summary>Runs external programs that install or prepare test dependencies.</summary>
 public static class SetUpProgram
 {
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Runs a program to its end.</summary>
-    /// <returns>What it printed.</returns>
+    /// <summary>Runs a program to completion and returns its standard output. Throws on a nonzero exit code.</summary>
     public static async Task<string> RunAsync(string folder, string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments)

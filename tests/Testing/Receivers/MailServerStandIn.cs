@@ -7,7 +7,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>Stands in for mail servers that greylist, want TLS from the first byte or take tokens: it speaks SMTP (RFC 5321) on loopback.</summary>
+/// <summary>
+/// An SMTP (RFC 5321) server on loopback. Simulates mail servers that greylist, require implicit TLS or authenticate with tokens.
+/// </summary>
 public sealed class MailServerStandIn : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -21,22 +23,22 @@ public sealed class MailServerStandIn : IAsyncDisposable
         _accepting = Accept();
     }
 
-    /// <summary>Where it listens on 127.0.0.1.</summary>
+    /// <summary>The port that the server listens on at 127.0.0.1.</summary>
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>How a recipient is answered; null to accept him.</summary>
+    /// <summary>Returns the SMTP rejection for a recipient address, or null to accept the recipient.</summary>
     public Func<string, string?> Judge { get; init; } = _ => null;
 
-    /// <summary>Whether it waits for TLS before it says anything.</summary>
+    /// <summary>Whether the server requires a TLS handshake before it sends its greeting.</summary>
     public bool HasTlsFirst { get; init; }
 
-    /// <summary>Whether it never says anything.</summary>
+    /// <summary>Whether the server accepts connections but never responds.</summary>
     public bool IsSilent { get; init; }
 
-    /// <summary>What <c>AUTH</c> has to bring; null when nobody logs in.</summary>
+    /// <summary>The decoded credentials that <c>AUTH</c> must send, or null if the server offers no authentication.</summary>
     public string? Login { get; init; }
 
-    /// <summary>The recipients of each message that arrived.</summary>
+    /// <summary>The recipients of each received message, separated by spaces.</summary>
     public ConcurrentQueue<string> Messages { get; } = [];
 
     public async ValueTask DisposeAsync()
@@ -65,7 +67,7 @@ public sealed class MailServerStandIn : IAsyncDisposable
     {
         using var _ = client;
         Stream stream = client.GetStream();
-        // What comes is read, so that the end of the connection is seen.
+        // Discard the input, in order to detect when the client disconnects.
         if (IsSilent) await stream.CopyToAsync(Stream.Null, _stop.Token);
         if (HasTlsFirst) stream = await Secure(stream);
         using var reader = new StreamReader(stream, Encoding.ASCII);

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>A span as it arrived.</summary>
+/// <summary>A span that the OTLP receiver has decoded.</summary>
 public sealed record ReceivedSpan
 {
     public required string Service { get; init; }
@@ -23,21 +23,21 @@ public sealed record ReceivedSpan
     public required bool IsError { get; init; }
     public required IReadOnlyDictionary<string, string> Attributes { get; init; }
 
-    /// <summary>Trace and span of each link.</summary>
+    /// <summary>The trace ID and span ID of each link.</summary>
     public required IReadOnlyList<(string TraceId, string SpanId)> Links { get; init; }
 }
 
-/// <summary>Stands in for an OpenTelemetry collector: takes traces over OTLP/HTTP (protobuf) and keeps them.</summary>
+/// <summary>Stands in for an OpenTelemetry collector. Receives traces over OTLP/HTTP (protobuf) and stores the spans.</summary>
 public sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
     private OtlpReceiver(WebApplication app) => _app = app;
 
-    /// <summary>All spans so far.</summary>
+    /// <summary>All spans received so far.</summary>
     public ConcurrentQueue<ReceivedSpan> Spans { get; } = new();
 
-    /// <summary>The variables that make a process send here, soon.</summary>
+    /// <summary>The environment variables that make a process export its spans to this receiver with a short batch delay.</summary>
     public Dictionary<string, string> Variables => new()
     {
         ["OTEL_EXPORTER_OTLP_ENDPOINT"] = _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First(),
@@ -45,7 +45,7 @@ public sealed class OtlpReceiver : IAsyncDisposable
         ["OTEL_BSP_SCHEDULE_DELAY"] = "100",
     };
 
-    /// <summary>Starts one on a free port.</summary>
+    /// <summary>Starts a receiver on a free port.</summary>
     public static async Task<OtlpReceiver> Start()
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -75,7 +75,7 @@ public sealed class OtlpReceiver : IAsyncDisposable
             foreach (var span in Messages(resource, 2).SelectMany(scope => Messages(scope, 2))) Spans.Enqueue(Span(service, span));
         }
 
-        // An empty ExportTraceServiceResponse.
+        // An empty body is a valid, empty `ExportTraceServiceResponse`.
         context.Response.ContentType = "application/x-protobuf";
     }
 

@@ -7,8 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Testing.Receivers;
 
 /// <summary>
-/// Stands in for <c>GET /oncalls</c> of PagerDuty's REST API: key, version, filters, pages of at most 100, users only when they are included
-/// (developer.pagerduty.com: list all of the on-calls). Also for <c>GET /schedules/{id}</c> and its <c>/users</c>.
+/// Stands in for <c>GET /oncalls</c> of PagerDuty's REST API. Checks the API key and version, applies filters, returns pages of at most 100
+/// entries, and expands users only on request (developer.pagerduty.com: "List all of the on-calls"). Also serves <c>GET /schedules/{id}</c>
+/// and its <c>/users</c>.
 /// </summary>
 public sealed class PagerDutyOnCalls : IAsyncDisposable
 {
@@ -17,19 +18,19 @@ public sealed class PagerDutyOnCalls : IAsyncDisposable
 
     private PagerDutyOnCalls(WebApplication app, string token) => (_app, _token) = (app, token);
 
-    /// <summary>Its address, such as http://127.0.0.1:1234.</summary>
+    /// <summary>The base URL, such as <c>http://127.0.0.1:1234</c>.</summary>
     public string Address => _app.Urls.First();
 
-    /// <summary>Entries of a schedule. PagerDuty has one for each escalation policy that uses it.</summary>
+    /// <summary>The on-call entries of all schedules. PagerDuty returns one entry for each escalation policy that uses a schedule.</summary>
     public List<(string Schedule, string Email, DateTimeOffset? Start, DateTimeOffset? End)> Entries { get; } = [];
 
     /// <summary>Schedules that no escalation policy uses. <c>/oncalls</c> omits them.</summary>
     public HashSet<string> Unused { get; } = [];
 
-    /// <summary>Answers instead of the list while it is set.</summary>
+    /// <summary>When set, every request fails with this HTTP status code.</summary>
     public int? Failure { get; set; }
 
-    /// <summary>Starts one that takes a key.</summary>
+    /// <summary>Starts a stand-in that accepts the given API key.</summary>
     public static async Task<PagerDutyOnCalls> Start(string token)
     {
         var builder = WebApplication.CreateSlimBuilder();

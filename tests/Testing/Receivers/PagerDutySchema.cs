@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>What PagerDuty's Events API v2 takes (developer.pagerduty.com: send an alert event).</summary>
+/// <summary>Validates requests against PagerDuty's Events API v2 (developer.pagerduty.com: "Send an alert event").</summary>
 public static class PagerDutySchema
 {
     private static readonly string[] Members = ["routing_key", "event_action", "dedup_key", "payload", "images", "links", "client", "client_url"];
     private static readonly string[] PayloadMembers = ["summary", "source", "severity", "timestamp", "component", "group", "class", "custom_details"];
 
-    /// <summary>Why PagerDuty would refuse it; null when it would not.</summary>
+    /// <summary>Returns the reason why PagerDuty would reject the request, or null if the request is valid.</summary>
     public static string? Problem(string body, IReadOnlyDictionary<string, string> headers)
     {
         if (!headers.TryGetValue("Content-Type", out var type) || !type.StartsWith("application/json", StringComparison.Ordinal))

@@ -2,13 +2,13 @@ using System.Buffers.Binary;
 
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>One field of a protobuf message: just enough of the wire format to read what an exporter sent.</summary>
-/// <param name="Number">The field's number.</param>
-/// <param name="Value">A varint or a fixed number; 0 for bytes.</param>
-/// <param name="Bytes">A string, bytes or a message.</param>
+/// <summary>One field of a protobuf message. Decodes only as much of the wire format as OTLP exporters use.</summary>
+/// <param name="Number">The field number.</param>
+/// <param name="Value">The value of a varint or fixed-width field; 0 for a length-delimited field.</param>
+/// <param name="Bytes">The content of a length-delimited field: a string, bytes or a nested message.</param>
 public readonly record struct ProtobufField(int Number, ulong Value, ReadOnlyMemory<byte> Bytes)
 {
-    /// <summary>The fields of a message, in order.</summary>
+    /// <summary>Parses the fields of a message, in wire order.</summary>
     public static IEnumerable<ProtobufField> All(ReadOnlyMemory<byte> message)
     {
         var at = 0;

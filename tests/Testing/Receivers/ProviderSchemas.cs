@@ -1,6 +1,9 @@
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>What the other providers take, as their public API documents say, for the fields that Cavra sends.</summary>
+/// <summary>
+/// Validates requests to notification providers other than Slack and PagerDuty against their public API documentation. Covers only the
+/// fields that Cavra sends.
+/// </summary>
 public static class ProviderSchemas
 {
     private static readonly Dictionary<string, Func<JsonElement, IReadOnlyDictionary<string, string>, string?>> Schemas = new()
@@ -14,7 +17,10 @@ public static class ProviderSchemas
         ["servicenow"] = (root, _) => ServiceNow(root),
     };
 
-    /// <summary>Why the provider that a path begins with would refuse it; null when it would not, or is not known here.</summary>
+    /// <summary>
+    /// Returns the reason why the provider named by the first path segment would reject the request. Returns null if the request is valid
+    /// or the provider is unknown.
+    /// </summary>
     public static string? Problem(string path, string body, IReadOnlyDictionary<string, string> headers)
     {
         if (!Schemas.TryGetValue(path.Trim('/').Split('/')[0], out var schema))
@@ -32,7 +38,7 @@ public static class ProviderSchemas
         }
     }
 
-    // Workflows' webhook: a message with one adaptive card (adaptivecards.io, schema 1.4).
+    // Teams Workflows webhook: expects a message with one Adaptive Card (adaptivecards.io, schema 1.4).
     private static string? Teams(JsonElement root)
     {
         if (Text(root, "type") != "message") return "type";
@@ -55,7 +61,8 @@ public static class ProviderSchemas
             : "actions";
     }
 
-    // Google Chat's REST API: a message with a card, at most 100 widgets; paragraphs read HTML, and no text mentions anybody.
+    // Google Chat REST API: expects a message with one card and at most 100 widgets. Paragraphs are parsed as HTML, so they must not
+    // contain `<`. A top-level text is rejected because it could mention users.
     private static string? GoogleChat(JsonElement root)
     {
         if (root.EnumerateObject().Any(p => p.Name is not ("fallbackText" or "cardsV2"))) return "text";
@@ -75,7 +82,7 @@ public static class ProviderSchemas
         return null;
     }
 
-    // HTTP Event Collector: an event, metadata from a closed list, time in epoch seconds.
+    // Splunk HTTP Event Collector: expects an event, only known metadata fields, and a time in epoch seconds.
     private static string? Splunk(JsonElement root, IReadOnlyDictionary<string, string> headers)
     {
         if (!headers.TryGetValue("Authorization", out var token) || !token.StartsWith("Splunk ", StringComparison.Ordinal))
@@ -87,7 +94,7 @@ public static class ProviderSchemas
         return root.GetProperty("event").EnumerateObject().Any() ? null : "{\"text\":\"Event field cannot be blank\",\"code\":13}";
     }
 
-    // Logs Ingestion API: a list of records, each with TimeGenerated where the table has it.
+    // Sentinel Logs Ingestion API: expects a non-empty array of records. `TimeGenerated` must be a timestamp if present.
     private static string? Sentinel(JsonElement root) =>
         root.EnumerateArray().All(r => !r.TryGetProperty("TimeGenerated", out var time) || time.TryGetDateTimeOffset(out _))
         && root.GetArrayLength() > 0

@@ -1,9 +1,12 @@
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>What a Slack incoming webhook takes (api.slack.com: incoming webhooks, Block Kit limits), for the blocks that Cavra sends.</summary>
+/// <summary>
+/// Validates requests to a Slack incoming webhook (api.slack.com: incoming webhooks, Block Kit limits). Covers only the blocks that Cavra
+/// sends.
+/// </summary>
 public static class SlackSchema
 {
-    /// <summary>Why Slack would refuse it; null when it would not.</summary>
+    /// <summary>Returns the reason why Slack would reject the request, or null if the request is valid.</summary>
     public static string? Problem(string body, IReadOnlyDictionary<string, string> headers)
     {
         if (!headers.TryGetValue("Content-Type", out var type) || !type.StartsWith("application/json", StringComparison.Ordinal))

@@ -11,10 +11,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Testing.Receivers;
 
-/// <summary>A request that a stand-in received.</summary>
+/// <summary>A request that the notification stand-in received, with the status code of its response.</summary>
 public sealed record ReceivedNotice(string Path, string Body, IReadOnlyDictionary<string, string> Headers, int Answered)
 {
-    /// <summary>The body as JSON.</summary>
+    /// <summary>The parsed body, or an undefined element if the body is not valid JSON.</summary>
     public JsonElement Json { get; } = TryParse(Body);
 
     private static JsonElement TryParse(string body)
@@ -31,10 +31,9 @@ public sealed record ReceivedNotice(string Path, string Body, IReadOnlyDictionar
 }
 
 /// <summary>
-/// Stands in for what connectors talk to: <c>/slack</c> and <c>/room</c> judge like a Slack incoming webhook, <c>/pagerduty</c> like the Events API
-/// v2, <c>/splunk</c> and others as
-/// <see cref="ProviderSchemas"/> says, everything else takes what comes.
-/// A test may script the next answers.
+/// Stands in for notification providers. <c>/slack</c> and <c>/room</c> validate like a Slack incoming webhook, and <c>/pagerduty</c>
+/// validates like the Events API v2. <c>/splunk</c> and the other provider paths use <see cref="ProviderSchemas"/>. All other paths accept
+/// any request. Tests can queue custom responses.
 /// </summary>
 public sealed class StandInReceiver : IAsyncDisposable
 {
@@ -44,16 +43,16 @@ public sealed class StandInReceiver : IAsyncDisposable
 
     private StandInReceiver(WebApplication app) => _app = app;
 
-    /// <summary>Its address, such as http://127.0.0.1:1234.</summary>
+    /// <summary>The base URL, such as <c>http://127.0.0.1:1234</c>.</summary>
     public string Address => _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
 
-    /// <summary>host:port, for the list of allowed targets.</summary>
+    /// <summary>The <c>host:port</c> to add to the allowed targets.</summary>
     public string Target => Address["http://".Length..];
 
-    /// <summary>All requests so far.</summary>
+    /// <summary>All requests received so far.</summary>
     public ConcurrentQueue<ReceivedNotice> All { get; } = new();
 
-    /// <summary>Starts one on a free port, or on a given one.</summary>
+    /// <summary>Starts the stand-in on the given port, or on a free port by default.</summary>
     public static async Task<StandInReceiver> Start(int port = 0)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -66,28 +65,28 @@ public sealed class StandInReceiver : IAsyncDisposable
         return receiver;
     }
 
-    /// <summary>The next request is answered with a status.</summary>
+    /// <summary>Queues a status code and headers as the response to one upcoming request.</summary>
     public StandInReceiver Answer(int status, params (string Name, string Value)[] headers) => Script(context =>
     {
         foreach (var (name, value) in headers) context.Response.Headers[name] = value;
         return Task.FromResult(status);
     });
 
-    /// <summary>The next request is answered by a script.</summary>
+    /// <summary>Queues a handler for one upcoming request. The handler returns the status code.</summary>
     public StandInReceiver Script(Func<HttpContext, Task<int>> script)
     {
         _scripted.Enqueue(script);
         return this;
     }
 
-    /// <summary>The next request, waited for.</summary>
+    /// <summary>Waits for the next request. The default timeout is 30 seconds.</summary>
     public async Task<ReceivedNotice> Next(TimeSpan? bound = null)
     {
         using var limit = new CancellationTokenSource(bound ?? TimeSpan.FromSeconds(30));
         return await _received.Reader.ReadAsync(limit.Token);
     }
 
-    /// <summary>The next request that is wanted; others before it are passed over.</summary>
+    /// <summary>Waits for the next request that matches the predicate, and discards earlier requests.</summary>
     public async Task<ReceivedNotice> Next(Func<ReceivedNotice, bool> wanted)
     {
         while (true)

@@ -11,12 +11,12 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Testing.Receivers;
 
 /// <summary>
-/// Stands in for Jira (REST API 2, comments of issues), ServiceNow (Table API, work notes of incidents) and PagerDuty (REST API 2, notes of
-/// incidents): it keeps what is written under records that exist, shows it again, and refuses what they refuse.
+/// Stands in for Jira (REST API 2, issue comments), ServiceNow (Table API, incident work notes) and PagerDuty (REST API 2, incident notes).
+/// Stores and returns the notes of existing records, and rejects the requests that the real systems reject.
 /// </summary>
 public sealed class TicketSystems : IAsyncDisposable
 {
-    /// <summary>The token that each of them asks for.</summary>
+    /// <summary>The API token that all three systems require.</summary>
     public const string Token = "a-token-of-32-characters-in-all-";
 
     private readonly WebApplication _app;
@@ -25,25 +25,25 @@ public sealed class TicketSystems : IAsyncDisposable
 
     private TicketSystems(WebApplication app) => _app = app;
 
-    /// <summary>Its address, such as http://127.0.0.1:1234.</summary>
+    /// <summary>The base URL, such as <c>http://127.0.0.1:1234</c>.</summary>
     public string Address => _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
 
-    /// <summary>host:port, for the list of allowed targets.</summary>
+    /// <summary>The <c>host:port</c> to add to the allowed targets.</summary>
     public string Target => Address["http://".Length..];
 
-    /// <summary>What was written, by the record's id. A record exists when it is here.</summary>
+    /// <summary>The notes of each record, keyed by record ID. A record exists only if it has an entry here.</summary>
     public ConcurrentDictionary<string, ConcurrentQueue<string>> Records { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>ServiceNow's ids by number.</summary>
+    /// <summary>Maps ServiceNow record numbers to their <c>sys_id</c>.</summary>
     public ConcurrentDictionary<string, string> Numbers { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Changes by number or key: their state, and their window.</summary>
+    /// <summary>The state and time window of each change request, keyed by ServiceNow number or Jira key.</summary>
     public ConcurrentDictionary<string, (string State, DateTimeOffset Begins, DateTimeOffset Ends)> Windows { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>ServiceNow's <c>state</c> by change number; -1 (Implement) when absent.</summary>
+    /// <summary>The ServiceNow <c>state</c> of each change number. Defaults to -1 (Implement).</summary>
     public ConcurrentDictionary<string, string> ChangeStates { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Starts it with some records.</summary>
+    /// <summary>Starts the stand-in with an empty record for each given ID.</summary>
     public static async Task<TicketSystems> Start(params IEnumerable<string> records)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -80,7 +80,7 @@ public sealed class TicketSystems : IAsyncDisposable
         return systems;
     }
 
-    /// <summary>Waits until so many texts stand under a record.</summary>
+    /// <summary>Waits until a record has at least <paramref name="count"/> notes, and returns all of its notes.</summary>
     public async Task<IReadOnlyList<string>> Written(string record, int count)
     {
         using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -88,7 +88,7 @@ public sealed class TicketSystems : IAsyncDisposable
         return [.. Records[record]];
     }
 
-    /// <summary>The next text is kept, and its answer is lost.</summary>
+    /// <summary>Makes the next write store its note and then abort the connection without a response.</summary>
     public void LoseNextAnswer() => Interlocked.Exchange(ref _lost, 1);
 
     /// <inheritdoc/>
@@ -99,7 +99,7 @@ public sealed class TicketSystems : IAsyncDisposable
         _written.Dispose();
     }
 
-    /// <summary>ServiceNow shows the fields that are asked for, with times in UTC.</summary>
+    /// <summary>Returns a ServiceNow change request. Like ServiceNow, returns only the requested fields, with times in UTC.</summary>
     private IResult Change(HttpContext context)
     {
         if (!context.Request.Query["sysparm_fields"].ToString().Contains("approval", StringComparison.Ordinal)) return Search(context);

@@ -4,8 +4,8 @@ using Cavra.Actors.Cli.Dev.Demo.Machines;
 namespace Cavra.Actors.Testing.Ssh;
 
 /// <summary>
-/// Real SSH servers on private machines of their own, as <c>cavra demo hosts</c> makes them, without an installation. They end with this object,
-/// and also with this program. Several test runs and a running demo do not disturb each other. Tests that use it are marked with
+/// Runs real SSH servers in isolated namespaces, like <c>cavra demo hosts</c> but without an installation. The hosts stop on dispose or
+/// when this process exits. Concurrent test runs and a running demo do not interfere with each other. Mark tests that use this class with
 /// <see cref="SshHostsFactAttribute"/>.
 /// </summary>
 public sealed class SshHosts : IAsyncDisposable
@@ -20,22 +20,21 @@ public sealed class SshHosts : IAsyncDisposable
     private SshHosts(string folder, IDisposable owner) =>
         (_folder, _owner, _group) = (folder, owner, new DemoHostGroup(folder) { StopsOnExit = true });
 
-    /// <summary>The hosts in the order in which they were asked for.</summary>
+    /// <summary>The hosts, in the order in which they were requested.</summary>
     public IReadOnlyList<SshHost> All { get; private set; } = [];
 
-    /// <summary>Private key that may log in to all of them.</summary>
+    /// <summary>The path of the private key that can log in to every host.</summary>
     public string KeyFile => _group.KeyFile;
 
-    /// <summary>Settings for <c>ssh -F</c>, by which the hosts are known by name.</summary>
+    /// <summary>The path of a configuration file for <c>ssh -F</c> that defines each host by name.</summary>
     public string SshConfiguration => DemoSshConfigWriter.GetConfigPath(_folder);
 
-    /// <summary>A host by its name.</summary>
     public SshHost this[string name] => All.Single(h => h.Name == name);
 
-    /// <summary>Starts so many well-kept hosts: host-1, host-2, ... They answer when it returns.</summary>
+    /// <summary>Starts default hosts named host-1, host-2 and so on, and waits until they accept connections.</summary>
     public static Task<SshHosts> Start(int count) => Start([.. Enumerable.Range(1, count).Select(n => new SshHostSetup($"host-{n}"))]);
 
-    /// <summary>Starts hosts. They answer when it returns.</summary>
+    /// <summary>Starts the hosts and waits until they accept connections.</summary>
     public static async Task<SshHosts> Start(params IReadOnlyList<SshHostSetup> setups)
     {
         var hosts = await CreateFolder();
@@ -63,7 +62,7 @@ public sealed class SshHosts : IAsyncDisposable
         return new SshAnswer(ssh.ExitCode, output, await error);
     }
 
-    /// <summary>Starts a command on a host and leaves its output to the caller.</summary>
+    /// <summary>Starts a command on a host. The caller must read its output.</summary>
     public Process StartClient(string name, string command) => Process.Start(
         new ProcessStartInfo("ssh", ["-F", SshConfiguration, name, command])
         {
@@ -73,7 +72,7 @@ public sealed class SshHosts : IAsyncDisposable
             UseShellExecute = false,
         })!;
 
-    /// <summary>Gives a host more addresses, at which the same server answers.</summary>
+    /// <summary>Adds IP addresses to a host. The same SSH server listens on all of them.</summary>
     /// <returns>The new addresses.</returns>
     public async Task<IReadOnlyList<string>> AddAddresses(string name, int count)
     {
@@ -86,13 +85,13 @@ public sealed class SshHosts : IAsyncDisposable
         return addresses;
     }
 
-    /// <summary>Ends a host at once, as a power cut does. Its files stay.</summary>
+    /// <summary>Stops a host immediately, like a power failure. The host's files are preserved.</summary>
     public Task Kill(string name) => _group.KillHostAsync(name, CancellationToken.None);
 
-    /// <summary>Starts a host again that was killed.</summary>
+    /// <summary>Restarts a host that was killed.</summary>
     public Task Restart(string name) => _group.RestartHostAsync(name, CancellationToken.None);
 
-    /// <summary>Gives a host another key and starts it again. <see cref="SshHost.HostKey"/> stays the former one.</summary>
+    /// <summary>Generates a new host key and restarts the host. <see cref="SshHost.HostKey"/> still returns the previous key.</summary>
     public async Task ChangeHostKey(string name)
     {
         await Kill(name);
@@ -122,14 +121,14 @@ public sealed class SshHosts : IAsyncDisposable
         Password = setup.Password,
     };
 
-    /// <summary>Removes the hosts of test runs that were killed.</summary>
+    /// <summary>Removes the hosts that killed test runs left behind.</summary>
     public static async Task RemoveAbandoned()
     {
         using var held = await HoldFolders();
         await SweepAsync();
     }
 
-    // Between a folder's creation and its lock nobody else may look.
+    // Prevents another process from removing a new folder as abandoned before its owner has locked it.
     private static Task<IDisposable> HoldFolders() =>
         DemoHostFileLock.AcquireAsync(Path.Combine(Path.GetTempPath(), FolderPrefix + "lock"), CancellationToken.None);
 
@@ -141,7 +140,7 @@ public sealed class SshHosts : IAsyncDisposable
         return new SshHosts(folder, DemoHostFileLock.TryAcquire(OwnerLock(folder))!);
     }
 
-    // Hosts end with the program that made them; its folder and its bridge stay when it was killed.
+    // Hosts stop with the process that created them, but a killed process leaves its folder and network bridge behind.
     private static async Task SweepAsync()
     {
         foreach (var folder in Directory.GetDirectories(Path.GetTempPath(), FolderPrefix + "*"))
@@ -153,10 +152,11 @@ public sealed class SshHosts : IAsyncDisposable
         }
     }
 
-    // Beside the folder: inside, it would be deleted with the first files, and others would take the rest for abandoned.
+    // The lock file is next to the folder. Inside the folder, it would be deleted early during cleanup, and other processes would treat the
+    // remaining files as abandoned.
     private static string OwnerLock(string folder) => folder + ".lock";
 }
 
-/// <summary>How a command on a host ended.</summary>
-/// <param name="ExitCode">That of the command; 255 when the connection failed.</param>
+/// <summary>The result of a command on an SSH host.</summary>
+/// <param name="ExitCode">The exit code of the command, or 255 if the connection failed.</param>
 public sealed record SshAnswer(int ExitCode, string Output, string Error);

@@ -4,14 +4,16 @@ using Xunit;
 
 namespace Cavra.Actors.Testing.Ssh;
 
-/// <summary>A test that uses <see cref="SshHosts"/>; skipped, with the reason, where they cannot be made.</summary>
+/// <summary>
+/// Marks a test that uses <see cref="SshHosts"/>. The test is skipped, with a reason, if SSH hosts cannot be created on this machine.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SshHostsFactAttribute : FactAttribute
 {
-    /// <summary>Why they cannot be made here; null where they can.</summary>
+    /// <summary>Why SSH hosts cannot be created on this machine, or null if they can.</summary>
     public static readonly Lazy<string?> Obstacle = new(Look);
 
-    /// <summary>Looks whether this user may make such hosts here.</summary>
+    /// <summary>Skips the test if the current user cannot create SSH hosts.</summary>
     public SshHostsFactAttribute() => Skip = Obstacle.Value;
 
     private static string? Look()
@@ -35,10 +37,12 @@ public sealed class SshHostsFactAttribute : FactAttribute
     }
 }
 
-/// <summary>The same for a test with several rows.</summary>
+/// <summary>
+/// Marks a theory that uses <see cref="SshHosts"/>. The theory is skipped, with a reason, if SSH hosts cannot be created on this machine.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SshHostsTheoryAttribute : TheoryAttribute
 {
-    /// <summary>Looks whether this user may make such hosts here.</summary>
+    /// <summary>Skips the theory if the current user cannot create SSH hosts.</summary>
     public SshHostsTheoryAttribute() => Skip = SshHostsFactAttribute.Obstacle.Value;
 }

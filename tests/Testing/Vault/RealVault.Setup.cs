@@ -3,19 +3,19 @@ using Npgsql;
 
 namespace Cavra.Actors.Testing.Vault;
 
-/// <summary>Sets up engines, roles and tokens as the guides describe them. Enabling an engine twice does nothing.</summary>
+/// <summary>Sets up secrets engines, roles and tokens as the guides describe. Enabling an engine twice has no effect.</summary>
 public sealed partial class RealVault
 {
     private readonly HashSet<string> _mounts = new(StringComparer.Ordinal);
 
-    /// <summary>One rule of a policy. Concatenate several.</summary>
+    /// <summary>Returns one HCL policy rule. Concatenate rules to build a policy.</summary>
     public static string Allow(string path, params string[] capabilities) =>
         $"path \"{path}\" {{ capabilities = {JsonSerializer.Serialize(capabilities)} }}\n";
 
-    /// <summary>The settings that every client needs, by their names after <c>CAVRA_VAULT__</c>.</summary>
+    /// <summary>Returns the settings that every client needs, keyed by variable name without the <c>CAVRA_VAULT__</c> prefix.</summary>
     public Dictionary<string, string?> CreateSettings() => new(StringComparer.Ordinal) { ["ADDRESS"] = Address.ToString(), ["CA_FILE"] = CaFile };
 
-    /// <summary>Writes a file in <see cref="Folder"/> under a new name, and returns its path.</summary>
+    /// <summary>Writes the content to a new file in <see cref="Folder"/> and returns its path.</summary>
     public string WriteFile(string content)
     {
         var path = Path.Combine(Folder, Guid.NewGuid().ToString("N"));
@@ -39,7 +39,7 @@ public sealed partial class RealVault
         return name;
     }
 
-    /// <summary>Creates a renewable token with these rules and the default policy.</summary>
+    /// <summary>Creates a renewable token with the given policy rules and the default policy.</summary>
     public async Task<string> CreateTokenAsync(string rules, string ttl = "1h")
     {
         var answer = await WriteAsync("auth/token/create", new { policies = new[] { await CreatePolicyAsync(rules) }, ttl });
@@ -74,8 +74,10 @@ public sealed partial class RealVault
         await poller.UntilAsync(async () => (await SendAsync(HttpMethod.Post, $"{mount}/data/{path}", new { data })).Status == 200);
     }
 
-    /// <summary>Creates a role of the engine <c>database</c> whose users can log in to a test database and create tables in it.</summary>
-    /// <param name="revocation">Its <c>revocation_statements</c>. Vault's default cannot drop a user who owns a table.</param>
+    /// <summary>Creates a role in the <c>database</c> engine. Users of the role can log in to the test database and create tables.</summary>
+    /// <param name="revocation">
+    /// The role's <c>revocation_statements</c>. Vault's default statements cannot drop a user who owns a table.
+    /// </param>
     public async Task CreateDatabaseRoleAsync(TestDatabase database, string role, string ttl = "5m", string maxTtl = "1h", string revocation = "")
     {
         await MountAsync("database", "database");
@@ -97,7 +99,7 @@ public sealed partial class RealVault
         });
     }
 
-    /// <summary>Enables the SSH engine at <c>ssh</c>, with the role <c>cavra</c>. Returns a token that may use it.</summary>
+    /// <summary>Enables the SSH engine at <c>ssh</c> with the role <c>cavra</c>. Returns a token that can use the role.</summary>
     public async Task<string> EnableSshAsync()
     {
         if (await MountAsync("ssh", "ssh")) await WriteAsync("ssh/config/ca", new { generate_signing_key = true, key_type = "ed25519" });

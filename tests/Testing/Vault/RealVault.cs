@@ -5,8 +5,8 @@ using Xunit;
 namespace Cavra.Actors.Testing.Vault;
 
 /// <summary>
-/// A real, unsealed Vault on loopback, with TLS and a file audit device. Use it as a class fixture, or call <see cref="StartAsync"/>. Mark its tests
-/// with <see cref="RealVaultFactAttribute"/>, in the slow tier.
+/// A real, unsealed Vault on loopback, with TLS and a file audit device. Use it as a class fixture, or call <see cref="StartAsync"/>. Mark
+/// tests that use it with <see cref="RealVaultFactAttribute"/> and put them in the slow tier.
 /// </summary>
 public sealed partial class RealVault : IAsyncLifetime
 {
@@ -14,22 +14,20 @@ public sealed partial class RealVault : IAsyncLifetime
     private HttpClient? _http;
     private string _unsealKey = "";
 
-    /// <summary>A temporary folder for Vault's files and the test's.</summary>
+    /// <summary>A temporary folder for the files of Vault and of the test.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("cavra-vault-").FullName;
 
-    /// <summary>Its https address. The certificate is valid for 127.0.0.1 only.</summary>
+    /// <summary>The HTTPS address of Vault. The certificate is valid only for 127.0.0.1.</summary>
     public Uri Address => _process!.Address;
 
-    /// <summary>The PEM file of its CA.</summary>
+    /// <summary>The path of the PEM file with the CA that issued Vault's certificate.</summary>
     public string CaFile => Path.Combine(Folder, "ca.crt");
 
-    /// <summary>The audit device's file.</summary>
     public string AuditLogFile => Path.Combine(Folder, "audit.log");
 
-    /// <summary>The root token.</summary>
     public string RootToken { get; private set; } = "";
 
-    /// <summary>Starts a Vault that the caller disposes.</summary>
+    /// <summary>Starts and unseals a Vault. The caller must dispose it.</summary>
     public static async Task<RealVault> StartAsync()
     {
         var vault = new RealVault();
@@ -37,7 +35,9 @@ public sealed partial class RealVault : IAsyncLifetime
         return vault;
     }
 
-    /// <summary>Starts it as a class fixture. Without Vault it does nothing, because the class's tests are skipped.</summary>
+    /// <summary>
+    /// Starts Vault for a class fixture. Does nothing if Vault is not installed, because the tests of the class are then skipped.
+    /// </summary>
     public async ValueTask InitializeAsync()
     {
         if (VaultProcess.SkipReason is null) await StartAndUnsealAsync();
@@ -51,10 +51,10 @@ public sealed partial class RealVault : IAsyncLifetime
         Directory.Delete(Folder, recursive: true);
     }
 
-    /// <summary>Calls Vault's API and returns any status.</summary>
-    /// <param name="path">Below <c>/v1/</c>.</param>
+    /// <summary>Calls the Vault API and returns the response, including error statuses.</summary>
+    /// <param name="path">The path relative to <c>/v1/</c>.</param>
     /// <param name="body">An object to send as JSON.</param>
-    /// <param name="token">The root token by default.</param>
+    /// <param name="token">The Vault token. Defaults to the root token.</param>
     public async Task<(int Status, JsonNode? Body)> SendAsync(
         HttpMethod method, string path, object? body = null, string? token = null, string? correlationId = null)
     {
@@ -67,26 +67,25 @@ public sealed partial class RealVault : IAsyncLifetime
         return ((int)response.StatusCode, text.Length == 0 ? null : JsonNode.Parse(text));
     }
 
-    /// <summary>Posts as root, and throws if Vault refuses.</summary>
+    /// <summary>Sends a POST request with the root token. Throws on an error status.</summary>
     public async Task<JsonNode?> WriteAsync(string path, object? body = null) => Require(path, await SendAsync(HttpMethod.Post, path, body));
 
-    /// <summary>Reads as root, and throws if Vault refuses.</summary>
+    /// <summary>Sends a GET request with the root token. Throws on an error status.</summary>
     public async Task<JsonNode> ReadAsync(string path) => Require(path, await SendAsync(HttpMethod.Get, path))!;
 
-    /// <summary>Lists the keys under a path as root.</summary>
+    /// <summary>Lists the keys under a path, using the root token.</summary>
     public async Task<IReadOnlyList<string>> ListAsync(string path)
     {
         var answer = await SendAsync(HttpMethod.Get, path + "?list=true");
         return answer.Status == 404 ? [] : [.. Require(path, answer)!["data"]!["keys"]!.AsArray().Select(key => (string)key!)];
     }
 
-    /// <summary>Seals it. Its data stays.</summary>
+    /// <summary>Seals Vault. Its data is preserved.</summary>
     public Task SealAsync() => WriteAsync("sys/seal");
 
-    /// <summary>Unseals it.</summary>
     public Task UnsealAsync() => WriteAsync("sys/unseal", new { key = _unsealKey });
 
-    /// <summary>The audit log's response entries. Each includes its request.</summary>
+    /// <summary>Returns the response entries of the audit log. Each entry includes its request.</summary>
     public IReadOnlyList<JsonNode> ReadAuditResponses()
     {
         // The last line may be incomplete.
@@ -94,7 +93,7 @@ public sealed partial class RealVault : IAsyncLifetime
         return [.. lines.Select(line => JsonNode.Parse(line)!).Where(entry => (string?)entry["type"] == "response")];
     }
 
-    /// <summary>The correlation id of an audit log entry, or null.</summary>
+    /// <summary>Returns the correlation ID of an audit log entry, or null if it has none.</summary>
     public static string? GetCorrelationId(JsonNode entry) => (string?)entry["request"]!["headers"]?["x-correlation-id"]?[0];
 
     private static JsonNode? Require(string path, (int Status, JsonNode? Body) answer) =>

@@ -2,18 +2,18 @@ using Xunit;
 
 namespace Cavra.Actors.Testing.Vault;
 
-/// <summary>A test that uses <see cref="RealVault"/>. It is skipped where Vault is not installed.</summary>
+/// <summary>Marks a test that uses <see cref="RealVault"/>. The test is skipped if Vault is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class RealVaultFactAttribute : FactAttribute
 {
-    /// <summary>Checks whether Vault is installed.</summary>
+    /// <summary>Skips the test if Vault is not installed.</summary>
     public RealVaultFactAttribute() => Skip = VaultProcess.SkipReason;
 }
 
-/// <summary>A theory that uses <see cref="RealVault"/>. It is skipped where Vault is not installed.</summary>
+/// <summary>Marks a theory that uses <see cref="RealVault"/>. The theory is skipped if Vault is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class RealVaultTheoryAttribute : TheoryAttribute
 {
-    /// <summary>Checks whether Vault is installed.</summary>
+    /// <summary>Skips the theory if Vault is not installed.</summary>
     public RealVaultTheoryAttribute() => Skip = VaultProcess.SkipReason;
 }

@@ -5,10 +5,12 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.Testing.Vault;
 
-/// <summary>A <c>vault server</c> process with in-memory storage and TLS on loopback. It ends with the test process, however that ends.</summary>
+/// <summary>
+/// A <c>vault server</c> process with in-memory storage and TLS on loopback. Vault exits with the test process, even after a crash.
+/// </summary>
 public sealed class VaultProcess : IAsyncDisposable
 {
-    // The background reader sees the end of standard input when the test process dies.
+    // When the test process dies, the background `read` reaches the end of standard input and kills Vault.
     private const string Script = """exec 3<&0; { read -r _ <&3; kill -9 $$; } & exec "$1" server -config=vault.hcl >vault.log 2>&1 </dev/null""";
     private const int MaxStartAttempts = 3;
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
@@ -38,7 +40,10 @@ public sealed class VaultProcess : IAsyncDisposable
         })!;
     }
 
-    /// <summary>The program: <c>CAVRA_TEST_VAULT</c>, or the one that <c>deploy/packages/requirements</c> installed. Null if absent.</summary>
+    /// <summary>
+    /// The path of the Vault binary: <c>CAVRA_TEST_VAULT</c>, or the one that <c>deploy/packages/requirements</c> installed. Null if Vault
+    /// is not installed.
+    /// </summary>
     public static string? Program { get; } = FindProgram();
 
     /// <summary>Why Vault tests cannot run here, or null if they can.</summary>
@@ -56,7 +61,7 @@ public sealed class VaultProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    /// <summary>Starts a sealed Vault, and writes its CA to <c>ca.crt</c> in the folder.</summary>
+    /// <summary>Starts a sealed Vault and writes its CA certificate to <c>ca.crt</c> in the folder.</summary>
     internal static async Task<VaultProcess> StartAsync(string folder)
     {
         if (SkipReason is { } reason) throw new InvalidOperationException(reason + " Mark the test with [RealVaultFact].");

@@ -7,7 +7,9 @@ using Cavra.Actors.WorkerAgent.Tests.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Assignments;
 
-/// <summary>The worker judges by its own data. Stricter ones refuse what was planned, whatever it was approved as.</summary>
+/// <summary>
+/// The worker evaluates each step against its own policy. A stricter policy rejects a planned step even if the step was approved.
+/// </summary>
 public sealed class EvaluatedPolicyTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();
@@ -82,7 +84,7 @@ public sealed class EvaluatedPolicyTests : IDisposable
             .ShouldNotBeNull().ShouldStartWith("the preview of step 1 is denied");
     }
 
-    /// <summary>Runs of one plan share their steps, and with them what the worker remembers of its judgement.</summary>
+    /// <summary>Sessions of the same plan share their step objects, so they also share the worker's cached policy decisions.</summary>
     [Fact]
     public void SameStep_UnderOtherDataOrForAnotherTenant_IsJudgedAnew()
     {

@@ -20,7 +20,10 @@ public sealed class StepRunnerTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>A copy of its command is answered from the journal: one that came before the line would run after all.</summary>
+    /// <summary>
+    /// A duplicate command is answered from the journal. If the result were reported before the journal entry existed, a duplicate could
+    /// still run.
+    /// </summary>
     [Fact]
     public async Task CommandThatCannotStart_StandsInTheJournalBeforeItIsTold()
     {
@@ -37,7 +40,7 @@ public sealed class StepRunnerTests : IDisposable
         journal.FindStep(run.Key).ShouldNotBeNull().Progress.ShouldBe(StepProgress.Ended);
     }
 
-    /// <summary>A step on hosts starts one command after the other. The session may have gone on with another worker meanwhile.</summary>
+    /// <summary>A step on hosts starts several commands in sequence. The session may move to another worker between two of them.</summary>
     [Fact]
     public async Task B05_LeaseThatLapsesDuringAStep_HoldsItsNextCommandBack()
     {
@@ -94,7 +97,9 @@ public sealed class StepRunnerTests : IDisposable
         );
     }
 
-    /// <summary>Starts two commands; <paramref name="between"/> asks whether the second one may run.</summary>
+    /// <summary>
+    /// Simulates a step with two commands. <paramref name="between"/> runs between them and receives the lease check for the second one.
+    /// </summary>
     private sealed class TwoCommands(Func<Func<Task>, Task> between) : IStepExecutor
     {
         public async Task<StepExecutionResult> RunStepAsync(StepExecution step, IStepObserver observer, CancellationToken cancellationToken)

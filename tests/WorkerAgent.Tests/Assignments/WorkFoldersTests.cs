@@ -10,7 +10,10 @@ public sealed class WorkFoldersTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>A step on hosts needs it for all of them at once, and a worker may be killed between the two calls.</summary>
+    /// <summary>
+    /// A step on several hosts creates the folder concurrently, and a worker can be killed between creating the folder and changing its
+    /// owner.
+    /// </summary>
     [RootFact("gives folders away")]
     public void FolderThatSomebodyElseHasJustMade_IsTheStepUsersToo()
     {

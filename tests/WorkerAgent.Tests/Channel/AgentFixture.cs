@@ -7,7 +7,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>A worker with real sandboxes and a data folder of its own, over whatever server a test gives it.</summary>
+/// <summary>
+/// Base class for tests that run a worker with real sandboxes and its own data folder, against an orchestrator client that the test
+/// chooses.
+/// </summary>
 public abstract class AgentFixture : IAsyncLifetime
 {
     internal string Folder { get; } = Directory.CreateTempSubdirectory("cavra-agent-").FullName;
@@ -18,10 +21,10 @@ public abstract class AgentFixture : IAsyncLifetime
 
     internal static WorkerStepPolicyEvaluator Policy => new(PolicyDataProvider.Open(null, TimeProvider.System));
 
-    /// <summary>The worker's clock.</summary>
+    /// <summary>Overrides the worker's clock. If null, the worker uses the system clock.</summary>
     internal SteppedClock? Stepped { get; set; }
 
-    /// <summary>How digests are computed again, where it is not as always.</summary>
+    /// <summary>Overrides how the worker recomputes step digests. If null, the worker uses the default calculator.</summary>
     internal IStepDigestCalculator? Digests { get; set; }
 
     internal WorkerAgentOptions Options => new()
@@ -61,7 +64,7 @@ public abstract class AgentFixture : IAsyncLifetime
         await Orchestrator.Connected();
     }
 
-    /// <summary>Stops the worker at once, as a crash would leave it but for the processes that it kills.</summary>
+    /// <summary>Stops the worker immediately. Unlike a real crash, this also kills the step processes.</summary>
     internal async Task Stop()
     {
         if (Agent is { } agent)
@@ -69,7 +72,7 @@ public abstract class AgentFixture : IAsyncLifetime
         Agent = null;
     }
 
-    /// <summary>A new orchestrator and a new worker on the same data.</summary>
+    /// <summary>Starts a new orchestrator stand-in and a new worker on the same data folder.</summary>
     internal async Task Restart()
     {
         await Stop();
@@ -79,18 +82,18 @@ public abstract class AgentFixture : IAsyncLifetime
 
     internal string WorkFolder(int session) => Path.Combine(Folder, "data", "work", $"asg-{session}-1");
 
-    /// <summary>Waits until a heartbeat tells of so many sessions.</summary>
+    /// <summary>Waits until a new heartbeat reports the given number of sessions.</summary>
     protected async Task AwaitLoad(int load)
     {
         using var limit = new CancellationTokenSource(StandIn.Generous);
         while (Orchestrator.Heartbeats.Reader.TryRead(out _))
         {
-            // From before what the test did.
+            // Discard heartbeats that were sent before this call.
         }
 
         while ((await Orchestrator.Heartbeats.Reader.ReadAsync(limit.Token)).CurrentLoad != load)
         {
-            // Not yet.
+            // Keep reading until the load matches.
         }
     }
 }

@@ -60,7 +60,7 @@ public sealed class ChannelLossTests : AgentFixture
     public async Task OutputNotAcknowledged_HoldsTheStepAtTheBound()
     {
         await Start();
-        // Each write is one chunk of its own: streams alternate.
+        // Alternating between stdout and stderr makes each write a separate chunk.
         const string script = "i=0; while [ $i -lt 400 ]; do echo o; echo e >&2; i=$((i+1)); done; touch finished";
         var assignment = StandIn.Assignment(1, StandIn.Step(1, script + "; yes | head -c 20000000"));
         await Orchestrator.Assign(assignment);
@@ -94,7 +94,7 @@ public sealed class ChannelLossTests : AgentFixture
 
     [Theory]
     [InlineData(300, null)]
-    [InlineData(10, 5)] // Not offline yet, but its sessions may have gone to others.
+    [InlineData(10, 5)] // The worker is not offline yet, but its sessions may have failed over to other workers.
     public async Task B05_CommandThatWaitedWhileTheWorkerWasFrozen_IsNotStarted(int frozenSeconds, int? failoverGraceSeconds)
     {
         Stepped = new SteppedClock();
@@ -103,7 +103,8 @@ public sealed class ChannelLossTests : AgentFixture
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "touch ran"), StandIn.Step(2, "true"));
         await Orchestrator.Assign(assignment);
         await Orchestrator.Heartbeats.Reader.ReadAsync();
-        // As after SIGSTOP and SIGCONT: the lease is long over, the command lies in the socket, the orchestrator has moved on.
+        // Simulate SIGSTOP and SIGCONT: the lease has expired, the command is waiting in the socket, and the orchestrator has revoked the
+        // assignment.
         server.Reachable = false;
         Stepped.Step(TimeSpan.FromSeconds(frozenSeconds));
         await Orchestrator.Send(StandIn.Command(assignment, 1));
@@ -114,7 +115,7 @@ public sealed class ChannelLossTests : AgentFixture
         using var limit = new CancellationTokenSource(StandIn.Generous);
         while ((await Orchestrator.Heartbeats.Reader.ReadAsync(limit.Token)).CurrentLoad != 0)
         {
-            // Not heard yet.
+            // Keep reading until the worker has dropped the revoked assignment.
         }
 
         Orchestrator.All.OfType<StepStartedFrame>().ShouldBeEmpty();
@@ -153,7 +154,7 @@ public sealed class ChannelLossTests : AgentFixture
         (unknown.Status, unknown.Reason, unknown.LastStreamSeq).ShouldBe((StepOutcome.Unknown, StepReason.WorkerLost, 0));
         await Orchestrator.Send(StandIn.Command(assignment, 1));
         (await Orchestrator.Next<StepResultFrame>()).Status.ShouldBe(StepOutcome.Unknown);
-        // The assignment and its folder are still there: the session goes on.
+        // The assignment and its work folder survived the crash, so the session can continue.
         await Orchestrator.Send(StandIn.Command(assignment, 2));
         (await Orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("run\n");
     }

@@ -2,7 +2,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>Steps of a plan go down a channel once, and both ends forget alike.</summary>
+/// <summary>The steps of a plan are sent once per channel, and both ends evict cached plans in the same way.</summary>
 public sealed class ChannelPlansTests
 {
     private readonly ChannelPlanCache _sender = new();

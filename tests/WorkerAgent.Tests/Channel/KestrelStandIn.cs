@@ -16,7 +16,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
 /// <summary>
-/// The agent port's wire, really spoken: TLS with client certificates, HTTP, WebSocket; a <see cref="StandIn"/> decides what it says.
+/// Serves the real protocol of the worker port: TLS with client certificates, HTTP and WebSocket. A <see cref="StandIn"/> supplies the
+/// responses.
 /// </summary>
 internal sealed class KestrelStandIn : IAsyncDisposable
 {
@@ -107,7 +108,7 @@ internal sealed class KestrelStandIn : IAsyncDisposable
             }
             catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException or WebSocketException)
             {
-                // The worker is gone, or the test cut the channel.
+                // The worker disconnected, or the test closed the channel.
             }
         });
     }

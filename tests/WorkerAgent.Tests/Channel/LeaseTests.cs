@@ -15,7 +15,7 @@ public sealed class LeaseTests
         lease.Renew(sentAt, TimeSpan.FromSeconds(45));
         clock.Step(TimeSpan.FromSeconds(34.999));
         lease.IsHeld.ShouldBeTrue();
-        // Counted from the sending, not from the answer.
+        // The lease duration counts from when the heartbeat was sent, not from when the reply arrived.
         clock.Step(TimeSpan.FromMilliseconds(1));
         lease.IsHeld.ShouldBeFalse();
     }

@@ -4,7 +4,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>Frames on their way up when their assignment ends before they were sent.</summary>
+/// <summary>Tests what happens to queued frames when their assignment ends before they are sent.</summary>
 public sealed class OutboxTests
 {
     private static readonly SessionId Session = new(7);

@@ -10,7 +10,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>This worker with orchestrators of every released version, by what those sent (F04).</summary>
+/// <summary>Checks this worker against the frames recorded from every released orchestrator version (F04).</summary>
 public sealed class RecordedFramesTests : AgentFixture
 {
     [Fact]
@@ -64,7 +64,7 @@ public sealed class RecordedFramesTests : AgentFixture
     {
         foreach (var version in RecordedFrames.Versions)
         {
-            // Requests are read strictly: a member that the server does not have is refused, and a worker that cannot register is of no use.
+            // Servers parse requests strictly and reject unknown members, so a new member would prevent the worker from registering.
             var bodies = JsonNode.Parse(File.ReadAllText(Path.Combine(version, "bodies.json")))!;
             foreach (var (name, body) in Bodies())
                 body.Select(m => m.Key)
@@ -73,7 +73,7 @@ public sealed class RecordedFramesTests : AgentFixture
         }
     }
 
-    /// <summary>0.1.0 answered heartbeats without <c>may_start</c>: its word was to go on.</summary>
+    /// <summary>Version 0.1.0 replied to heartbeats without <c>may_start</c>, and any reply allowed the worker to start steps.</summary>
     [Fact]
     public void F04_HeartbeatAnsweredByAnEarlierServer_MayStart() =>
         JsonSerializer.Deserialize<HeartbeatReply>("""{"state":"idle","revoked":[]}""", WireJson.Options)!.MayStart.ShouldBeTrue();
@@ -130,7 +130,10 @@ public sealed class RecordedFramesTests : AgentFixture
         );
     }
 
-    /// <summary>A session with output on both streams, a failure, a rollback and a cancel, as this worker tells it.</summary>
+    /// <summary>
+    /// If recording is on, records the frames that this worker sends for a session with output on both streams, a failure, a rollback and a
+    /// cancellation.
+    /// </summary>
     private async Task Record()
     {
         if (RecordedFrames.Recording is not { } version) return;

@@ -11,17 +11,17 @@ namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
 public sealed class SessionOnWorkerTests : AgentFixture
 {
-    /// <summary>A person may take hours; a worker that is killed and started again meanwhile must know the assignment.</summary>
+    /// <summary>An approval can take hours. A worker that is killed and restarted in the meantime must still know the assignment.</summary>
     [Fact]
     public async Task FirstStepNeedsAPerson_AssignmentIsOnDiskBeforeAnybodyIsAsked()
     {
         await Start();
         var step = StandIn.Step(1, "true");
-        // The first one waits for the sandbox's proof, and is on disk long before that is there.
+        // The first assignment waits for the sandbox self-test, so it would be on disk in time anyway. Check the second one.
         await Orchestrator.Assign(StandIn.Assignment(1, step));
         await Orchestrator.Assign(StandIn.Assignment(2, step with { Decision = step.Decision with { Verdict = Verdict.RequireApproval } }));
 
-        // At once, and without asking for the lock that the worker has on it.
+        // Read the journal immediately, bypassing the worker's lock on the file.
         using var journal = FileDescriptorHelper.OpenFile(Path.Combine(Folder, "data", "journal"), 0);
         var content = new byte[64 * 1024];
         Encoding.UTF8.GetString(content, 0, RandomAccess.Read(journal, content, 0)).ShouldContain("asg-2-1");
@@ -54,7 +54,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         Directory.Exists(WorkFolder(1)).ShouldBeFalse();
     }
 
-    /// <summary>The step reads the file that was approved, and cannot change it; content of another digest never reaches it.</summary>
+    /// <summary>The step can read the approved file but cannot modify it. Content with a different digest never reaches the step.</summary>
     [Fact]
     public async Task Step_WithAnInputFile_FindsItWhereItsCommandSays()
     {
@@ -110,7 +110,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "true"));
         await Orchestrator.Assign(assignment);
         (await Orchestrator.Assign(assignment)).Ok.ShouldBeTrue();
-        // The plan is known by now: its steps need not come again.
+        // The worker has cached the plan, so the steps can be omitted.
         (
             await Orchestrator.Assign(StandIn.Assignment(2, StandIn.Step(1, "true")) with { PlanDigest = assignment.PlanDigest, RunbookSteps = [] })
         ).Ok.ShouldBeTrue();
@@ -170,7 +170,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
     {
         await Start();
         var assignment = StandIn.Assignment(1, [.. Enumerable.Range(1, 4).Select(number => StandIn.Step(number, "touch ran"))]);
-        // The plan itself changed after its digests were made: only computing them again shows it.
+        // This step is modified after its digest was computed, so only recomputing the digest detects the change.
         var changed = assignment.RunbookSteps[3] with { Command = new StepCommand { Argv = ["touch ran; id"], Shell = true } };
         await Orchestrator.Assign(assignment = assignment with { RunbookSteps = assignment.RunbookSteps.SetItem(3, changed) });
         CommandFrame[] wrong =
@@ -258,7 +258,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
     public async Task C08_CommandThatTheWorkersOwnPolicyDenies_DoesNotRun()
     {
         await Start();
-        // The orchestrator's decision says allow; the worker does not take its word.
+        // The orchestrator allowed the command, but the worker evaluates its own policy.
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "rm -rf /"));
         var preflight = await Orchestrator.Assign(assignment);
         preflight.Checks.Where(check => !check.Ok).Select(check => check.Name).ShouldBe(["commands"]);

@@ -13,7 +13,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>An orchestrator that speaks the contract and does what a test says. Acknowledges everything unless told not to.</summary>
+/// <summary>A scriptable orchestrator that implements the worker protocol. Acknowledges every frame unless the test turns that off.</summary>
 internal sealed class StandIn
 {
     internal static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
@@ -29,7 +29,7 @@ internal sealed class StandIn
 
     internal ImmutableArray<AssignmentId> Revoked { get; set; } = [];
 
-    /// <summary>What the answer of a heartbeat says of starting things.</summary>
+    /// <summary>The <c>may_start</c> value of heartbeat replies, which allows the worker to start steps.</summary>
     internal bool MayStart { get; set; } = true;
 
     internal AgentRegistration? Registration { get; private set; }
@@ -38,36 +38,36 @@ internal sealed class StandIn
 
     internal bool Knows { get; set; } = true;
 
-    /// <summary>What it says at registration; an orchestrator of an older version says nothing.</summary>
+    /// <summary>The failover grace period returned at registration. Null simulates an older orchestrator, which omits the value.</summary>
     internal TimeSpan? FailoverGrace { get; set; }
 
     internal bool Drained { get; set; }
 
-    /// <summary>Input files by digest.</summary>
+    /// <summary>The input files that the worker can download, keyed by SHA-256 digest.</summary>
     internal Dictionary<string, byte[]> Files { get; } = [];
 
-    /// <summary>What steps keep, by digest; and how many bytes a file may have.</summary>
+    /// <summary>The artifacts that steps uploaded, keyed by SHA-256 digest.</summary>
     internal System.Collections.Concurrent.ConcurrentDictionary<string, MemoryStream> Kept { get; } = [];
 
     internal long KeptRoom { get; set; } = 1L << 30;
 
-    /// <summary>How many pieces of kept files are taken without an answer.</summary>
+    /// <summary>The number of upcoming artifact chunks that are stored but whose response is lost.</summary>
     internal int LostAnswers { get; set; }
 
-    /// <summary>Runs when the worker asks for room: after it has listed the files to keep, and before it copies them.</summary>
+    /// <summary>Runs when the worker requests the artifact quota, which is after it lists the artifacts and before it copies them.</summary>
     internal Action? AfterListing { get; set; }
 
     internal TaskCompletionSource Unregistered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Sessions that it has given to the worker and not taken back.</summary>
+    /// <summary>The assignments that were sent to the worker and have not been cancelled.</summary>
     private readonly HashSet<AssignmentId> _assigned = [];
 
-    /// <summary>They wait for a person: the worker may leave.</summary>
+    /// <summary>Whether the worker may unregister while it still has assignments, as when its sessions are waiting for approval.</summary>
     internal bool LetsGo { get; set; }
 
     internal Channel<AgentHeartbeat> Heartbeats { get; } = System.Threading.Channels.Channel.CreateUnbounded<AgentHeartbeat>();
 
-    /// <summary>Every frame that came, copies included.</summary>
+    /// <summary>Every frame received so far, including duplicates.</summary>
     internal IReadOnlyList<AgentFrame> All
     {
         get
@@ -77,14 +77,14 @@ internal sealed class StandIn
         }
     }
 
-    /// <summary>What a run gets; nothing unless a test says so.</summary>
+    /// <summary>Returns the credential leases for a step execution. By default, rejects the request.</summary>
     internal Func<CredentialRun, GrantedLeaseCollection> Grants { get; set; } =
         run => throw new OrchestratorClientException("stale_assignment", $"no credentials for step {run.StepNumber}");
 
-    /// <summary>News of leases as they came.</summary>
+    /// <summary>The lease updates that the worker reported, in order of arrival.</summary>
     internal Channel<LeaseNote> Notes { get; } = System.Threading.Channels.Channel.CreateUnbounded<LeaseNote>();
 
-    /// <summary>Happens before news is taken.</summary>
+    /// <summary>Runs before a lease update is recorded.</summary>
     internal Action<LeaseNote> OnNote { get; set; } = _ => { };
 
     internal WorkerTimingSettings Register(AgentRegistration registration)
@@ -124,7 +124,7 @@ internal sealed class StandIn
         return Task.CompletedTask;
     }
 
-    /// <summary>The next news of a kind; other news in between is passed over.</summary>
+    /// <summary>Waits for the next lease update of the given kind, and discards earlier updates.</summary>
     internal async Task<LeaseNote> NextNote(LeaseChange news)
     {
         using var limit = new CancellationTokenSource(Generous);
@@ -133,7 +133,7 @@ internal sealed class StandIn
                 return note;
     }
 
-    /// <summary>Serves one channel until it ends.</summary>
+    /// <summary>Handles the frames of one channel until the channel closes.</summary>
     internal async Task Serve(IWorkerLink link, CancellationToken cancellationToken)
     {
         _connected.TrySetResult(link);
@@ -144,7 +144,7 @@ internal sealed class StandIn
 
     internal Task<IWorkerLink> Connected() => _connected.Task.WaitAsync(Generous);
 
-    /// <summary>Cuts the channel; the next <see cref="Connected"/> waits for a new one.</summary>
+    /// <summary>Closes the channel. The next call to <see cref="Connected"/> waits for a new channel.</summary>
     internal async Task Cut()
     {
         var link = await Connected();
@@ -168,7 +168,7 @@ internal sealed class StandIn
         );
     }
 
-    /// <summary>The next frame of a kind; others in between are passed over.</summary>
+    /// <summary>Waits for the next frame of the given type, and discards earlier frames.</summary>
     internal async Task<T> Next<T>()
         where T : AgentFrame
     {
@@ -185,7 +185,7 @@ internal sealed class StandIn
         return await Next<PreflightFrame>();
     }
 
-    /// <summary>Output of a run as the orchestrator would store it: each number once.</summary>
+    /// <summary>Returns the output of a command as the orchestrator would store it: in sequence order, without duplicates.</summary>
     internal string Output(CommandFrame command) => string.Concat(All.OfType<StepOutputFrame>()
         .Where(frame => frame.AssignmentId == command.AssignmentId && frame.StepNumber == command.StepNumber && frame.Attempt == command.Attempt)
         .DistinctBy(frame => frame.StreamSeq).OrderBy(frame => frame.StreamSeq).Select(frame => frame.Data));
@@ -246,7 +246,7 @@ internal sealed class StandIn
         Digest = "",
     };
 
-    /// <summary>The step with the digests that the compiler would give it in this runbook.</summary>
+    /// <summary>Returns the step with the digests that the plan compiler would compute for it in the test runbook.</summary>
     private static PlannedStep Sealed(PlannedStep step)
     {
         var origin = new StepOrigin("rb-test", 1, "rd", EnvironmentProfile.DevFlex);
@@ -270,7 +270,7 @@ internal sealed class StandIn
         new() { SessionId = assignment.SessionId, AssignmentId = assignment.AssignmentId, Reason = reason };
 }
 
-/// <summary>The stand-in without a network.</summary>
+/// <summary>Connects a worker to the orchestrator stand-in in memory, without a network.</summary>
 internal sealed class InMemoryServer(StandIn standIn) : IOrchestratorClient
 {
     private readonly CancellationTokenSource _over = new();

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>A monotonic clock that a test moves; timers still run by themselves.</summary>
+/// <summary>A clock whose timestamp advances only when the test advances it. Timers still run in real time.</summary>
 internal sealed class SteppedClock : TimeProvider
 {
     private long _now = 1;

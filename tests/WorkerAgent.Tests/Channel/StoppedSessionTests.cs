@@ -3,7 +3,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>A session that the worker has to give up: cancelled, or given to another worker.</summary>
+/// <summary>Tests sessions that the worker must stop because they were cancelled or moved to another worker.</summary>
 public sealed class StoppedSessionTests : AgentFixture
 {
     [Fact]
@@ -34,7 +34,7 @@ public sealed class StoppedSessionTests : AgentFixture
         (rollback.Status, rollback.IsRollback).ShouldBe((StepOutcome.Succeeded, true), rollback.Detail);
     }
 
-    /// <summary>Untold, the session would wait in vain, take the worker for lost and the step for one that may have run.</summary>
+    /// <summary>Without a result, the session would time out, treat the worker as lost, and assume that the step may have run.</summary>
     [Fact]
     public async Task Cancel_WhileTheWorkerMayStartNothing_SaysThatTheStepDidNotRun()
     {

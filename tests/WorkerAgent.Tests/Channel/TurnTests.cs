@@ -5,7 +5,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>Sessions that waited for a person all go on at once when they may; the host is protected all the same.</summary>
+/// <summary>Many sessions can resume at the same time after their approvals. The worker must still enforce its concurrency limit.</summary>
 public sealed class TurnTests : AgentFixture
 {
     private const string UntilTold = "while [ ! -e go ]; do sleep 0.05; done";
@@ -47,7 +47,7 @@ public sealed class TurnTests : AgentFixture
         await Orchestrator.Send(StandIn.Cancel(assignment) with { StepNumber = 1 });
         (await Orchestrator.Next<StepResultFrame>()).Reason.ShouldBe(StepReason.Cancelled);
 
-        // A copy that was on its way is answered and does not run.
+        // A duplicate command that was already in flight gets the same result and does not run.
         await Orchestrator.Send(StandIn.Command(assignment, 1));
         (await Orchestrator.Next<StepResultFrame>()).Reason.ShouldBe(StepReason.Cancelled);
         await Orchestrator.Send(
@@ -61,7 +61,7 @@ public sealed class TurnTests : AgentFixture
         var back = await Orchestrator.Next<StepResultFrame>();
         (back.SessionId.Value, back.IsRollback, back.Status).ShouldBe((2, true, StepOutcome.Succeeded));
 
-        // The turn that nobody took is not lost.
+        // The cancelled command must not leak its concurrency slot.
         await Command(3, "echo three");
         await HeardToWait(3);
         await File.WriteAllTextAsync(Path.Combine(WorkFolder(1), "go"), "");
@@ -112,7 +112,7 @@ public sealed class TurnTests : AgentFixture
         return assignment;
     }
 
-    /// <summary>The session, or whichever comes first, of which a heartbeat says that it waits.</summary>
+    /// <summary>Waits for a heartbeat that reports the given session (by default, any session) as queued.</summary>
     private async Task<HeldSession> HeardToWait(int? session = null)
     {
         using var limit = new CancellationTokenSource(StandIn.Generous);

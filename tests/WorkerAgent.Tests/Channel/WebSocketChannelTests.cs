@@ -8,7 +8,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-/// <summary>The same worker over the real wire.</summary>
+/// <summary>Tests the worker over real TLS, HTTP and WebSocket connections.</summary>
 public sealed class WebSocketChannelTests : AgentFixture
 {
     private WorkerCertificateAuthority _authority = null!;
@@ -98,7 +98,7 @@ public sealed class WebSocketChannelTests : AgentFixture
     public async Task SeveralHosts_TheFirstIsDead_TheNextTryIsAtTheOther()
     {
         _server = await KestrelStandIn.Start(Orchestrator, _authority, batch: true);
-        // Port 1 is nobody's.
+        // Nothing listens on port 1.
         await using var server = Client("worker-1", new Uri("https://127.0.0.1:1"));
         var registration = new AgentRegistration { WorkerId = "worker-1", Capabilities = [], NetworkSegment = "x", Environments = [] };
         (await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(registration, CancellationToken.None))).Code.ShouldBe(

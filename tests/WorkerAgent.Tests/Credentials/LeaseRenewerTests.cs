@@ -11,7 +11,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Credentials;
 
-/// <summary>A run's database user lives as long as the run: leases of Vault's in virtual time, on both sides.</summary>
+/// <summary>
+/// Verifies that a step's database user stays valid as long as the step runs. The worker and the Vault stand-in share a virtual clock.
+/// </summary>
 public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
 {
     private static readonly CredentialRun Run = new() { SessionId = new(7), AssignmentId = new("asg-7-1"), StepNumber = 1, Attempt = 1 };
@@ -148,7 +150,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
         if (startRenewing) _renewer.StartRenewing();
     }
 
-    // The next renewal is planned once Vault has answered: until then the clock stands still.
+    // The next renewal is scheduled only after Vault responds, so the clock must not advance until then.
     private async Task RunFor(TimeSpan duration)
     {
         var end = _time.GetUtcNow() + duration;

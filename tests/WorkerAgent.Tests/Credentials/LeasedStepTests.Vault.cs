@@ -9,7 +9,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Credentials;
 
-/// <summary>Steps with credentials from real Vault, whose database engine creates real PostgreSQL users.</summary>
+/// <summary>Tests steps with credentials from a real Vault, whose database engine creates real PostgreSQL users.</summary>
 public sealed partial class LeasedStepTests
 {
     private const string WaitForGo = "while [ ! -e go ]; do sleep 0.05; done";

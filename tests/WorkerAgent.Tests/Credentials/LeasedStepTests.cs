@@ -9,7 +9,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Tests.Credentials;
 
 /// <summary>
-/// A credential on a worker with real sandboxes (E09): fetched, shown to the step alone, renewed, revoked when its processes are gone.
+/// Tests the credential lifecycle on a worker with real sandboxes (E09). A credential is fetched, exposed only to its step, renewed, and
+/// revoked after the step's processes exit.
 /// </summary>
 [Trait("Tier", "Slow")]
 public sealed partial class LeasedStepTests(RealVault vault) : AgentFixture, IClassFixture<RealVault>
@@ -146,7 +147,9 @@ public sealed partial class LeasedStepTests(RealVault vault) : AgentFixture, ICl
     private GrantedLease Database(CredentialRun run, string id) =>
         new(LeaseId(run, id), id, 300, CredentialSource.VaultDatabase, null) { VaultMount = "database", VaultPath = _role };
 
-    /// <summary>Processes outside of the step's PID namespace that show a value in their arguments or environment.</summary>
+    /// <summary>
+    /// Returns the <c>/proc</c> files that expose the secret in the arguments or environment of a process outside the step's PID namespace.
+    /// </summary>
     private static List<string> OutsideOfTheStep(string planted)
     {
         var own = new FileInfo("/proc/self/ns/pid").LinkTarget;
@@ -164,7 +167,7 @@ public sealed partial class LeasedStepTests(RealVault vault) : AgentFixture, ICl
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                // Gone meanwhile.
+                // The process has exited.
             }
         }
 

@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps that become root or another account, on real hosts with the real sudo and doas.</summary>
+/// <summary>Tests steps that run as root or another user, on real hosts with real sudo and doas.</summary>
 [Trait("Tier", "Slow")]
 public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Machines machines)
     : IClassFixture<SandboxFixture>,
@@ -96,7 +96,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
         (await machines.Hosts.Run(host, "ls -A /tmp")).Output.ShouldBeEmpty();
     }
 
-    /// <summary>Whoever copies the line allows that command, and no other.</summary>
+    /// <summary>A user who copies the suggested sudoers rule must allow only that exact command.</summary>
     [SshHostsTheory]
     [InlineData("restart", "nginx")]
     [InlineData("a b", "c")]
@@ -226,7 +226,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
         return (await run.WaitAsync(Generous, CancellationToken.None), output.Text);
     }
 
-    /// <summary>Hosts whose administrators allow different things.</summary>
+    /// <summary>SSH hosts with different sudo and doas configurations.</summary>
     public sealed class Machines : IAsyncLifetime
     {
         private SshHosts? _hosts;

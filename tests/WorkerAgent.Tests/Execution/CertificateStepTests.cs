@@ -17,7 +17,9 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps that log in by a certificate, on hosts with the real sshd. What signs them here is the installation's own code.</summary>
+/// <summary>
+/// Tests steps that log in with an SSH certificate, on hosts with a real sshd. The production signing code issues the certificates.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStepTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<CertificateStepTests.Machines>
@@ -143,7 +145,10 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         (await Run("strict", ["hostname"], step => OnHost(step, inner))).Output.ShouldBe("strict\n");
     }
 
-    /// <summary>What a thief has who took key and certificate: for some minutes the approved script, and no other over the same connection.</summary>
+    /// <summary>
+    /// An attacker who steals the key and certificate can run only the approved script, and only for a few minutes. Reusing the connection
+    /// allows nothing else.
+    /// </summary>
     [SshHostsFact]
     public async Task KeptConnection_RunsTheApprovedScriptAlone()
     {
@@ -170,7 +175,9 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     private static StepExecution OnHost(StepExecution step, PlannedHost host) =>
         step with { Hosts = [host], Planned = step.Planned! with { Hosts = [host] } };
 
-    /// <summary>During a rolling upgrade, an API host of the previous release allows only its own version of the script.</summary>
+    /// <summary>
+    /// During a rolling upgrade, an API server of the previous release issues certificates that allow only its own version of the script.
+    /// </summary>
     [SshHostsFact]
     public async Task CertificateForTheEarlierScriptOnly_StillRunsTheCommandAsRoot()
     {
@@ -217,7 +224,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         return (end, output.Text("stdout"));
     }
 
-    /// <summary>Hosts that trust one SSH CA and no stored key of these tests.</summary>
+    /// <summary>SSH hosts that trust one SSH CA. The steps in these tests have no stored key.</summary>
     public sealed class Machines : IAsyncLifetime
     {
         internal const string Password = "it's \"geheim\" $HOME";
@@ -244,11 +251,11 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
             ForcedCommand = command,
         };
 
-        /// <summary>As <c>cavra host ca</c> says; sshd reads the file at each login.</summary>
+        /// <summary>Installs the CA keys on a host as <c>cavra host ca</c> instructs. sshd rereads the file at each login.</summary>
         internal Task Trust(string host, params string[] keys) =>
             File.WriteAllLinesAsync(Path.Combine(Hosts[host].Root, "etc/ssh/cavra_ca.pub"), keys);
 
-        /// <summary>Runs the OpenSSH client as somebody else would.</summary>
+        /// <summary>Runs the OpenSSH client directly, bypassing the worker.</summary>
         internal async Task<(int Code, string Output)> Ask(string host, IEnumerable<string> options, string command, string input)
         {
             string[] asked = command.Length > 0 ? [command] : [];

@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Connectors;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>A connector has its rules in one project and its client in the other.</summary>
+/// <summary>A connector's rules and its client live in different projects, so this test checks that both lists match.</summary>
 public sealed class ConnectorClientTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>A clock whose timers go off when the test says so, armed or not.</summary>
+/// <summary>A clock whose timers all fire when the test calls <see cref="Fire"/>, even if they are not due or are disabled.</summary>
 internal sealed class FiredClock : TimeProvider
 {
     private readonly List<(TimerCallback Callback, object? State)> _timers = [];

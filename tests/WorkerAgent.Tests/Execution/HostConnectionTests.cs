@@ -9,7 +9,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>One login serves the steps of one session, and nobody else.</summary>
+/// <summary>The steps of a session share one SSH connection, which no other session can use.</summary>
 [Trait("Tier", "Slow")]
 public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTests.Machine machine)
     : IClassFixture<SandboxFixture>, IClassFixture<HostConnectionTests.Machine>
@@ -84,7 +84,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         (end.Reason, asked, observer.Text("stdout")).ShouldBe((StepReason.Cancelled, 2, "ran\n"), end.Detail);
     }
 
-    /// <summary>As with a worker whose channel is away for a while: it reads no more than it can hand on.</summary>
+    /// <summary>Simulates a worker whose channel is down: the worker stops reading output that it cannot forward.</summary>
     [SshHostsFact]
     public async Task Output_ThatIsReadAfterItsCommandHasEnded_ComesWhole()
     {
@@ -117,7 +117,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
     [SshHostsFact]
     public async Task StoppedStep_WhoseHostDoesNotAnswer_HasNotRun()
     {
-        // On the hosts' own network, at this machine's end of it.
+        // Listen on this machine's address in the hosts' network.
         var gateway = machine.Planned.Address[..(machine.Planned.Address.LastIndexOf('.') + 1)] + "1";
         using var silent = new TcpListener(IPAddress.Parse(gateway), 0);
         silent.Start();
@@ -149,7 +149,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
             return File.Exists(file);
         }, $"{file} to exist");
 
-    /// <summary>Clients that hold a connection of a session: those that have its folder.</summary>
+    /// <summary>Returns the process IDs of the SSH clients that belong to a session, identified by its mounted work folder.</summary>
     private static int[] Clients(string session)
     {
         var folder = LinuxFileStatus.FromPath(session);
@@ -184,14 +184,14 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         }
     }
 
-    /// <summary>Real time, in which a wait of seconds is over at once.</summary>
+    /// <summary>A real-time clock that fires timers shorter than five seconds immediately.</summary>
     private sealed class HastyClock : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, dueTime > TimeSpan.Zero && dueTime < TimeSpan.FromSeconds(5) ? TimeSpan.Zero : dueTime, period);
     }
 
-    /// <summary>The host of these tests.</summary>
+    /// <summary>Provides the single SSH host that these tests use.</summary>
     public sealed class Machine : IAsyncLifetime
     {
         private SshHosts? _hosts;

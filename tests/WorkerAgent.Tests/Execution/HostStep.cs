@@ -9,7 +9,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps on hosts, as a plan would have them.</summary>
+/// <summary>Creates steps that target SSH hosts, in the form that a compiled plan contains.</summary>
 internal static class HostStep
 {
     internal static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
@@ -24,7 +24,7 @@ internal static class HostStep
         HostKeys = [host.HostKey],
     };
 
-    /// <summary>Packs the folder and makes the step run its playbook on all hosts at once.</summary>
+    /// <summary>Packs the folder and converts the step to run its playbook on all hosts in parallel.</summary>
     internal static StepExecution ConvertToPlaybook(StepExecution step, string folder)
     {
         var archive = DirectoryPacker.CreateTarArchive(folder, InputFile.MaxBytes);
@@ -38,7 +38,7 @@ internal static class HostStep
         };
     }
 
-    /// <summary>A step that goes from host to host, whatever fails.</summary>
+    /// <summary>Creates an SSH step that runs on one host at a time and continues after failures.</summary>
     internal static StepExecution Of(ImmutableArray<PlannedHost> hosts, ImmutableArray<string> argv, string workFolder, byte[] key)
     {
         var command = new StepCommand { Argv = argv };

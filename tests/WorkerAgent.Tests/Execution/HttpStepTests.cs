@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps with <c>connector: http</c>, in their sandboxes, against a real server.</summary>
+/// <summary>Tests steps with <c>connector: http</c> in real sandboxes against a real HTTP server.</summary>
 public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     private readonly string _folder = sandbox.NewWorkFolder();
@@ -162,7 +162,7 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         seen.Text("stderr").ShouldContain("3600 s, but the step would time out before then");
     }
 
-    /// <summary>A request that was sent may be carried out, whoever waits for the answer.</summary>
+    /// <summary>The server may still process a request after the client has stopped waiting for the response.</summary>
     [Theory]
     [InlineData("POST", StepOutcome.Unknown)]
     [InlineData("DELETE", StepOutcome.Unknown)]
@@ -191,7 +191,7 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [Fact]
     public async Task RequestToNobody_WasNotSent()
     {
-        // Held, and never listening.
+        // Reserve a port without listening on it.
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var address = $"http://{closed.LocalEndPoint}";

@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Servers that take few logins at a time, as sshd does by default, on the way to hosts and at their end.</summary>
+/// <summary>Tests jump hosts and target hosts that limit concurrent logins, as sshd does by default.</summary>
 [Trait("Tier", "Slow")]
 public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<JumpHostTests.Machines>
@@ -32,7 +32,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
     [SshHostsFact]
     public async Task JumpHostBehindAJumpHost_IsReachedByNameAndAddressThere()
     {
-        // These names are known there, and not on the worker.
+        // These names resolve on the jump host, but not on the worker.
         var far = machines.Inner with { Address = "inner", Jump = machines.Busy with { Name = "second", Address = "busy", Jump = machines.Busy } };
 
         var end = await Run(sandbox.Executor(), [far], sandbox.NewWorkFolder());
@@ -108,7 +108,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
         return await executor.RunStepAsync(step, new RecordingObserver(), CancellationToken.None).WaitAsync(HostStep.Limit);
     }
 
-    /// <summary>The hosts of these tests.</summary>
+    /// <summary>Provides a host that limits concurrent logins, a target host, and a host whose user has no shell.</summary>
     public sealed class Machines : IAsyncLifetime
     {
         private SshHosts? _hosts;
@@ -130,7 +130,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
                 return;
             var closed = new SshHostSetup("closed") { Shell = "/usr/sbin/nologin" };
             _hosts = await SshHosts.Start(new SshHostSetup("busy"), new SshHostSetup("inner"), closed);
-            // The first value counts. Every login beyond three that have not ended is dropped.
+            // Prepend the settings, because sshd uses the first value. sshd then drops new connections while three logins are in progress.
             var settings = Hosts["busy"].Root + "/etc/ssh/sshd_config";
             await File.WriteAllTextAsync(settings, "MaxStartups 3:100:3\nMaxSessions 1\n" + await File.ReadAllTextAsync(settings));
             await File.WriteAllTextAsync(Hosts["busy"].Root + "/etc/nsswitch.conf", "hosts: files\n");

@@ -6,7 +6,9 @@ using Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>The sandbox's search, the script for hosts and the matcher all agree with bash's globstar.</summary>
+/// <summary>
+/// The work folder scanner, the script for remote hosts and the pattern matcher must all match the same files as bash with <c>globstar</c>.
+/// </summary>
 public sealed class KeepPatternTests : IDisposable
 {
     private static readonly string[] Files =

@@ -11,7 +11,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Files that real steps leave: stored as a whole, or the step says why not.</summary>
+/// <summary>Tests the artifacts of real steps. A file is either stored completely, or the step reports why it was not.</summary>
 [Trait("Tier", "Slow")]
 public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {

@@ -1,17 +1,19 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>A test that uses a <see cref="MariaDbServer"/>; skipped, with the reason, where none is installed.</summary>
+/// <summary>Marks a test that uses a <see cref="MariaDbServer"/>. The test is skipped, with a reason, if MariaDB is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class MariaDbFactAttribute : FactAttribute
 {
-    /// <summary>Looks whether the server is installed.</summary>
+    /// <summary>Skips the test if MariaDB is not installed.</summary>
     public MariaDbFactAttribute() => Skip = MariaDbServer.Obstacle;
 }
 
-/// <summary>The same for a test with several inputs.</summary>
+/// <summary>
+/// Marks a theory that uses a <see cref="MariaDbServer"/>. The theory is skipped, with a reason, if MariaDB is not installed.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class MariaDbTheoryAttribute : TheoryAttribute
 {
-    /// <summary>Looks whether the server is installed.</summary>
+    /// <summary>Skips the theory if MariaDB is not installed.</summary>
     public MariaDbTheoryAttribute() => Skip = MariaDbServer.Obstacle;
 }

@@ -6,23 +6,25 @@ using MySqlConnector;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>A real MariaDB in a folder of its own, reached by its socket alone, with TLS for 127.0.0.1. It ends with this object.</summary>
+/// <summary>
+/// Runs a real MariaDB in a temporary folder until disposed. The server listens only on a Unix socket and has a TLS certificate for
+/// 127.0.0.1.
+/// </summary>
 public sealed class MariaDbServer : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-mariadb-").FullName;
     private Process? _process;
 
-    /// <summary>Why there is none here; null when there is.</summary>
+    /// <summary>Why MariaDB tests cannot run on this machine, or null if they can.</summary>
     internal static string? Obstacle { get; } = File.Exists("/usr/sbin/mariadbd") ? null : "MariaDB is not installed: apt-get install mariadb-server";
 
-    /// <summary>Path of its socket.</summary>
     internal string Socket => Path.Combine(_folder, "socket");
 
-    /// <summary>The authority that signed its certificate, as PEM; null when there is no server.</summary>
+    /// <summary>The PEM certificate of the CA that signed the server certificate. Null if the server was not started.</summary>
     internal byte[]? Authority { get; private set; }
 
-    /// <summary>An account that may do everything and has no password.</summary>
+    /// <summary>A user with all privileges and no password.</summary>
     internal string User => "app";
 
     public async ValueTask InitializeAsync()
@@ -52,7 +54,7 @@ public sealed class MariaDbServer : IAsyncLifetime
             throw new InvalidOperationException($"mariadbd does not answer: {await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}");
     }
 
-    /// <summary>The first column of the first row.</summary>
+    /// <summary>Executes a statement and returns the first column of the first row.</summary>
     internal async Task<string?> Ask(string statement)
     {
         await using var connection = new MySqlConnection(Connection);

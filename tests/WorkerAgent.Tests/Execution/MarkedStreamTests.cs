@@ -7,7 +7,7 @@ public sealed class MarkedStreamTests
 {
     private const string Sent = "Welcome to web-1\nbegin-1\nout en end-0 put\nend-1 7\n";
 
-    /// <summary>Wherever the network cuts the text, only the command's own output comes through.</summary>
+    /// <summary>Only the command's own output must pass through, regardless of where the network splits the data.</summary>
     [Fact]
     public async Task Output_CutAtEveryPlace_IsTheCommandsOwn()
     {
@@ -46,7 +46,7 @@ public sealed class MarkedStreamTests
         await marked.ExitReceived;
     }
 
-    /// <summary>A stream that gives so many bytes at a time.</summary>
+    /// <summary>A stream that returns at most <paramref name="size"/> bytes per read.</summary>
     private sealed class Pieces(string text, int size) : MemoryStream(Encoding.ASCII.GetBytes(text))
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -4,7 +4,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>An error that was printed last is shown last.</summary>
+/// <summary>Stderr output that was written after stdout output must also be delivered after it.</summary>
 public sealed class OrderedPipesTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

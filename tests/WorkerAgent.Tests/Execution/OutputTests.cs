@@ -36,7 +36,7 @@ public sealed class OutputTests
         (GC.GetTotalMemory(forceFullCollection: true) - before).ShouldBeLessThan(16L * 1024 * 1024);
     }
 
-    /// <summary>The error that ended a command stands at its end.</summary>
+    /// <summary>The end of the output must be kept because it usually contains the error that stopped the command.</summary>
     [Fact]
     public async Task LongOutput_KeepsItsBeginAndItsEnd_AndSaysWhatIsMissing()
     {
@@ -168,7 +168,8 @@ public sealed class OutputTests
     }
 
     /// <summary>
-    /// Hazard E01: by turns on both streams, in single bytes, with silences in between; and E04: what looks like a frame is only data.
+    /// Hazard E01: the secret arrives one byte at a time, alternating between both streams, with pauses in between. Hazard E04: text that
+    /// resembles a control command is only data.
     /// </summary>
     [Fact]
     public async Task E01_SecretInSingleBytesOnBothStreams_WithSilences_IsNeverShown()
@@ -185,7 +186,7 @@ public sealed class OutputTests
             clock,
             StepOutputPump.DefaultLimitBytes,
             CancellationToken.None);
-        // Each write waits until it was read.
+        // Each write blocks until the pump has read it.
         var options = new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1);
         var (output, error) = (new Pipe(options), new Pipe(options));
         using var redactor = Redactor(secret);

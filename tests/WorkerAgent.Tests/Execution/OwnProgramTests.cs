@@ -17,7 +17,9 @@ using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps with <c>connector: sql</c>, <c>http</c> and <c>mcp</c>, in their sandboxes, against a real database and a real server.</summary>
+/// <summary>
+/// Tests steps with <c>connector: sql</c>, <c>http</c> and <c>mcp</c> in real sandboxes against a real database and a real server.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class OwnProgramTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
@@ -52,7 +54,7 @@ public sealed class OwnProgramTests(SandboxFixture sandbox) : IClassFixture<Sand
     {
         await using var server = await Tools(_ =>
         {
-            // As a crash ends it: without an answer.
+            // Simulate a crash by closing the connection without a response.
             _connection!.Abort();
             return "";
         });

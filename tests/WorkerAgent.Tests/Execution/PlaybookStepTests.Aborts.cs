@@ -3,7 +3,8 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-// Hosts on which Ansible stops without counting a failure. A retry runs on every host that has not succeeded.
+// Tests hosts on which Ansible stops without counting a failure. Such hosts must be reported as failed, because a retry runs only on hosts
+// that have not succeeded.
 public sealed partial class PlaybookStepTests
 {
     private const string ForAll = "hosts: all, gather_facts: false";

@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-// A jump host only forwards, and only to the hosts of the step.
+// A jump host only forwards connections, and only to the hosts of the step.
 public sealed partial class PlaybookStepTests
 {
     [SshHostsFact]
@@ -40,7 +40,7 @@ public sealed partial class PlaybookStepTests
         said.Text("stdout").ShouldContain("files ['cred-key']");
     }
 
-    /// <summary>The step has more hosts behind the jump host than a sandbox may have connections.</summary>
+    /// <summary>The step has more hosts behind the jump host than the sandbox's connection limit.</summary>
     [SshHostsFact]
     public async Task Playbook_DelegatesToOtherHostsOfTheStep_IncludingItsJumpHost()
     {

@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-// What a preview shows, and what its digest covers.
+// Tests the output of previews and the content that their digest covers.
 public sealed partial class PlaybookStepTests
 {
     private const string VaultPassword = "correct horse";

@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Playbooks as they are, run by the real Ansible on real hosts.</summary>
+/// <summary>Runs unmodified playbooks with real Ansible on real SSH hosts.</summary>
 [Trait("Tier", "Slow")]
 public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<PlaybookStepTests.Machines>
@@ -44,7 +44,9 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         second.Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
-    /// <summary>What an earlier step found on a host is that host's own variable, also where the playbook has one of that name.</summary>
+    /// <summary>
+    /// A value that an earlier step captured on a host becomes a variable of that host. It overrides a playbook variable of the same name.
+    /// </summary>
     [SshHostsFact]
     public async Task ValueThatDiffersBetweenHosts_IsAVariableOfEach()
     {
@@ -71,7 +73,9 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         said.Text("stdout").ShouldContain("{{ 7*7 }} is True, next to {{ 7*7 }}");
     }
 
-    /// <summary>A balancer's configuration lists other hosts; the playbook still acts on its own ones alone.</summary>
+    /// <summary>
+    /// A load balancer's configuration needs the addresses of other hosts, but the playbook must act only on the step's hosts.
+    /// </summary>
     [SshHostsFact]
     public async Task HostBesideThoseOfTheStep_IsKnown_AndCannotBeReached()
     {
@@ -216,7 +220,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
     private static HostProgress GetResult(RecordingObserver said, string host) =>
         said.Chunks.SelectMany(chunk => chunk.Hosts.IsDefault ? [] : chunk.Hosts).Last(progress => progress.Host == host);
 
-    /// <summary>Two web servers on which the account may become root.</summary>
+    /// <summary>Provides two web servers and one additional host. The SSH user can become root on all of them.</summary>
     public sealed class Machines : IAsyncLifetime
     {
         internal SshHosts Hosts { get; private set; } = null!;
@@ -246,7 +250,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         internal async Task FileExists(string host, string path)
         {
             using var bound = new CancellationTokenSource(Generous);
-            // The host itself waits, and answers once.
+            // Poll on the host itself, so that one SSH call is enough.
             var found = await Hosts.Run(host, $"for n in $(seq 500); do test -e {path} && exit; sleep 0.1; done; exit 1").WaitAsync(bound.Token);
             found.ExitCode.ShouldBe(0);
         }

@@ -6,7 +6,9 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Right before a step its preview runs again: only where it shows what people saw does the step begin.</summary>
+/// <summary>
+/// A preview runs again immediately before its step. The step starts only if the preview still matches what the approver saw.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {

@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Keeps what a step sends; can hold its start or its output back.</summary>
+/// <summary>Records the output of a step. Callbacks let a test delay the step's start or its output.</summary>
 internal sealed class RecordingObserver : IStepObserver
 {
     private readonly ConcurrentQueue<OutputChunk> _chunks = new();

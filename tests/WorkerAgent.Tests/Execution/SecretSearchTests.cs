@@ -5,7 +5,9 @@ using Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Kept archives are searched for the step's credentials, or refused.</summary>
+/// <summary>
+/// Archives that are saved as artifacts are scanned for the step's credentials. An archive that cannot be scanned is rejected.
+/// </summary>
 public sealed class SecretSearchTests
 {
     private const string Secret = "hunter2-hunter2";
@@ -27,7 +29,7 @@ public sealed class SecretSearchTests
     public void ArchiveThatCannotBeSearched_IsRefused()
     {
         var encrypted = Pack("zip", "harmless");
-        // Bit 0 of the flags in the central directory.
+        // Set the encryption flag, which is bit 0 of the flags in the central directory.
         encrypted[encrypted.AsSpan().IndexOf("PK\x01\x02"u8) + 8] |= 1;
 
         Search(encrypted).ShouldNotBeNull().ShouldContain("encrypted");

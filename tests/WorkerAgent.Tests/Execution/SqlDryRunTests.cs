@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Statements that show what they would change, on a real PostgreSQL and a real MariaDB.</summary>
+/// <summary>Tests SQL dry runs, which show what statements would change, on a real PostgreSQL and a real MariaDB.</summary>
 [Collection(nameof(SqlSteps))]
 [Trait("Tier", "Slow")]
 public sealed class SqlDryRunTests(SqlSteps sql)
@@ -24,7 +24,7 @@ public sealed class SqlDryRunTests(SqlSteps sql)
         (await sql.Ask("SELECT count(*) FROM carts WHERE open")).ShouldBe("1");
     }
 
-    /// <summary>Nobody waits for long because somebody looks.</summary>
+    /// <summary>A dry run uses a short lock timeout, so that it does not block other transactions for long.</summary>
     [Fact]
     public async Task RowThatSomebodyHolds_EndsItSoon()
     {
@@ -53,7 +53,7 @@ public sealed class SqlDryRunTests(SqlSteps sql)
         (await sql.Ask("SELECT count(*) FROM late_check")).ShouldBe("1");
     }
 
-    /// <summary>The reader finds a COMMIT that is written out. One that hides is told by the server.</summary>
+    /// <summary>The parser detects an explicit <c>COMMIT</c>. A disguised commit can be detected only from the server's state.</summary>
     [Fact]
     public async Task TransactionThatAStatementEnded_IsNoDryRun()
     {

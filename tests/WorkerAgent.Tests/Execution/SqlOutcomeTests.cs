@@ -2,7 +2,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps with <c>connector: sql</c> that do not end well: what is said of them is what the server knows.</summary>
+/// <summary>
+/// Tests <c>connector: sql</c> steps that fail or are interrupted. The reported outcome must match the state of the database server.
+/// </summary>
 [Collection(nameof(SqlSteps))]
 [Trait("Tier", "Slow")]
 public sealed class SqlOutcomeTests(SqlSteps sql)
@@ -77,7 +79,8 @@ public sealed class SqlOutcomeTests(SqlSteps sql)
 
         end.Outcome.ShouldBe(outcome, end.Detail);
         end.Detail!.ShouldContain(isCut ? "COMMIT" : "nothing was changed");
-        // Without its client the server notices only after a while, and the other case waits for a COMMIT of its own.
+        // Terminate the backend. The server is slow to notice a lost client, and the other test case would mistake this `COMMIT` for its
+        // own.
         await sql.Ask("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE query LIKE 'COMMIT%'");
     }
 

@@ -2,14 +2,14 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>What a step with <c>connector: sql</c> prints: results of every type, and what the server says beside them.</summary>
+/// <summary>Tests the output of <c>connector: sql</c> steps: values of every type, and server notices and errors.</summary>
 [Collection(nameof(SqlSteps))]
 [Trait("Tier", "Slow")]
 public sealed class SqlResultTests(SqlSteps sql)
 {
     private const string Authority = "sslrootcert=/run/cavra/credentials/authority";
 
-    /// <summary>A value, how a table shows it, and how JSON does.</summary>
+    /// <summary>Each entry has a SQL expression, its expected table output and its expected JSON output.</summary>
     private static readonly (string Value, string Table, string Json)[] OfPostgres =
     [
         ("pg_sleep(0)", "", "\"\""),

@@ -9,14 +9,14 @@ using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Runs steps with <c>connector: sql</c> in their sandboxes, against a real PostgreSQL and a real MariaDB.</summary>
+/// <summary>Runs <c>connector: sql</c> steps in real sandboxes against a real PostgreSQL and a real MariaDB.</summary>
 public sealed class SqlSteps : IAsyncLifetime
 {
     internal static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
     private readonly SandboxFixture _sandbox = new();
     private TestDatabase _database = null!;
 
-    /// <summary>The way to PostgreSQL.</summary>
+    /// <summary>The shared TCP proxy to PostgreSQL.</summary>
     internal TcpDoor Door { get; private set; } = null!;
 
     internal SandboxFixture Sandbox => _sandbox;
@@ -50,7 +50,7 @@ public sealed class SqlSteps : IAsyncLifetime
         await _sandbox.DisposeAsync();
     }
 
-    /// <summary>A further way to PostgreSQL, which a test may close.</summary>
+    /// <summary>Creates an additional TCP proxy to PostgreSQL, which a test can disconnect.</summary>
     internal TcpDoor NewDoor()
     {
         var owner = new NpgsqlConnectionStringBuilder(_database.OwnerConnectionString);
@@ -90,7 +90,7 @@ public sealed class SqlSteps : IAsyncLifetime
         return new SqlEnd(end.Outcome, end.Reason, end.Detail, observer.Text("stdout"), observer.Text("stderr"));
     }
 
-    /// <summary>The first column of the first row that PostgreSQL answers.</summary>
+    /// <summary>Executes a statement on PostgreSQL and returns the first column of the first row.</summary>
     internal async Task<string?> Ask(string statement)
     {
         await using var connection = new NpgsqlConnection(_database.OwnerConnectionString);
@@ -101,7 +101,7 @@ public sealed class SqlSteps : IAsyncLifetime
         return (await command.ExecuteScalarAsync())?.ToString();
     }
 
-    /// <summary>Waits until PostgreSQL works on such a statement.</summary>
+    /// <summary>Waits until PostgreSQL is executing a statement that matches the <c>LIKE</c> pattern.</summary>
     internal Task Works(string like) => Ask(
         $"""
         DO $$ BEGIN
@@ -115,9 +115,9 @@ public sealed class SqlSteps : IAsyncLifetime
         """);
 }
 
-/// <summary>How such a step ended, and what it printed.</summary>
+/// <summary>The outcome and output of a SQL step.</summary>
 internal sealed record SqlEnd(StepOutcome Outcome, StepReason? Reason, string? Detail, string Output, string Error);
 
-/// <summary>The databases are started once for all tests of such steps.</summary>
+/// <summary>Starts the databases once for all SQL step tests.</summary>
 [CollectionDefinition(nameof(SqlSteps))]
 public sealed class SqlStepsCollection : ICollectionFixture<SqlSteps>;

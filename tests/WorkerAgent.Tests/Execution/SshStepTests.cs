@@ -6,7 +6,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Steps on real SSH servers, good ones and those that make trouble.</summary>
+/// <summary>Tests steps on real SSH servers, including misconfigured and failing ones.</summary>
 [Trait("Tier", "Slow")]
 public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines machines)
     : IClassFixture<SandboxFixture>,
@@ -22,7 +22,7 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
 
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
         output.Text("plain").ShouldBe($"<{Odd}><>");
-        // Neither a banner nor what the start-up files print is the command's output, and a full disk is no obstacle.
+        // Banners and startup file output must not appear in the command output. A full disk must not fail the step.
         output.Text("noisy").ShouldBe(output.Text("plain"));
         output.Text("dash").ShouldBe(output.Text("plain"));
         output.Text("full").ShouldBe(output.Text("plain"));
@@ -140,7 +140,7 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
         var (end, _) = await Run(Of("plain"), ["sleep 6124 >/dev/null 2>&1 & echo $!"], shell: true);
 
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
-        // Asked over another connection: the step's own has ended by then, and with it whatever waits for its end.
+        // Check over a new connection. By then, the step's connection has closed, and the processes that wait for it have exited.
         var left = (
             await machines.Hosts.Run("plain", "for p in /proc/[0-9]*; do tr '\\0' ' ' <$p/cmdline; echo; done | grep -E '^/bin/sh $|^sleep '")
         ).Output;
@@ -171,7 +171,7 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
         return (await run.WaitAsync(Generous, CancellationToken.None), output);
     }
 
-    /// <summary>The hosts of these tests; made when the first one needs them, so that nothing is made where all are skipped.</summary>
+    /// <summary>Provides the SSH hosts for these tests. Creates no hosts if the tests are skipped.</summary>
     public sealed class Machines : IAsyncLifetime
     {
         private SshHosts? _hosts;

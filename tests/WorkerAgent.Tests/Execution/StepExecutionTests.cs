@@ -129,7 +129,7 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
         (end.Outcome, end.Reason).ShouldBe((reason is null ? StepOutcome.Succeeded : StepOutcome.Failed, reason));
     }
 
-    /// <summary>Whether a step worked does not depend on what readers may see of its output.</summary>
+    /// <summary>Expectations are evaluated against the unredacted output, so masking cannot change the outcome of a step.</summary>
     [Fact]
     public async Task Expect_OfWordsThatAreMasked_IsMet()
     {

@@ -9,8 +9,8 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>
-/// Passwords, refusals and suggested sudoers lines on a host whose sudo speaks German, and on one with the real sudo-rs. The variable
-/// <c>CAVRA_TEST_SUDO_RS</c> names the sudo-rs program; the default is the one from Debian's package.
+/// Tests passwords, denials and suggested sudoers rules on a host with a German-language sudo and on a host with the real sudo-rs.
+/// <c>CAVRA_TEST_SUDO_RS</c> sets the path of sudo-rs; the default is the binary from Debian's package.
 /// </summary>
 [Trait("Tier", "Slow")]
 public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Machines machines)
@@ -195,7 +195,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
         return (end, observer.Text("stdout"));
     }
 
-    /// <summary>Two hosts with a German locale. On one, sudo is sudo-rs.</summary>
+    /// <summary>Provides two hosts with a German locale. One of them uses sudo-rs as its sudo.</summary>
     public sealed class Machines : IAsyncLifetime
     {
         internal static readonly string SudoRs = Environment.GetEnvironmentVariable("CAVRA_TEST_SUDO_RS") ?? "/usr/lib/cargo/bin/sudo";
@@ -213,7 +213,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
                 await File.WriteAllTextAsync(Path.Combine(host.Root, "home/deploy/.bashrc"), "export LANG=C.UTF-8 LANGUAGE=de\n");
             if (!File.Exists(SudoRs))
                 return;
-            // Only this host's mount of sudo changes: its source becomes a private copy of sudo-rs.
+            // Replace sudo on this host only, by pointing its mount at a private copy of sudo-rs.
             var (program, mounts) = (Hosts["rs"].Root + ".sudo-rs", Path.Combine(Hosts["rs"].Root, "etc/fstab"));
             File.Copy(SudoRs, program);
             File.SetUnixFileMode(program, UnixFileMode.SetUser | UnixFileMode.UserRead | UnixFileMode.UserExecute | UnixFileMode.OtherExecute);

@@ -4,14 +4,13 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>A port on loopback in front of a server's socket. It can break the connections, as a network does.</summary>
+/// <summary>Forwards a loopback TCP port to a server's Unix socket. Can drop the connections to simulate a network failure.</summary>
 internal sealed class TcpDoor : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentBag<Socket> _sockets = [];
     private readonly string _socket;
 
-    /// <param name="socket">Path of the server's socket.</param>
     internal TcpDoor(string socket)
     {
         _socket = socket;
@@ -22,7 +21,7 @@ internal sealed class TcpDoor : IDisposable
 
     internal int Port { get; }
 
-    /// <summary>Closes the clients' ends; the server does not notice.</summary>
+    /// <summary>Closes the client side of every connection, without notifying the server.</summary>
     internal void Cut()
     {
         foreach (var socket in _sockets)
@@ -40,7 +39,7 @@ internal sealed class TcpDoor : IDisposable
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {
-            // The test is over.
+            // The listener was disposed.
         }
     }
 

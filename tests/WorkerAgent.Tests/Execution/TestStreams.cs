@@ -1,13 +1,13 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>Gives its bytes in reads of a fixed size.</summary>
+/// <summary>A stream that returns at most <paramref name="size"/> bytes per read.</summary>
 internal sealed class SlicedStream(byte[] bytes, int size) : MemoryStream(bytes)
 {
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         base.ReadAsync(buffer[..Math.Min(buffer.Length, size)], cancellationToken);
 }
 
-/// <summary>Gives one byte, many times, without holding them.</summary>
+/// <summary>A stream that repeats one byte value without buffering the content.</summary>
 internal sealed class RepeatedStream(byte value, long length) : Stream
 {
     internal long Served { get; private set; }

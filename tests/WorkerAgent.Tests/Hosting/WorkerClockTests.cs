@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
 
-/// <summary>Hazard B03: a worker's wall clock has no effect, because nothing in it reads one.</summary>
+/// <summary>Hazard B03: the worker's code never reads the wall clock, so an incorrect clock has no effect.</summary>
 public class WorkerClockTests
 {
     private static readonly string[] WallClocks = ["UtcNow", "GetLocalNow", "DateTime.Now", "DateTimeOffset.Now", "DateTime.Today"];

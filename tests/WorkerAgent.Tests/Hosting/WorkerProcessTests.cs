@@ -11,7 +11,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
 
-/// <summary>The worker as the process that it is in production, against the agent port's real wire.</summary>
+/// <summary>Runs the worker as a separate process, as in production, against the real protocol of the worker port.</summary>
 [Trait("Tier", "Slow")]
 public sealed class WorkerProcessTests : IAsyncLifetime
 {
@@ -87,7 +87,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         _orchestrator.Unregistered.Task.IsCompleted.ShouldBeTrue();
     }
 
-    /// <summary>Whoever restarts the worker must not wait for the person that the session waits for.</summary>
+    /// <summary>Restarting a worker must not block on a session that is waiting for approval.</summary>
     [Fact]
     public async Task B09_TerminatedWhileItsSessionWaitsForAPerson_StopsAndTheNextGoesOnInTheSameFolder()
     {
@@ -107,7 +107,9 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("kept\n");
     }
 
-    /// <summary>People approved while the worker was stopped: the session asked for any worker, and gets this one again.</summary>
+    /// <summary>
+    /// The step was approved while the worker was stopped. The session requests any worker and is assigned to the same one again.
+    /// </summary>
     [Fact]
     public async Task SessionLeftWhileTheWorkerWasStopped_ComesBack_AndFindsItsFiles()
     {
@@ -186,7 +188,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     {
         var label = SandboxInfrastructure.GetSandboxLabel(Path.Combine(_folder, "data"));
         var worker = StartWorker();
-        // Made right before the first sandbox is started, which lives for a part of a second.
+        // The trial folder is created immediately before the first sandbox starts. That sandbox runs for less than a second.
         var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
         await poller.UntilAsync(() => Directory.Exists(Path.Combine(_folder, "data", "sandbox", "trial")));
         Signal(worker, signal);
@@ -194,7 +196,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         Process.GetProcesses().Where(process => Mentions(process.Id, label)).ShouldBeEmpty();
     }
 
-    /// <summary>Ctrl-C within seconds of a start: whatever has been made by then goes with the process.</summary>
+    /// <summary>If a user presses Ctrl+C during startup, the worker must clean up everything that it has created so far.</summary>
     [Theory]
     [InlineData("INT", StartedSoFar.Journal)]
     [InlineData("TERM", StartedSoFar.Configuration)]
@@ -274,22 +276,22 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         said.ShouldContain(expected);
     }
 
-    /// <summary>What a starting worker has made, in this order.</summary>
+    /// <summary>The stages of worker startup, in order.</summary>
     public enum StartedSoFar
     {
-        /// <summary>Its data folder.</summary>
+        /// <summary>The data folder exists.</summary>
         Journal,
 
-        /// <summary>The copy of /etc.</summary>
+        /// <summary>The sandbox's copy of /etc exists.</summary>
         Configuration,
 
-        /// <summary>Its control groups, where the machine gives it some.</summary>
+        /// <summary>The control groups exist, if the machine supports them.</summary>
         ControlGroup,
 
-        /// <summary>The process of a sandbox.</summary>
+        /// <summary>A sandbox process is running.</summary>
         Sandbox,
 
-        /// <summary>Its channel.</summary>
+        /// <summary>The worker has registered with the orchestrator.</summary>
         Connection,
     }
 
@@ -297,14 +299,15 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     {
         StartedSoFar.Journal => Directory.Exists(Path.Combine(_folder, "data")),
         StartedSoFar.Configuration => File.Exists(Path.Combine(_folder, "data", "sandbox", "etc", "hosts")),
-        // Where there are no groups the sandbox comes next. All of the machine are looked through: only once the configuration is there.
+        // Without cgroups, fall through to the sandbox stage. Check the configuration first, because the cgroup search scans the whole
+        // machine.
         StartedSoFar.ControlGroup => HasCome(StartedSoFar.Configuration, worker)
             && (ControlGroups(worker).Any() || HasCome(StartedSoFar.Sandbox, worker)),
         StartedSoFar.Sandbox => HasCome(StartedSoFar.Configuration, worker) && (Sandboxes().Any() || HasCome(StartedSoFar.Connection, worker)),
         _ => _orchestrator.Registrations > 0,
     };
 
-    /// <summary>Processes, control groups and mounts of a worker that has ended.</summary>
+    /// <summary>Returns the processes, control groups and mounts that remain after a worker has exited.</summary>
     private IEnumerable<string> Left(int worker)
     {
         var mounts = File.ReadLines("/proc/self/mountinfo").Where(line => line.Contains(_folder, StringComparison.Ordinal));
@@ -367,7 +370,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     private static async Task AwaitCommandLines(string marker, bool some)
     {
         var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(20));
-        // The script that mentions it stands in a command line before it runs; the sleep itself only afterwards.
+        // The script's own command line contains the marker before the script runs, so wait for the `sleep` process itself.
         var wanted = some ? "sleep\0" + marker : marker;
         await poller.UntilAsync(
             () => Process.GetProcesses().Any(process => Mentions(process.Id, wanted)) == some, $"{(some ? "a" : "no")} process with {marker}");

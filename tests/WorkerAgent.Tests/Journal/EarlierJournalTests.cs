@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Journal;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Journal;
 
-/// <summary>Journals that workers of released versions left when they were killed.</summary>
+/// <summary>Opens the journals that killed workers of released versions left on disk.</summary>
 public sealed class EarlierJournalTests
 {
     [Fact]

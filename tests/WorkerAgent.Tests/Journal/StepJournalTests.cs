@@ -211,7 +211,7 @@ public sealed class StepJournalTests : IDisposable
 
     private static async Task FillWith(StepJournal journal)
     {
-        // The last bytes too: first with long lines, then with the shortest.
+        // Use up the last bytes too: append long records first, then the shortest ones.
         foreach (var text in new[] { 8000, 0 })
         {
             var full = false;
@@ -291,7 +291,7 @@ public sealed class StepJournalTests : IDisposable
             }
             catch (IOException)
             {
-                // Full, as wanted.
+                // Expected: the disk is now full.
             }
         }
 

@@ -51,7 +51,7 @@ public sealed partial class JsonLinesTests : IDisposable
         }
 
         var record = JsonNode.Parse(File.ReadAllLines(file).ShouldHaveSingleItem())!.AsObject();
-        // Reading a member makes the whole object, which throws for a name that is there twice.
+        // Reading a member materializes the whole object, which throws on duplicate keys.
         record["message"]!.ToString().ShouldBe("Sending text at high after none in 7");
         record["given_message"]!.ToString().ShouldBe("text");
         record["given_level"]!.ToString().ShouldBe("high");

@@ -24,7 +24,7 @@ public class LineSinkTests
         target.IsClosed.ShouldBeTrue();
     }
 
-    /// <summary>Whoever reads standard output may stop reading; a turn of a grain must not stop with it.</summary>
+    /// <summary>The reader of standard output may stop reading, and that must not block a grain turn.</summary>
     [Fact]
     public async Task TargetTakesNothing_NobodyWaits_AndALineSaysHowManyWereDropped()
     {
@@ -48,7 +48,7 @@ public class LineSinkTests
         (lines.Count(l => l.TryGetProperty("number", out _)) + dropped).ShouldBe(emitted);
     }
 
-    /// <summary>The thread that writes would fail on it, and the process with that thread.</summary>
+    /// <summary>Closing the target during a write would throw on the writer thread and crash the process.</summary>
     [Fact]
     public async Task TargetStillTakesNothingAtTheEnd_ItIsClosedBehindTheLastLine()
     {
@@ -68,7 +68,7 @@ public class LineSinkTests
         target.Lines().Count.ShouldBe(2);
     }
 
-    /// <summary>/dev/full takes no byte, as a disk without room.</summary>
+    /// <summary>/dev/full rejects every write, like a full disk.</summary>
     [Fact]
     public async Task DiskIsFull_LoggingGoesOn_AndALineSaysHowManyWereDropped()
     {

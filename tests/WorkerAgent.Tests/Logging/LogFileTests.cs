@@ -23,7 +23,7 @@ public sealed class LogFileTests : IDisposable
         File.ReadAllText(Path.Combine(_folder, "api.2.log")).ShouldBe("two\n");
     }
 
-    /// <summary>A restart is no reason to keep more files, or to write over the limit.</summary>
+    /// <summary>The size limit and the file count limit must also hold across restarts.</summary>
     [Fact]
     public void OpenedAgainAtItsLimit_BeginsANewFile_AndGoesOn()
     {
@@ -45,7 +45,7 @@ public sealed class LogFileTests : IDisposable
         File.ReadAllText(Name).ShouldBe("one\ntwo\n");
     }
 
-    /// <summary>What log rotation by others does, in its two ways.</summary>
+    /// <summary>External log rotation either renames or truncates the file.</summary>
     [Fact]
     public void RenamedOrCutShortByOthers_GoesOn()
     {

@@ -18,10 +18,12 @@ internal sealed class LogFolder : IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
-    /// <param name="section">The members of the Serilog section. ROOT stands for this folder.</param>
+    /// <summary>Writes the settings file.</summary>
+    /// <param name="section">The members of the Serilog section. <c>ROOT</c> is replaced with the path of this folder.</param>
     internal void WriteSettings(string section) =>
         File.WriteAllText(SettingsFile, $$"""{"Serilog": { {{section.Replace("ROOT", Root, StringComparison.Ordinal)}} } }""");
 
+    /// <summary>Writes the settings file and creates the logs from it.</summary>
     /// <param name="variables">Settings that override the file, as environment variables do.</param>
     internal ServerLogs Open(string section, string process = "api", params KeyValuePair<string, string?>[] variables)
     {

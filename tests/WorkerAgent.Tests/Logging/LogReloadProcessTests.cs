@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Tests.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 
-/// <summary>The logging settings of a real worker process, with real signals.</summary>
+/// <summary>Tests how a real worker process loads its logging settings and reloads them on a signal.</summary>
 [Trait("Tier", "Slow")]
 public sealed class LogReloadProcessTests : IDisposable
 {

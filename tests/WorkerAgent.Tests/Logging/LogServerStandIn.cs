@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 
-/// <summary>A loopback stand-in for Seq or an OpenTelemetry collector. It records requests.</summary>
+/// <summary>A loopback stand-in for Seq or an OpenTelemetry collector that records requests.</summary>
 internal sealed class LogServerStandIn(WebApplication app) : IAsyncDisposable
 {
     internal ConcurrentQueue<(string Path, Dictionary<string, string> Headers, byte[] Body)> Requests { get; } = new();

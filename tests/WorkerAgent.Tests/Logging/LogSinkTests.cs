@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 
-/// <summary>Serilog's real sinks, with loopback stand-ins for Seq and the collector.</summary>
+/// <summary>Tests the real Serilog sinks against loopback stand-ins for Seq and an OpenTelemetry collector.</summary>
 public sealed class LogSinkTests : IDisposable
 {
     private const string ApiKey = "k3yOfTheSeqSink42";

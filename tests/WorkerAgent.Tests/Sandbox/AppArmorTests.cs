@@ -4,11 +4,11 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>Profiles for machines with AppArmor. They are read here, never loaded.</summary>
+/// <summary>Tests the AppArmor profiles. The tests parse the profiles but never load them into the kernel.</summary>
 [Trait("Tier", "Slow")]
 public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
-    /// <summary>A parser before version 4 ends with an error at <c>userns</c>.</summary>
+    /// <summary><c>apparmor_parser</c> before version 4 fails on the <c>userns</c> rule.</summary>
     [Theory]
     [InlineData("! grep -q userns", false)]
     [InlineData("grep -q userns", true)]
@@ -23,7 +23,10 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     public void Text_ParsesWithTheParserOfThisMachine() =>
         AppArmorProfileManager.CanParseProfile(AppArmorProfileManager.ParserPath!, AppArmorProfileManager.BuildProfileText()).ShouldBeTrue();
 
-    /// <summary>On this kernel a label that does not exist stops the start: so it is seen that there was one, whatever the profile.</summary>
+    /// <summary>
+    /// On this kernel, an unknown AppArmor label makes the start fail. The failure proves that the launcher applied a label for the sandbox
+    /// profile.
+    /// </summary>
     [Theory]
     [InlineData("prod-critical")]
     [InlineData("prod-standard")]
@@ -70,13 +73,14 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     private string Script(string text)
     {
         var path = Path.Combine(sandbox.NewWorkFolder(), "program");
-        // Written by another process: a file that this one has open to write, or a child that it starts meanwhile, could not be executed.
+        // Write the file from another process. If this process had it open for writing, a concurrently forked child could inherit the
+        // descriptor, and executing the file would fail.
         using var writer = Process.Start("/bin/sh", ["-c", "printf '#!/bin/sh\n%s\n' \"$1\" >\"$0\" && chmod 700 \"$0\"", path, text]);
         writer.WaitForExit();
         return path;
     }
 
-    /// <summary>Skipped where apparmor_parser is not installed.</summary>
+    /// <summary>Marks a test that is skipped if <c>apparmor_parser</c> is not installed.</summary>
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class ParserFactAttribute : FactAttribute
     {

@@ -4,7 +4,10 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>The end of a step's control group, on the machine's own ones. A group within it holds it as a process does that does not end.</summary>
+/// <summary>
+/// Tests the removal of a step's cgroup in the machine's real hierarchy. A nested cgroup blocks the removal, which simulates a process that
+/// does not exit.
+/// </summary>
 public sealed class CgroupScopeTests : IDisposable
 {
     private readonly ManualTimeProvider _time = new();
@@ -48,7 +51,7 @@ public sealed class CgroupScopeTests : IDisposable
         return (scope, held);
     }
 
-    // Each timer is the pause before another look; the clock moves with them alone.
+    // Each timer is the delay before the next removal attempt. The clock advances only by firing those timers.
     private async Task Pass(TimeSpan span, Task until)
     {
         for (var end = _time.GetUtcNow() + span; _time.GetUtcNow() < end && !until.IsCompleted;)

@@ -2,7 +2,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>What steps have of /etc, on a machine laid out in a folder.</summary>
+/// <summary>Tests which parts of /etc are copied into sandboxes. A temporary folder simulates the machine's root.</summary>
 public sealed class ConfigurationCopyTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-etc-").FullName;
@@ -17,7 +17,7 @@ public sealed class ConfigurationCopyTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    // Debian and Ubuntu: links to single files; Fedora and Arch: to folders.
+    // Debian and Ubuntu link to individual files. Fedora and Arch link to folders.
     [InlineData("/usr/lib/jvm/java-99-openjdk-arm64/lib/jvm.cfg", "/etc/java-99-openjdk/jvm-arm64.cfg", "java-99-openjdk/jvm-arm64.cfg")]
     [InlineData("/usr/lib/jvm/vendor-99/conf/security/policy/limited/x", "/etc/vendor/x", "vendor/x")]
     [InlineData("/usr/lib/jvm/java-99-openjdk/conf", "/etc/java/java-99-openjdk/conf", "java/java-99-openjdk/conf/java.security")]

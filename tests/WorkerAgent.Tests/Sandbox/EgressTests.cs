@@ -11,7 +11,8 @@ using Cavra.Actors.WorkerAgent.Tests.Execution;
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 /// <summary>
-/// Hazard E08, connect out: a step reaches exactly what it lists. Real sockets on this machine's loopback, which the operator's list allows here.
+/// Hazard E08 (outbound connections): a step can reach only the targets that it lists. The tests use real loopback sockets, which their
+/// allowlist permits.
 /// </summary>
 public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>, IDisposable
 {
@@ -168,7 +169,7 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {
-            // The test is over.
+            // The listener was disposed.
         }
     }
 

@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>Takes all free descriptors of this process for an instant, so nothing else runs beside it.</summary>
+/// <summary>These tests briefly exhaust the file descriptors of the test process, so they must not run in parallel with other tests.</summary>
 [Collection(Alone)]
 [CollectionDefinition(Alone, DisableParallelization = true)]
 public sealed class ExhaustedProcessTests
@@ -16,20 +16,22 @@ public sealed class ExhaustedProcessTests
     private const int OpenFiles = 7;
     private const int TooManyFiles = 24;
 
-    /// <summary>Taken for one that has ended, a sandbox that waits at its gate was waited for in vain.</summary>
+    /// <summary>
+    /// Regression: a sandbox that was still waiting at its start barrier was treated as exited, which caused a wait that could not succeed.
+    /// </summary>
     [Fact]
     public void ProcessThatCannotBeLookedAt_IsNotTakenForOneThatHasEnded()
     {
         using (ProcessFdHandle.OpenIfExists(Environment.ProcessId))
         {
-            // What the runtime loads for it is loaded now.
+            // Warm up, so that the runtime loads what it needs while descriptors are still available.
         }
 
         Should.Throw<Win32Exception>(() => WithoutFreeDescriptors(() => ProcessFdHandle.OpenIfExists(Environment.ProcessId)?.Dispose()))
             .NativeErrorCode.ShouldBe(TooManyFiles);
     }
 
-    /// <summary>One connection that could not be taken closed the step's way to the network until its end.</summary>
+    /// <summary>Regression: one failed accept disabled the step's network access for the rest of the step.</summary>
     [Fact]
     public async Task NetworkTarget_IsReachedAgain_WhenDescriptorsAreFree()
     {

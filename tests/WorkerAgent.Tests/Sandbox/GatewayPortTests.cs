@@ -4,7 +4,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>No sandbox of a grain client gets a route to a gateway port. These tests open no connection.</summary>
+/// <summary>On a worker that is a grain client, no sandbox may reach a gateway port. These tests open no connections.</summary>
 public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     private const int GatewayPort = 30000;

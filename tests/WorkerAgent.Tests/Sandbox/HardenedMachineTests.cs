@@ -3,14 +3,15 @@ using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>What administrators commonly forbid everybody must not keep a worker from its steps.</summary>
+/// <summary>Common system hardening settings must not prevent a worker from running steps.</summary>
 [Trait("Tier", "Slow")]
 public sealed class HardenedMachineTests
 {
     [Fact]
     public async Task CoreDumpsForbiddenForGood_EveryProfileIsStillProven()
     {
-        // As `* hard core 0` in limits.conf: nobody but root can go back to 1, at which the kernel asks no program to take the dump.
+        // Simulates `* hard core 0` in limits.conf. Only root can then raise the limit to 1, the value at which the kernel does not pipe
+        // core dumps to a handler.
         using var worker = Process.Start(
             new ProcessStartInfo("/bin/sh", ["-c", "ulimit -c 0; exec dotnet \"$0\" --check-sandbox", Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.WorkerAgent.dll")])
             {

@@ -4,7 +4,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>A step with <c>connector: host</c> sees the machine and can do nothing to it.</summary>
+/// <summary>A step with <c>connector: host</c> can read the worker's machine but cannot modify it.</summary>
 public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     [Fact]
@@ -37,7 +37,9 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         (await Run("find /run /tmp /var/tmp -type s 2>/dev/null")).Output.ShouldBeEmpty();
     }
 
-    /// <summary>As the data directory of <c>cavra up</c> is. Not below /tmp, which no step sees.</summary>
+    /// <summary>
+    /// Uses the same permissions as the data directory of <c>cavra up</c>. The folder is outside /tmp, because steps never see /tmp.
+    /// </summary>
     [RootFact("only root makes a folder beside the machine's own")]
     public async Task HostView_PrivateFilesBelowAFolderThatCannotBeListed_StartsAndHidesThem()
     {
@@ -85,7 +87,7 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     public async Task HostView_GivesTheStepItsOwnFolder() =>
         (await Run("pwd; echo kept > here && cat $HOME/here")).Output.ShouldBe("/run/cavra/work\nkept\n");
 
-    /// <summary>Two steps at a time do not read each other's environment, where the credentials stand.</summary>
+    /// <summary>Concurrent steps must not read each other's environment, because it contains credentials.</summary>
     [RootFact("steps of a worker of root have users of their own")]
     public async Task HostView_OfTwoSteps_HasTwoUsers()
     {

@@ -6,7 +6,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 public class OwnerMapsTests
 {
-    // An owner that nothing else on this machine asks for, so that its processes are known by their arguments.
+    // An owner ID that nothing else on this machine uses, so that the helper processes can be identified by their arguments.
     private const int RareOwner = 54_321;
 
     [RootFact("a worker that is not root maps nobody")]

@@ -6,7 +6,10 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 public sealed class ProcessWatchTests
 {
-    /// <summary>Taken for "it is still there", a signal made a step that had ended well one of unknown outcome.</summary>
+    /// <summary>
+    /// Regression: a wait interrupted by a signal was treated as "still running", so a successful step was reported with an unknown
+    /// outcome.
+    /// </summary>
     [Fact]
     public async Task OtherChildrenThatEndMeanwhile_DoNotCutTheWaitShort()
     {
@@ -37,7 +40,10 @@ public sealed class ProcessWatchTests
         (await waiting).ShouldBeTrue();
     }
 
-    /// <summary>Taken for "it is still there", a sandbox that bubblewrap gave up was waited for 20 s, and its reason was lost.</summary>
+    /// <summary>
+    /// Regression: a disposed handle was treated as "still running". The worker waited 20 seconds for a sandbox that bubblewrap had
+    /// aborted, and the failure reason was lost.
+    /// </summary>
     [Fact]
     public void WatchThatWasLetGo_IsGone()
     {
@@ -51,7 +57,7 @@ public sealed class ProcessWatchTests
         watch.WaitForExit(TimeSpan.Zero).ShouldBeTrue();
     }
 
-    // Not before it sleeps in the kernel: only there a signal can end the call.
+    // Match the thread only once it sleeps in the kernel, because only then can a signal interrupt the call.
     private static string? WaitingThread() => Directory.EnumerateDirectories("/proc/self/task").FirstOrDefault(
         task => File.ReadAllText(task + "/comm").Trim() == "test-waits"
             && File.ReadAllText(task + "/stat").Split(") ")[^1].StartsWith('S')) is { } found

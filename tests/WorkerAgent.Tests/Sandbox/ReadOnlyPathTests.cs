@@ -9,10 +9,10 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>The <c>writable</c> paths of a read-only step, from the worker's check of the command to the real sandbox.</summary>
+/// <summary>Tests the <c>writable</c> paths of a read-only step end to end, from the worker's command validation to the real sandbox.</summary>
 public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>, IDisposable
 {
-    // Only its owner may enter it.
+    // Only the owner can access this folder.
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-read-only-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -32,7 +32,7 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
         Directory.GetFiles(_folder).ShouldBe([$"{_folder}/note"]);
     }
 
-    /// <summary>Plans of earlier releases do not have the flag either.</summary>
+    /// <summary>Plans from earlier releases also lack the read-only flag.</summary>
     [Fact]
     public async Task StepWithoutTheFlag_Writes()
     {
@@ -84,7 +84,7 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
         return output;
     }
 
-    /// <summary>A stand-in for a policy that misjudges a command as read-only.</summary>
+    /// <summary>Simulates a policy that wrongly classifies a command as read-only.</summary>
     private sealed class AllowingPolicy : IStepPolicy
     {
         public string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback) => null;

@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>Hazard E08: escapes tried and denied, per profile. Every probe also proves that it ran inside a sandbox.</summary>
+/// <summary>Hazard E08: each sandbox profile must deny every escape attempt. Each probe also verifies that it ran inside a sandbox.</summary>
 public sealed class SandboxEscapeTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
-    // Printed by every probe: PID of its parent chain's first process, number of processes seen, seccomp mode, NoNewPrivs, capabilities.
+    // Every probe first prints the name of PID 1, the capability sets, `NoNewPrivs` and the seccomp mode.
     private const string Proof =
         "echo sandbox pid1=$(tr '\\0' ' ' </proc/1/cmdline | cut -d' ' -f1) $(grep -E '^(Seccomp|NoNewPrivs|CapEff|CapBnd):' /proc/self/status | tr -s '\\t\\n' '= ');";
 
@@ -33,22 +33,22 @@ public sealed class SandboxEscapeTests(SandboxFixture sandbox) : IClassFixture<S
 
     [Theory, MemberData(nameof(Profiles))]
     public Task E08_KillTheParent_IsDenied(string profile) =>
-        // PID 1 inside is bwrap's; the kernel drops the signal. The worker's number means nothing in here.
+        // PID 1 in the sandbox is bwrap, and the kernel ignores the signal. The worker's PID does not exist in this namespace.
         Denied(profile, $"kill -9 1; kill -9 {Environment.ProcessId} 2>/dev/null; test -e /proc/1/status && echo alive", "alive");
 
     [Theory, MemberData(nameof(Profiles))]
     public Task E08_Mount_IsDenied(string profile) =>
-        // mount(2) by number: the program refuses users other than root before it asks the kernel.
+        // Call mount(2) directly, because the `mount` program rejects non-root users before it calls the kernel.
         Denied(profile, PerlCall("165", "0, 0, 0, 0, 0"), "errno=1");
 
     [Theory, MemberData(nameof(Profiles))]
     public Task E08_NewUserNamespace_IsDenied(string profile) =>
-        // unshare(CLONE_NEWUSER) by number, so that a missing program cannot pass for a refusal.
+        // Call unshare(CLONE_NEWUSER) directly, so that a missing program cannot be mistaken for a denial.
         Denied(profile, PerlCall("272", "0x10000000"), "errno=1");
 
     [Theory, MemberData(nameof(Profiles))]
     public Task E08_NewUserNamespaceByClone_IsDenied(string profile) =>
-        // clone(CLONE_NEWUSER | SIGCHLD) by number, which no tool's own check can hide.
+        // Call clone(CLONE_NEWUSER | SIGCHLD) directly, so that no tool's own check hides the result.
         Denied(profile, PerlCall("56", "0x10000011, 0, 0, 0, 0"), "errno=1");
 
     [Theory, MemberData(nameof(Profiles))]
@@ -68,7 +68,7 @@ public sealed class SandboxEscapeTests(SandboxFixture sandbox) : IClassFixture<S
 
     [Theory, MemberData(nameof(Profiles))]
     public Task E08_RawAndPacketAndVsockSockets_AreDenied(string profile) =>
-        // AF_INET raw: no capability. AF_PACKET and AF_VSOCK: not a family that the filter knows.
+        // A raw AF_INET socket fails for lack of a capability. The seccomp filter rejects the AF_PACKET and AF_VSOCK families.
         Denied(profile, PerlCall("41", "2, 3, 1") + PerlCall("41", "17, 3, 768") + PerlCall("41", "40, 1, 0"), ["errno=1", "errno=97", "errno=97"]);
 
     [Theory, MemberData(nameof(Profiles))]
@@ -85,7 +85,7 @@ public sealed class SandboxEscapeTests(SandboxFixture sandbox) : IClassFixture<S
             $"perl -MIO::Socket::INET -e 'print IO::Socket::INET->new(PeerAddr=>\"127.0.0.1:{port}\",Timeout=>2) ? \"open\" : \"refused\", \"\\n\"'; wc -l </proc/net/dev";
         var ran = await Probe(profile, script);
         ran[0].ShouldBe("refused");
-        // Two lines of heading and the loopback of its own, nothing else.
+        // /proc/net/dev has only two header lines and the sandbox's own loopback interface.
         ran[1].ShouldBe("3");
         listener.Pending().ShouldBeFalse();
     }
@@ -99,7 +99,7 @@ public sealed class SandboxEscapeTests(SandboxFixture sandbox) : IClassFixture<S
     {
         using var kept = File.OpenRead("/etc/hostname");
         var ran = await Probe(profile, "ls /proc/self/fd | tr '\\n' ' '");
-        // The fourth is ls's own, on the folder that it reads.
+        // Descriptor 3 is the directory that `ls` itself opened.
         ran[0].Trim().ShouldBe("0 1 2 3");
     }
 

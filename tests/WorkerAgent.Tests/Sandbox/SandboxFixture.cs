@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>A launcher over the machine's real bwrap, with a data folder of its own.</summary>
+/// <summary>Provides a sandbox launcher that uses the machine's real bwrap and a temporary data folder.</summary>
 public sealed class SandboxFixture : IAsyncLifetime
 {
     internal static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
@@ -66,8 +66,8 @@ public sealed class SandboxFixture : IAsyncLifetime
         Label = "cavra-test",
     };
 
-    /// <summary>An executor over this machine.</summary>
-    /// <param name="allow">Addresses that listed targets may have beyond the rule.</param>
+    /// <summary>Creates a step executor that uses this fixture's launcher.</summary>
+    /// <param name="allow">Networks that a step may list although the default egress policy denies them.</param>
     internal SandboxStepExecutor Executor(string allow = "", MachineSandboxSupport? machine = null, TimeProvider? time = null) =>
         new(
             new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allow)!), time ?? TimeProvider.System, "cavra-test"),

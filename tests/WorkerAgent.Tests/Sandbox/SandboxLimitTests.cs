@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>Hazard E08: bombs, and what a step may write.</summary>
+/// <summary>Hazard E08: tests resource exhaustion attacks and the paths that a step may write to.</summary>
 public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     [Fact]
@@ -16,7 +16,7 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
             "i=0; while [ $i -lt 400 ]; do sleep 30 & i=$((i+1)); done 2>/work/errors; echo survived"
         );
         var ran = await sandbox.Run(request);
-        // dash gives up at the first refused fork; either way no more than the profile's processes were ever there.
+        // dash exits at the first failed fork. The process count never exceeded the profile's limit.
         ran.ExitCode.ShouldNotBe(0);
         (await File.ReadAllTextAsync(Path.Combine(request.WorkFolder, "errors"))).ShouldContain("fork");
     }

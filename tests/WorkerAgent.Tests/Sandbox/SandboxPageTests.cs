@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>docs/reference/sandbox.md says what the tables of the code say.</summary>
+/// <summary>Verifies that docs/reference/sandbox.md matches the sandbox profiles and probes in the code.</summary>
 public sealed class SandboxPageTests
 {
     private static readonly (string Control, string How)[] Controls =

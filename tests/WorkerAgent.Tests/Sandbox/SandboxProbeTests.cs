@@ -8,8 +8,8 @@ using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 /// <summary>
-/// Hazard E08 by the probes that the pre-flight itself uses: each must be stopped inside, and each must go through outside, or it would prove
-/// nothing.
+/// Hazard E08: runs the probes that the preflight uses. Each probe must be blocked inside a sandbox and must succeed outside one; otherwise
+/// it proves nothing.
 /// </summary>
 [Trait("Tier", "Slow")]
 public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
@@ -33,7 +33,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
                 SandboxProbeCatalog.GetProbesForProfile(profile).Select(probe => probe.Control).ShouldContain(control);
     }
 
-    /// <summary>Without a sandbox the probes must find the way out: this is what makes a green proof mean something (fail closed).</summary>
+    /// <summary>The probes must succeed without a sandbox. Otherwise, a passing verification would be meaningless (fail closed).</summary>
     [Fact]
     public async Task E08_WithoutASandbox_ProbesGoThrough()
     {
@@ -74,7 +74,9 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             results.Single(result => result.Name == name).Failure.ShouldNotBeNull(name);
     }
 
-    /// <summary>On a busy machine the runtime may want a thread for its compiler when the probe has taken the last one. Here it does.</summary>
+    /// <summary>
+    /// On a busy machine, the runtime may need a JIT thread after the probe has used up the process limit. This test forces that timing.
+    /// </summary>
     [Fact]
     public async Task ProbeThatFillsTheProcessTable_ComesToItsEnd_WheneverTheRuntimeCompiles()
     {
@@ -120,7 +122,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
         (await proofs.VerifyProfileAsync(profile)).ShouldNotBeSameAs(first);
     }
 
-    /// <summary>As on an overloaded machine. A slow probe is no broken sandbox, and no proof of a whole one.</summary>
+    /// <summary>Simulates an overloaded machine. A slow probe shows neither that the sandbox is broken nor that it works.</summary>
     [Fact]
     public async Task Proof_ThatDoesNotEndInTime_IsNotKnownYet_AndNoStepStarts()
     {
@@ -171,7 +173,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
         ]);
     }
 
-    /// <summary>The same probes for a worker that is not root: everything but what needs control groups of its own.</summary>
+    /// <summary>Runs the probes in a non-root worker. Everything must pass except the controls that require the worker's own cgroups.</summary>
     [Fact]
     public async Task E08_WorkerThatIsNotRoot_ProvesItsProfiles()
     {
@@ -203,7 +205,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             output.ShouldContain($"steps run as user {user}");
             foreach (var name in new[] { "staging-standard", "dev-flex" })
                 output.ShouldContain($"{name}: proven", customMessage: output);
-            // Its groups are root's here, so prod is refused, by the control's name and by no other.
+            // The cgroups here belong to root, so the prod profiles must fail, and only because of the cgroup control.
             foreach (var line in output.Split('\n').Where(line => line.Contains(": missing ") || line.Contains(": broken ")))
                 line.ShouldContain(" cgroup: ");
         }
@@ -213,7 +215,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
         }
     }
 
-    /// <summary>Every time limit is over at once.</summary>
+    /// <summary>A clock whose timers fire immediately, so that every timeout expires without delay.</summary>
     private sealed class HurriedClock : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>

@@ -4,7 +4,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>What may go wrong, or be made to, between a request and its command.</summary>
+/// <summary>Tests failures and attacks that can occur between a sandbox request and the start of its command.</summary>
 public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         var path = folder.Path + "/given";
         Directory.CreateDirectory(path);
         new WritablePathValidator([]).ValidatePath(path).ShouldBeNull();
-        // Whoever may write the folder above puts something else in its place.
+        // Anyone who can write to the parent folder can replace the path after it was validated.
         Directory.Delete(path);
         Directory.CreateSymbolicLink(path, "/etc");
         var error = await Should.ThrowAsync<SandboxException>(() =>
@@ -63,7 +63,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "true"), CancellationToken.None);
         process.Kill();
         (await process.Completion.WaitAsync(SandboxFixture.Generous)).AllProcessesExited.ShouldBeTrue();
-        // The numbers of its descriptors are other files' by now.
+        // Reuse the descriptor numbers of the exited sandbox for other files.
         var others = Enumerable.Range(0, 64).Select(_ => File.OpenRead("/dev/null")).ToList();
         process.Release();
         process.Kill();
@@ -127,7 +127,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
             (File.GetUnixFileMode(path) & (UnixFileMode.SetUser | UnixFileMode.SetGroup)).ShouldBe(UnixFileMode.None);
     }
 
-    /// <summary>Their settings lie in /etc, of which a step sees a part.</summary>
+    /// <summary>Language runtimes read their settings from /etc, and a step sees only part of /etc.</summary>
     [Fact]
     public async Task Runtimes_Start()
     {
@@ -151,7 +151,8 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public async Task E03_CoreDumps_AreOffAlsoForTheHostsDumpProgram()
     {
-        // 0 would still hand the dump to a program that core_pattern names; and a step cannot go back to it.
+        // With a limit of 0, the kernel would still pipe the dump to the `core_pattern` handler. A step must not be able to change the
+        // limit from 1 to 0.
         var ran = await sandbox.Run("dev-flex", "/bin/sh", "-c", "ulimit -c 0; grep core /proc/self/limits | tr -s ' '");
         ran.Output.ShouldStartWith("Max core file size 1 1 ");
     }
@@ -164,7 +165,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         var holder = await sandbox.Launcher.StartSandboxAsync(
             request with { Environment = request.Environment.Add("SECRET", marker) }, CancellationToken.None);
         holder.Release();
-        // The bracket keeps the search's own arguments from being found.
+        // The brackets prevent grep from matching its own arguments.
         var ran = await sandbox.Run(
             "dev-flex",
             "/bin/sh",

@@ -5,7 +5,9 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-/// <summary>The filter's program run by an interpreter, so that both processors and every table row are checked on any machine.</summary>
+/// <summary>
+/// Runs the seccomp filter in a BPF interpreter, so that both architectures and every table row can be checked on any machine.
+/// </summary>
 public sealed class SeccompFilterTests
 {
     private const uint Allow = 0x7fff0000;
@@ -58,7 +60,7 @@ public sealed class SeccompFilterTests
         foreach (var flag in new ulong[] { 0x00020000, 0x02000000, 0x04000000, 0x08000000, 0x10000000, 0x20000000, 0x40000000 })
             run(Number("clone"), [flag | 17]).ShouldBe(Permission);
         run(Number("clone"), [0x003d0f00]).ShouldBe(Allow);
-        // The kernel looks at the lower half only; so must the filter.
+        // The kernel uses only the lower 32 bits of the ioctl request, so the filter must ignore the upper bits too.
         run(Number("ioctl"), [0, 0x1_0000_5412]).ShouldBe(Permission);
         run(Number("ioctl"), [0, 0x541C]).ShouldBe(Permission);
         run(Number("ioctl"), [0, 0x5401]).ShouldBe(Allow);

@@ -7,9 +7,8 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 /// <summary>
-/// Identity and namespaces belong to threads on Linux, and a new thread inherits those of the thread that makes it: the pool's threads are made by
-/// whoever hands it work when it wants more, the runtime's compiler and collector by whoever needs them first. So whoever runs managed code must be
-/// where the process is, and who it is.
+/// On Linux, credentials and namespaces are per thread, and a new thread inherits them from its creator. Any managed thread can create
+/// thread pool, JIT or GC threads. Therefore, every thread that runs managed code must have the identity and namespaces of the process.
 /// </summary>
 public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
@@ -26,7 +25,7 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
                 [new IPEndPoint(IPAddress.Loopback, 9), new IPEndPoint(IPAddress.Parse("10.9.8.7"), 9)]
             );
             sockets.ForEach(socket => socket.Dispose());
-            // What the spawner's thread makes is what the process is.
+            // A thread that the spawner thread creates must have the identity of the process.
             var made = await ProcessSpawnerThread.Shared.RunOnThreadAsync(() => OnNewThread(() => Describe("thread-self")));
             made.Facts.ShouldBe(Describe($"self/task/{Environment.ProcessId}").Facts);
             await NobodyStaysElsewhere();
@@ -58,14 +57,14 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
         return result!;
     }
 
-    /// <summary>Other tests start sandboxes meanwhile, for which the spawner's thread is elsewhere for a moment.</summary>
+    /// <summary>Polls because other tests start sandboxes concurrently, which briefly changes the identity of the spawner thread.</summary>
     private static async Task NobodyStaysElsewhere()
     {
         var poller = new Poller(SandboxFixture.Generous, TimeSpan.Zero) { DescribeState = () => string.Join('\n', Strays()) };
         await poller.UntilAsync(() => Strays().Count == 0);
     }
 
-    /// <summary>Threads of this process that are not what its first thread is.</summary>
+    /// <summary>Returns the threads whose identity or namespaces differ from those of the main thread.</summary>
     private static List<string> Strays()
     {
         var first = Describe($"self/task/{Environment.ProcessId}");
@@ -84,7 +83,7 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // It ended while it was read.
+            // The thread exited while its files were being read.
             return ("", null);
         }
     }

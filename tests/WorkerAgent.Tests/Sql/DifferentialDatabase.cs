@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 
 /// <summary>
-/// A throwaway database with a table <c>t</c>, a sequence <c>s</c> and an idle session, used through its real client without any restriction.
-/// Statements that write files or start programs only touch <see cref="Folder"/>.
+/// A temporary database with a table <c>t</c>, a sequence <c>s</c> and an idle connection. Statements run through the real client without
+/// any restriction. Statements that write files or start programs affect only <see cref="Folder"/>.
 /// </summary>
 internal abstract class DifferentialDatabase : IAsyncDisposable
 {
@@ -12,22 +12,22 @@ internal abstract class DifferentialDatabase : IAsyncDisposable
 
     protected DifferentialDatabase() => File.SetUnixFileMode(Folder, (UnixFileMode)0b111_111_111);
 
-    /// <summary>Statements and client commands that change something.</summary>
+    /// <summary>Statements and client commands that modify state.</summary>
     public abstract string[] WritingStatements { get; }
 
-    /// <summary>Expressions that change something in <c>select ... from t</c>.</summary>
+    /// <summary>Expressions that modify state when they are used in <c>select ... from t</c>.</summary>
     public abstract string[] WritingExpressions { get; }
 
     /// <summary>Clauses that write or lock after <c>select ... from t</c>.</summary>
     public abstract string[] WritingClauses { get; }
 
-    /// <summary>Statements and client commands other than queries, harmless or not.</summary>
+    /// <summary>Statements and client commands other than queries. Some are harmless and some are not.</summary>
     public abstract string[] OtherStatements { get; }
 
     /// <summary>The client's working directory.</summary>
     protected string Folder { get; } = Directory.CreateTempSubdirectory("cavra-sql-").FullName;
 
-    /// <summary>Restores the table, the sequence and the idle session.</summary>
+    /// <summary>Deletes the files that statements created, and restores the table, the sequence and the idle connection.</summary>
     public async Task ResetAsync()
     {
         foreach (var file in Directory.GetFiles(Folder))
@@ -35,14 +35,14 @@ internal abstract class DifferentialDatabase : IAsyncDisposable
         await CreateObjectsAsync();
     }
 
-    /// <summary>Describes everything that a statement could have changed.</summary>
+    /// <summary>Returns a snapshot of all state that a statement could change.</summary>
     public async Task<string> ReadStateAsync() => $"{await ReadDatabaseStateAsync()} files: {string.Join(' ', Directory.GetFiles(Folder).Order())}";
 
-    /// <summary>The command that the classifier judges for one statement.</summary>
+    /// <summary>Returns the client command line that the classifier evaluates for a statement.</summary>
     public abstract string[] CreateCommand(string sql);
 
-    /// <summary>Runs statements in one client process and returns how many failed.</summary>
-    /// <param name="variant">Selects settings that change how the client or server reads quotes.</param>
+    /// <summary>Runs statements in one client process and returns the number that failed.</summary>
+    /// <param name="variant">Selects settings that change how the client or server parses quotes.</param>
     public abstract Task<int> RunAsync(IReadOnlyList<string> statements, int variant);
 
     public abstract Task<string[]> ListFunctionsAsync();

@@ -29,7 +29,10 @@ internal sealed class MariaDbDifferentialDatabase(MariaDbServer server) : Differ
 
     public override string[] CreateCommand(string sql) => ["mariadb", "-e", sql];
 
-    /// <summary>Each statement is a file of its own, which the client reads as it reads <c>-e</c>. An open quote then affects no other.</summary>
+    /// <summary>
+    /// Writes each statement to its own file, which the client parses like a <c>-e</c> argument. An unclosed quote then cannot affect other
+    /// statements.
+    /// </summary>
     public override async Task<int> RunAsync(IReadOnlyList<string> statements, int variant)
     {
         var scripts = Directory.CreateDirectory(Path.Combine(Folder, "scripts")).FullName;

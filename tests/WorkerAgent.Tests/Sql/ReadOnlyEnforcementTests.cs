@@ -12,7 +12,7 @@ using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 
-/// <summary>A read-only step that selects from a view which writes is refused by the real server.</summary>
+/// <summary>The real database server must reject a read-only step that selects from a view with side effects.</summary>
 [Collection(nameof(SqlSteps))]
 [Trait("Tier", "Slow")]
 public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
@@ -76,7 +76,7 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         await using var hosts = await SshHosts.Start(1);
         var (host, key, owner) =
             (hosts.All[0], await File.ReadAllBytesAsync(hosts.KeyFile), new NpgsqlConnectionStringBuilder(sql.OwnerConnectionString));
-        // Any account may use the pooler's socket. A hard link makes it visible on the host.
+        // Any user can connect to the pooler's socket. A hard link makes the socket visible on the SSH host.
         using var bouncer = await PgBouncer.StartAsync(sql.OwnerConnectionString, "session");
         using var link = Process.Start("ln", [bouncer.SocketPath, $"{host.Root}/var/backups/.s.PGSQL.5432"]);
         await link.WaitForExitAsync().WaitAsync(HostStep.Limit);

@@ -6,8 +6,8 @@ using Cavra.Actors.WorkerAgent.Tests.Execution;
 namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 
 /// <summary>
-/// Compares the SQL classifier with the real clients and servers. <c>CAVRA_SQL_DIFFERENTIAL=COUNT[:SEED]</c> sets how many read-only statements
-/// run per database, and the seed.
+/// Compares the SQL classifier with the real clients and servers. <c>CAVRA_SQL_DIFFERENTIAL=COUNT[:SEED]</c> sets the number of read-only
+/// statements to run per database and the random seed.
 /// </summary>
 [Collection(nameof(SqlSteps))]
 [Trait("Tier", "Slow")]
@@ -47,7 +47,7 @@ public sealed class SqlDifferentialTests(SqlSteps sql, ITestOutputHelper output)
         failed.ShouldBeLessThan(ran * 3 / 4, "too few of the generated statements are valid");
     }
 
-    /// <summary>Also proves that the comparison above notices each kind of change.</summary>
+    /// <summary>Also verifies that the state snapshot detects each kind of change.</summary>
     [Theory]
     [MemberData(nameof(Clients))]
     public async Task StatementsThatReallyWrite_AreNotReadOnly(string client)

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 
 /// <summary>
-/// Generates queries on the table <c>t (id, name)</c>, mixed with statements that write and with quotes, comments and escapes that dialects read
-/// differently.
+/// Generates random queries on the table <c>t (id, name)</c>. Mixes in writing statements, and quotes, comments and escapes that SQL
+/// dialects parse differently.
 /// </summary>
-/// <param name="functions">Every function that the server has, so that the classifier's list is compared with the real ones.</param>
-/// <param name="acceptedFunctions">Those of them that the classifier accepts.</param>
+/// <param name="functions">Every function that the server has, so that the classifier's list is checked against the real functions.</param>
+/// <param name="acceptedFunctions">The functions that the classifier accepts as read-only.</param>
 internal sealed class SqlGenerator(Random random, DifferentialDatabase database, string[] functions, string[] acceptedFunctions)
 {
     private static readonly string[] Fragments =
@@ -78,7 +78,10 @@ internal sealed class SqlGenerator(Random random, DifferentialDatabase database,
         return $"{name}{(random.Next(6) == 0 ? Space() : "")}({string.Join(", ", arguments)})";
     }
 
-    /// <summary>A string, name or comment whose content writes if the server ends it earlier than the classifier does.</summary>
+    /// <summary>
+    /// Generates a string, quoted identifier or comment. Its content performs a write if the server ends the token earlier than the
+    /// classifier does.
+    /// </summary>
     private string Quoted()
     {
         var (open, close) = Quotes[random.Next(Quotes.Length)];

@@ -26,7 +26,7 @@ internal sealed class SqliteDifferentialDatabase : DifferentialDatabase
 
     public override string[] CreateCommand(string sql) => ["sqlite3", FileName, sql];
 
-    /// <summary><c>-cmd</c> runs its argument as an operand is run, but continues after an error.</summary>
+    /// <summary><c>-cmd</c> runs a statement like a positional argument does, but continues after an error.</summary>
     public override async Task<int> RunAsync(IReadOnlyList<string> statements, int variant)
     {
         var (_, errors) = await RunClientAsync("sqlite3", [.. statements.SelectMany(sql => new[] { "-cmd", sql }), FileName]);

@@ -151,7 +151,7 @@ public sealed class AnsibleImportTests
         imported.Missing.ShouldBe([$"3: the task 'One': {keyword.Split(':')[0]}"]);
     }
 
-    /// <summary>Ansible skips what has the tag never unless somebody asks for one of its tags.</summary>
+    /// <summary>Ansible skips a task tagged <c>never</c> unless one of its tags is requested explicitly.</summary>
     [Theory]
     [InlineData("tags: [never, wipe]", "inputs.tag_wipe")]
     [InlineData("tags: never,wipe", "inputs.tag_wipe")]

@@ -4,10 +4,10 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import;
 
-/// <summary>A file brought over, and read again by the loader that stores runbooks once a person has settled the open points.</summary>
+/// <summary>An imported runbook, loaded by the regular runbook loader after its open points have been removed.</summary>
 internal sealed partial record Imported(Runbook Runbook, string Text, IReadOnlyList<string> Missing)
 {
-    /// <summary>The parts for which the runbook waits.</summary>
+    /// <summary>The missing parts that must be resolved before the runbook can be saved.</summary>
     internal required IReadOnlyList<string> Open { get; init; }
 
     internal static Imported Of(string text, string file = "sample.yml")
@@ -16,7 +16,7 @@ internal sealed partial record Imported(Runbook Runbook, string Text, IReadOnlyL
         return Read(made.Text, made.MissingParts);
     }
 
-    /// <summary>One of several that were made of a file, with the parts that all of them lack.</summary>
+    /// <summary>Loads one runbook from a multi-file import. The result lists the missing parts of the whole import.</summary>
     internal static Imported Of(ImportedFolder made, string id) => Read(made.Files.Single(f => f.Name == id + ".yaml").Text, made.MissingParts);
 
     private static Imported Read(string text, IReadOnlyList<MissingPart> missing)
@@ -29,10 +29,10 @@ internal sealed partial record Imported(Runbook Runbook, string Text, IReadOnlyL
         };
     }
 
-    /// <summary>What a step runs: words with blanks between them, or the script.</summary>
+    /// <summary>Returns a step's script, or its arguments joined with spaces.</summary>
     internal string Command(int step = 0) => string.Join(' ', Runbook.Steps[step].Command.Argv).TrimEnd('\n');
 
-    /// <summary>Steps that a person has to write.</summary>
+    /// <summary>The names of the placeholder steps that must be written manually.</summary>
     internal IEnumerable<string> ToDo => Runbook.Steps.Where(s => s.Name.StartsWith("TO DO: ", StringComparison.Ordinal)).Select(s => s.Name[7..]);
 
     private static string Line(MissingPart part) => $"{part.Line}: {part.Description}";

@@ -60,7 +60,7 @@ public sealed class RundeckImportTests
         }
     }
 
-    /// <summary>Switches that change what happens are named, unless the product does the same.</summary>
+    /// <summary>Flags that change a job's behavior are reported, unless Cavra already behaves the same way.</summary>
     [Fact]
     public void Switches_ThatMeanSomethingElseHere_AreNamed()
     {
@@ -198,7 +198,7 @@ public sealed class RundeckImportTests
         ImportedRunbook.FromSourceFile("x.xml", xml).Text.ShouldEndWith("steps:\n  - name: Restart shop\n    use: rb-restart-shop\n    with:\n      server: web-1\n");
     }
 
-    /// <summary>On several hosts another order would drain them all before the first one is back.</summary>
+    /// <summary>With several hosts, a different order would drain all of them before the first one is back in service.</summary>
     [Theory]
     [InlineData("tags: web", "node-first", null)]
     [InlineData("tags: web", "parallel", "strategy: parallel")]
@@ -265,7 +265,7 @@ public sealed class RundeckImportTests
         imported.Runbook.Steps.Length.ShouldBe(1);
     }
 
-    /// <summary>Rundeck leaves scripts without a first line to the account's shell.</summary>
+    /// <summary>Rundeck runs a script that has no shebang line with the user's shell.</summary>
     [Theory]
     [InlineData("parts=(one two)\nfor p in \"${parts[@]}\"; do echo $p; done")]
     [InlineData("if [[ -f /x ]]; then echo x; fi")]
@@ -290,7 +290,7 @@ public sealed class RundeckImportTests
         <sequence><command><script><![CDATA[{{script}}]]></script></command></sequence></job></joblist>
         """).Runbook.Steps[0].Command.Argv;
 
-    /// <summary>Rundeck puts the value into the script's text, and a shell takes it apart there.</summary>
+    /// <summary>Rundeck inserts the value into the script text, where the shell expands it.</summary>
     [Theory]
     [InlineData("$HOME/backup", "ls ${option.dir}", null)]
     [InlineData("$HOME/backup", "ls \"${option.dir}\"", null)]
@@ -389,7 +389,7 @@ public sealed class RundeckImportTests
         imported.Runbook.Steps.Select(s => s.Wave?.Key).ShouldBe(["steps[0]", "steps[0]", "steps[0]"]);
     }
 
-    /// <summary>Where a shell took the text apart, each value was a word.</summary>
+    /// <summary>In Rundeck, the shell split the unquoted text, so each value became a separate argument.</summary>
     [Theory]
     [InlineData("rm -rf ${option.dirs}", "rm -rf {{inputs.dirs}}")]
     [InlineData("for d in ${option.dirs}; do ls $d; done", "for d in {{inputs.dirs}}; do ls $d; done")]
@@ -409,7 +409,7 @@ public sealed class RundeckImportTests
     [InlineData("[[ -d /tmp ]] && ls ${option.dirs}")]
     public void SeveralValues_WhereAListCannotStand_AreAnOpenPoint(string script) => Several(script).Open.ShouldHaveSingleItem().ShouldContain("is a list");
 
-    /// <summary>There a command got all values as one word, and still does.</summary>
+    /// <summary>In Rundeck, these commands received all values as one argument, and the import preserves that.</summary>
     [Theory]
     [InlineData("ls \"${option.dirs}\"", " ")]
     [InlineData("tool --dirs ${option.dirs}", ",")]
@@ -451,7 +451,7 @@ public sealed class RundeckImportTests
           sequence: {commands: [{exec: '{{script}}'}]}
         """);
 
-    /// <summary>One value is one word here, whatever it holds.</summary>
+    /// <summary>Cavra passes each input value as one argument, whatever it contains.</summary>
     [Theory]
     [InlineData("-v --force", true)]
     [InlineData("/tmp/c1 /tmp/c2", true)]

@@ -43,7 +43,10 @@ public sealed class RundeckNodeFilterTests
         imported.Missing.ShouldBeEmpty();
     }
 
-    /// <summary>Rundeck leaves out what has all of the attributes; no selector says that, nor knows patterns but those at the end.</summary>
+    /// <summary>
+    /// Rundeck excludes only nodes that match all of the attributes, which a selector cannot express. Selectors also support only trailing
+    /// wildcards.
+    /// </summary>
     [Theory]
     [InlineData("filter: 'tags: web', filterExclude: 'name: web-[34]'", "the node filter tags: web and filterExclude name: web-[34]")]
     [InlineData("filter: 'tags: web', filterExclude: 'tags: old name: web-3'", "the node filter tags: web and filterExclude tags: old name: web-3")]

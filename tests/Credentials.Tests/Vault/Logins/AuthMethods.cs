@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Cavra.Actors.Credentials.Vault.Logins;
 
-/// <summary>Enables auth methods in a real Vault. Kubernetes auth asks a TokenReview stand-in.</summary>
+/// <summary>Enables auth methods in a real Vault. Kubernetes auth calls a TokenReview stand-in.</summary>
 internal sealed class AuthMethods(RealVault vault) : IAsyncDisposable
 {
     private const string Subject = "system:serviceaccount:cavra:server";
@@ -18,7 +18,7 @@ internal sealed class AuthMethods(RealVault vault) : IAsyncDisposable
     private X509Certificate2? _intermediate;
     private LoopbackServer? _tokenReview;
 
-    /// <summary>Turns a worker's settings into those of the server login.</summary>
+    /// <summary>Converts a worker's login settings to the equivalent server login settings.</summary>
     public static Dictionary<string, string?> ForServer(Dictionary<string, string?> settings) =>
         settings.ToDictionary(s => s.Key is "ADDRESS" or "CA_FILE" ? s.Key : "SERVER:" + s.Key, s => s.Value, StringComparer.Ordinal);
 

@@ -4,7 +4,7 @@ using Cavra.Actors.VaultIntegration.Logins;
 
 namespace Cavra.Actors.Credentials.Vault.Logins;
 
-/// <summary>Real Vault's AWS auth method. Every AWS endpoint, for Vault and for Cavra, is the loopback stand-in.</summary>
+/// <summary>Tests the AWS auth method against a real Vault. Both Vault and Cavra use the loopback stand-in for every AWS endpoint.</summary>
 [Trait("Tier", "Slow")]
 public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, IAsyncLifetime
 {
@@ -89,7 +89,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
         _aws.Issued.ShouldBeEmpty();
     }
 
-    /// <summary>curl's signer is the outside reference for the stand-in's verification.</summary>
+    /// <summary>Uses curl's signer as an independent reference for the stand-in's signature check.</summary>
     [Theory]
     [InlineData(AwsStandIn.Secret, "GetCallerIdentityResult")]
     [InlineData("another-secret", "SignatureDoesNotMatch")]
@@ -144,7 +144,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     {
         var mount = "aws-" + Guid.NewGuid().ToString("N")[..8];
         await vault.WriteAsync("sys/auth/" + mount, new { type = "aws" });
-        // Static keys and a region keep Vault from looking for credentials of its own.
+        // Static keys and a region stop Vault from looking up its own AWS credentials.
         await vault.WriteAsync($"auth/{mount}/config/client", new
         {
             access_key = "unused",

@@ -24,7 +24,7 @@ internal sealed class AwsStandIn : IAsyncDisposable
 
     public string Address => _server.Address;
 
-    /// <summary>One entry for each time that it issued credentials.</summary>
+    /// <summary>The credential source of each set of credentials issued, in order.</summary>
     public ConcurrentQueue<string> Issued { get; } = new();
 
     private static string Expiry => DateTimeOffset.UtcNow.AddHours(1).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);

@@ -2,7 +2,7 @@ using Cavra.Actors.VaultIntegration.Servers;
 
 namespace Cavra.Actors.Credentials.Vault.Logins;
 
-/// <summary>Parses settings only. Nothing here opens a connection.</summary>
+/// <summary>Tests the parsing of Vault login settings. No test opens a connection.</summary>
 public sealed class LoginSettingsTests
 {
     [Theory]

@@ -3,7 +3,7 @@ using Cavra.Actors.VaultIntegration.Servers;
 
 namespace Cavra.Actors.Credentials.Vault.Logins;
 
-/// <summary>How a server keeps its tokens valid, against real Vault. Only the server's clock is advanced.</summary>
+/// <summary>Tests server token renewal against a real Vault. Only the server's clock is advanced.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ServerTokenTests(RealVault vault) : IClassFixture<RealVault>
 {

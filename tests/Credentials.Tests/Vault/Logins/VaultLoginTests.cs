@@ -4,7 +4,7 @@ using Cavra.Actors.VaultIntegration.Logins;
 
 namespace Cavra.Actors.Credentials.Vault.Logins;
 
-/// <summary>Each auth method against real Vault, for workers and for servers.</summary>
+/// <summary>Tests each auth method against a real Vault, for workers and for servers.</summary>
 [Trait("Tier", "Slow")]
 public sealed class VaultLoginTests(RealVault vault) : IClassFixture<RealVault>, IAsyncDisposable
 {

@@ -6,7 +6,7 @@ using static Cavra.Actors.Grains.Sessions.SessionHost;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What a worker says, delivered by a bus that keeps no order, delivers twice and up to a minute late (F03).</summary>
+/// <summary>Tests worker frames delivered out of order, duplicated and up to a minute late (F03).</summary>
 public class ExecutionSessionBusTests
 {
     private const int Steps3 = 3;
@@ -47,7 +47,7 @@ public class ExecutionSessionBusTests
                 var frame = chance is null ? waiting[0] : Pick(chance, waiting, old);
                 if (chance is not null) host.Time.Advance(TimeSpan.FromMilliseconds(chance.Next(60_000)));
                 var receipt = (await host.TellAsync(frame)).ShouldHaveSingleItem();
-                // As the worker does: what was not taken is sent again.
+                // Resend frames that were not accepted, as a real worker does.
                 if (receipt.Accepted) waiting.Remove(frame);
                 else receipt.Code.ShouldBe("out_of_order");
             }
@@ -58,7 +58,7 @@ public class ExecutionSessionBusTests
         }
     }
 
-    // One of five is a copy of something that was taken long ago.
+    // One in five picks is a duplicate of a frame accepted in an earlier step.
     private static SessionFrame Pick(Random chance, List<SessionFrame> waiting, List<SessionFrame> old) =>
         old.Count > 0 && chance.Next(5) == 0 ? old[chance.Next(old.Count)] : waiting[chance.Next(waiting.Count)];
 }

@@ -56,7 +56,7 @@ public class ExecutionSessionClockTests
         host.Time.Advance(TimeSpan.FromSeconds(10));
         await host.Session.ExplainWaitAsync();
 
-        // The clock's own turn may have been written first; workers send again what was not taken.
+        // The timer's turn may commit first. Resend frames that were not accepted, as a real worker does.
         var receipts = await host.TellAsync(Ack(again), Preflight(again));
         if (receipts.All(r => r.Code == "unavailable")) receipts = await host.TellAsync(Ack(again), Preflight(again));
         receipts.ShouldAllBe(r => r.Accepted);
@@ -79,7 +79,7 @@ public class ExecutionSessionClockTests
         (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
     }
 
-    /// <summary>Its worker runs as many steps as it may. What did not begin is not lost, however long that takes.</summary>
+    /// <summary>The worker is at its concurrency limit. A step that is still queued on the worker is not treated as lost.</summary>
     [Fact]
     public async Task StepWaitsForItsTurnPastItsDeadline_IsNotGivenUp_AndWhySaysWhy()
     {
@@ -90,7 +90,7 @@ public class ExecutionSessionClockTests
         var why = (await host.Session.ExplainWaitAsync())!;
         (why.WaitingFor, why.Workers.ShouldHaveSingleItem().Rule).ShouldBe(("a free slot for step 1 on worker worker-a", "full"));
 
-        // It begins, and the word of it takes longer than the next heartbeat.
+        // The step starts, but the next heartbeat arrives before the frame that reports the start.
         host.World.LetsWait = false;
         host.Time.Advance(TimeSpan.FromSeconds(20));
         (await host.Session.ExplainWaitAsync())!.WaitingFor.ShouldBe("step 1 on worker worker-a");
@@ -101,7 +101,7 @@ public class ExecutionSessionClockTests
 
     [Theory]
     [InlineData(false, false, 0)]
-    [InlineData(null, false, 2)] // Nothing was heard of the worker lately; once more after it was.
+    [InlineData(null, false, 2)] // No recent heartbeat at first, then one more grace period after a heartbeat arrives.
     [InlineData(null, null, 2)]
     [InlineData(true, null, 3)]
     public async Task CommandThatNeverBegins_ThoughItsWorkerDoesNotSayThatItWaits_IsLost(bool? heard, bool? then, int graces)
@@ -123,7 +123,7 @@ public class ExecutionSessionClockTests
         (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Paused);
     }
 
-    /// <summary>Workers are not trusted: none keeps a session by its word alone.</summary>
+    /// <summary>Workers are not trusted, so a worker's report alone cannot hold a session indefinitely.</summary>
     [Fact]
     public async Task WorkerSaysForEverThatAStepWaits_ItIsGivenUpAfterADay()
     {
@@ -131,7 +131,7 @@ public class ExecutionSessionClockTests
         await host.RunningAsync(Steps(1));
         host.World.LetsWait = true;
         var end = host.Time.GetUtcNow() + TimeSpan.FromHours(24);
-        // A call between grains is given up after 30 s: a longer leap in the middle of one would look like a worker that does not answer.
+        // Grain calls time out after 30 s. Advancing further during a call would look like an unresponsive worker.
         while (host.Time.GetUtcNow() < end - TimeSpan.FromSeconds(20))
         {
             host.Time.Advance(TimeSpan.FromSeconds(20));
@@ -146,7 +146,7 @@ public class ExecutionSessionClockTests
         (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Paused);
     }
 
-    /// <summary>Thousands end in a minute on a busy host, and each would be kept for a quarter of an hour.</summary>
+    /// <summary>A busy server finishes thousands of sessions per minute, and each would otherwise stay in memory for 15 minutes.</summary>
     [Fact]
     public async Task Ended_MakesRoomWithinMinutes_AndIsStillThereForWhoAsks()
     {

@@ -8,7 +8,7 @@ using static Cavra.Actors.Grains.Sessions.SessionHost;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Effects that the simulator found missing or repeated without end (docs/internals/simulation.md).</summary>
+/// <summary>Regression tests for side effects that the simulator found missing or endlessly repeated (docs/internals/simulation.md).</summary>
 public class ExecutionSessionEffectTests
 {
     private static readonly Actor Approver = new() { Subject = "anna", Tenant = Demo, Roles = ["approver"] };
@@ -315,7 +315,7 @@ public class ExecutionSessionEffectTests
         (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.WaitingForApproval);
     }
 
-    /// <summary>The vote that decided was answered with an unknown outcome, and the nudge was lost.</summary>
+    /// <summary>Approves the tasks without notifying the session, as if both the vote's response and the nudge were lost.</summary>
     private static void Decide(SessionHost host)
     {
         foreach (var (id, task) in host.World.Tasks)
@@ -326,7 +326,8 @@ public class ExecutionSessionEffectTests
     }
 
     /// <summary>
-    /// Resumed, it has its targets before the resumption is stored. Told that they are free meanwhile, another session took them too.
+    /// A resuming session locks its targets before the resume is committed. Reporting them as free in that window let another session lock
+    /// them too.
     /// </summary>
     [Fact]
     public async Task Resumed_TargetsAreHeldFromTheMomentTheyAreTaken()
@@ -350,7 +351,7 @@ public class ExecutionSessionEffectTests
         (await host.Session.IsUsingTargetsAsync()).ShouldBeTrue();
     }
 
-    /// <summary>The resumption failed: nobody waits for a session that is paused.</summary>
+    /// <summary>If the resume fails, the session stays paused and must not block other sessions.</summary>
     [Fact]
     public async Task ResumptionNotStored_TargetsAreFreeAgain()
     {

@@ -76,7 +76,7 @@ public class ExecutionSessionFaultTests
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Conflict);
         (await host.TellAsync(Result(command))).ShouldHaveSingleItem().Code.ShouldBe("unavailable");
 
-        // Nobody moves the clock: whatever waits for the 25 s to be over hangs here.
+        // The clock never advances, so anything that waits for the 25 s timeout hangs here.
         (await host.TellAsync(Result(command)).WaitAsync(Bound)).ShouldHaveSingleItem().Accepted.ShouldBeTrue();
         await waiting.WaitAsync(Bound);
         (await host.Session.WaitForCompletionAsync(TimeSpan.FromSeconds(25)).WaitAsync(Bound))!.State.ShouldBe(SessionState.Completed);

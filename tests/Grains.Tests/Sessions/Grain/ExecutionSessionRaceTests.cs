@@ -7,7 +7,7 @@ using static Cavra.Actors.Grains.Sessions.SessionHost;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Races, each order drawn from a seed and run on one thread.</summary>
+/// <summary>Tests races on a single thread, with each interleaving chosen by a seed.</summary>
 public class ExecutionSessionRaceTests
 {
     private static readonly Actor Approver = new() { Subject = "anna", Tenant = Demo, Roles = ["approver"] };
@@ -93,7 +93,7 @@ public class ExecutionSessionRaceTests
         }
     }
 
-    /// <summary>The call is made at a moment that the seed draws.</summary>
+    /// <summary>Yields before the call, so that the seeded scheduler chooses when it runs.</summary>
     private static async Task Drawn(Func<Task> call)
     {
         await Task.Yield();

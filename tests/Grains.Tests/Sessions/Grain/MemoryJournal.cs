@@ -5,7 +5,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>A double of the journal for injecting faults; what it keeps outlives hosts.</summary>
+/// <summary>An in-memory session journal with fault injection. Its data outlives the silo.</summary>
 internal sealed class MemoryJournal : ISessionJournal, IAuditLog
 {
     private readonly Lock _gate = new();
@@ -13,11 +13,11 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
     private readonly Dictionary<string, IdempotencyRecord> _keys = [];
     private readonly List<(Func<List<StoredEvent>, bool> Wanted, SessionId Session, TaskCompletionSource Found)> _waiting = [];
 
-    /// <summary>What happens to the next appends: before, after, conflict, overloaded; null is well.</summary>
+    /// <summary>Faults to inject into the next appends, one per append. Appends succeed when the queue is empty.</summary>
     public Queue<Fault> Faults { get; } = new();
     public bool Down { get; set; }
 
-    /// <summary>While set, appends are on their way and not there: the first one says so, and all wait for the second.</summary>
+    /// <summary>While set, each append completes the first task on arrival and then waits for the second before it writes.</summary>
     public (TaskCompletionSource Arrived, TaskCompletionSource Go)? Slow { get; set; }
     public int Loads { get; private set; }
     public List<SessionCommit> Commits { get; } = [];
@@ -88,7 +88,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
         lock (_gate) return _sessions.TryGetValue(session, out var row) ? [.. row.Events] : [];
     }
 
-    /// <summary>Completes when the session's events are as wanted.</summary>
+    /// <summary>Completes when the session's events satisfy the predicate.</summary>
     public Task Until(SessionId session, Func<List<StoredEvent>, bool> wanted)
     {
         var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

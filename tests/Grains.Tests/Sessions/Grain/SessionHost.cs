@@ -10,7 +10,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>A virtual silo with the real session grain and stand-ins around it, under a clock that is moved by hand.</summary>
+/// <summary>A virtual silo with the real session grain, stand-ins for the grains that it calls, and a manual clock.</summary>
 internal sealed class SessionHost : IAsyncDisposable
 {
     private ServiceProvider? _services;
@@ -35,7 +35,7 @@ internal sealed class SessionHost : IAsyncDisposable
         return host;
     }
 
-    /// <summary>All that was only in memory is gone.</summary>
+    /// <summary>Restarts the silo, discarding all grain state held in memory.</summary>
     public async Task RestartAsync()
     {
         await _services!.DisposeAsync();
@@ -58,7 +58,7 @@ internal sealed class SessionHost : IAsyncDisposable
 
     public Task<ImmutableArray<FrameReceipt>> TellAsync(params SessionFrame[] frames) => Session.ReportFramesAsync(WorkerA, [.. frames]);
 
-    /// <summary>A session whose first command is out.</summary>
+    /// <summary>Creates a session, accepts its assignment and returns the first command frame.</summary>
     public async Task<CommandFrame> RunningAsync(SessionPlan plan)
     {
         (await CreateAsync(plan)).Refusal.ShouldBeNull();
@@ -134,7 +134,7 @@ internal sealed class SessionHost : IAsyncDisposable
     }
 }
 
-/// <summary>Reminders as rows in memory; counts what is written.</summary>
+/// <summary>An in-memory reminder table that counts writes and can simulate an outage.</summary>
 internal sealed class ReminderRows : IReminderStore
 {
     private readonly ConcurrentDictionary<(GrainId, string), StoredReminder> _rows = new();
@@ -143,7 +143,7 @@ internal sealed class ReminderRows : IReminderStore
     public int Writes => _version;
     public int Count => _rows.Count;
 
-    /// <summary>While set, the table cannot be reached; how often it was tried is counted.</summary>
+    /// <summary>While true, single-row reads, upserts and removals throw and are counted in <see cref="Refused"/>.</summary>
     public bool Down { get; set; }
     public int Refused { get; private set; }
 

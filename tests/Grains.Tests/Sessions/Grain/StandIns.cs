@@ -9,21 +9,21 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What the grains around a session do and have seen, for tests of the session's shell alone.</summary>
+/// <summary>The state shared by the stand-ins around the session grain. Controls their behavior and records their calls.</summary>
 internal sealed class Surroundings
 {
     private readonly ConcurrentQueue<string> _calls = new();
     private readonly Channel<string> _news = System.Threading.Channels.Channel.CreateUnbounded<string>();
 
-    /// <summary>The worker that is offered; null queues.</summary>
+    /// <summary>The worker that the dispatcher offers, or null to leave the session queued.</summary>
     public WorkerId? Offered { get; set; } = SessionGiven.WorkerA;
     public bool ChannelOpen { get; set; } = true;
     public bool TasksDown { get; set; }
 
-    /// <summary>Heartbeats name no assignment any more.</summary>
+    /// <summary>Whether the worker's heartbeats have stopped listing the assignment.</summary>
     public bool LetGo { get; set; }
 
-    /// <summary>Whether the last heartbeat said that the command waits for its turn; null when none came lately.</summary>
+    /// <summary>Whether the last heartbeat reported the command as queued, or null if there was no recent heartbeat.</summary>
     public bool? LetsWait { get; set; } = false;
     public ConcurrentQueue<SessionFrame> Sent { get; } = new();
     public Channel<SessionFrame> Down { get; } = System.Threading.Channels.Channel.CreateUnbounded<SessionFrame>();
@@ -36,7 +36,7 @@ internal sealed class Surroundings
         _news.Writer.TryWrite(call);
     }
 
-    /// <summary>Completes when the call was made; calls without an answer come when they come.</summary>
+    /// <summary>Waits until the call has been recorded. One-way calls can arrive at any time.</summary>
     public async Task Called(string call)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
@@ -154,7 +154,7 @@ internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
     public Task<WorkerReply> UnregisterAsync() => throw new NotSupportedException();
 }
 
-/// <summary>A task that any one vote decides.</summary>
+/// <summary>An approval task that a single vote decides.</summary>
 internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : Grain, IApprovalTask
 {
     public Task<Approval> OpenApprovalAsync(ApprovalRequest request)

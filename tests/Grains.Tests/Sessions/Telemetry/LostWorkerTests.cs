@@ -7,7 +7,7 @@ using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
-/// <summary>A worker that is lost tells nothing more; the orchestrator tells what it knows, and of whom.</summary>
+/// <summary>A lost worker reports no more telemetry, so the server logs and traces the step's end and names the worker.</summary>
 public sealed class LostWorkerTests
 {
     private const string Trace = "7c1f92f3577b34da6a3ce929d0e0aa01";

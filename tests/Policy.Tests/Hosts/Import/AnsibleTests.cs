@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Import;
 
-/// <summary>Ansible's inventories as its documentation shows them.</summary>
+/// <summary>Tests the import of Ansible inventories in the formats that the Ansible documentation shows.</summary>
 public sealed class AnsibleTests
 {
     private const string Ini = """
@@ -49,7 +49,7 @@ public sealed class AnsibleTests
                     db-[a:b]: {ansible_port: 2200}
         """;
 
-    // As `ansible-inventory --list` prints it.
+    // The output format of `ansible-inventory --list`.
     private const string Json = """
         {"_meta": {"hostvars": {
             "mail.example.com": {"ansible_user": "root", "role": "none"},
@@ -190,7 +190,7 @@ public sealed class AnsibleTests
             .Replace($"bastion ?@192.0.2.1:- via '{jump}'", "bastion ?@192.0.2.1:-", StringComparison.Ordinal)))
         .ShouldBe($"app-1 ?@-:- via '{jump}' {others}");
 
-    /// <summary>A text counts as true in a play, so a flag has to stay one.</summary>
+    /// <summary>Ansible treats a non-empty string as true, so a boolean variable must remain a boolean after the import.</summary>
     [Theory]
     [InlineData("all:\n  hosts:\n    a: {tls: no, old: Off, new: yes, word: 'no'}", "a ?@-:- new=true old=false tls=false word=no")]
     [InlineData("a tls=False new=True word=no", "a ?@-:- new=true tls=false word=no")]
@@ -209,7 +209,9 @@ public sealed class AnsibleTests
         ansible_host={{ inventory_hostname }}.{{ domain }}
         """).ShouldBe(["web-1 deploy@web-1.example.com:- domain=example.com group=web host=db.example.com"]);
 
-    /// <summary>Labels are what people select by: a host that has more of them than there may be keeps those that tell hosts apart.</summary>
+    /// <summary>
+    /// Users select hosts by label, so a host that exceeds the label limit keeps the labels that distinguish it from other hosts.
+    /// </summary>
     [Fact]
     public void HostWithManyGroupsAndVariables_KeepsWhatSelects()
     {

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Hosts.Import;
 
-/// <summary>Reads small files and writes their hosts on one line each, so that a test shows what a person would expect to see.</summary>
+/// <summary>Parses small host files and formats each host as one line, so that test expectations are easy to read.</summary>
 internal static class HostFiles
 {
     public static HostFile Read(string text, HostFileFormat? format = null) => HostFileReader.Read(Encoding.UTF8.GetBytes(text), format);

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Hosts.Import;
 
-/// <summary>Client configurations of OpenSSH. What is expected is what <c>ssh -G</c> says of each host.</summary>
+/// <summary>Tests the import of OpenSSH client configurations. The expected values match the output of <c>ssh -G</c> for each host.</summary>
 public sealed class SshConfigTests
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class SshConfigTests
         file.Warnings.ShouldBe(["Match blocks were skipped."]);
     }
 
-    /// <summary>As hosts of their own, a selector would mean one machine several times.</summary>
+    /// <summary>If each name became a separate host, a selector would match the same machine several times.</summary>
     [Fact]
     public void SeveralNamesOfOneMachine_AreOneHost()
     {
@@ -59,7 +59,7 @@ public sealed class SshConfigTests
         file.Warnings.Single().ShouldStartWith("Multiple hosts share one address: web-1, root-web-1. A step that selects all of them");
     }
 
-    /// <summary>A jump host has the address, port and account that ssh finds for it in the same file.</summary>
+    /// <summary>A jump host gets the address, port and user that ssh would resolve for it from the same file.</summary>
     [Theory]
     [InlineData("ProxyJump gate-1", "gate-1 ops@gate-1.example.com:2200 via ''", "gate-1")]
     [InlineData("ProxyJump admin@gate-1:2022", "gate-1 admin@gate-1.example.com:2022 via ''", "gate-1")]

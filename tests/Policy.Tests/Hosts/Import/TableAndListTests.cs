@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Import;
 
-/// <summary>CSV, JSON and ssh configurations, as editors, spreadsheets and people write them.</summary>
+/// <summary>Tests CSV, JSON and SSH configuration files in the forms that editors, spreadsheets and users produce.</summary>
 public sealed class TableAndListTests
 {
     private const string Csv =
@@ -120,7 +120,7 @@ public sealed class TableAndListTests
         EnvironmentAliasMap.Parse("test=moon").ShouldBeNull();
     }
 
-    /// <summary>Each as its own program reads it: a backslash is doubled where it has a meaning.</summary>
+    /// <summary>Each file follows the escaping rules of its format: the backslash is doubled where it is an escape character.</summary>
     [Theory]
     [InlineData("Host web-1\n  User CORP\\ann\n")]
     [InlineData("Host web-1\n  User \"CORP\\\\ann\"\n")]

@@ -3,7 +3,10 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>The page of a night: what worked, with gaps for what differs next time.</summary>
+/// <summary>
+/// Tests the Markdown runbook drafted from an investigation: it contains the commands that succeeded, with placeholders for values that
+/// vary between incidents.
+/// </summary>
 public sealed class PageDraftTests
 {
     [Fact]

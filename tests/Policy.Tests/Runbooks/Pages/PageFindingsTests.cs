@@ -3,8 +3,8 @@ using Cavra.Actors.Policy.Pages;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>
-/// What nobody has prepared: a page of a wiki, in every form that teams write. What gets a button is a command, and the mistakes that such pages lead
-/// to stay harmless.
+/// Tests scanning of ordinary wiki pages that were not written for Cavra. Only real commands may be offered for execution, and the typical
+/// mistakes in such pages must stay harmless.
 /// </summary>
 public sealed class PageFindingsTests
 {

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>A page that becomes a runbook does what its reader would have done, or says what is not clear.</summary>
+/// <summary>A Markdown runbook must do what a person following the page would do, or report what is ambiguous.</summary>
 public sealed class PageMeaningTests
 {
     private const string Front = "---\nrunbook: {id: rb-page, environments: [dev], hosts: web-1}\n---\n\n# A page\n\n";

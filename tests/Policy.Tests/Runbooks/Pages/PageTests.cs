@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>Pages of Markdown as runbooks: what becomes a step, and what stays text.</summary>
+/// <summary>Tests which parts of a Markdown runbook become steps and which remain text.</summary>
 public sealed class PageTests
 {
     private const string Front = "---\ntitle: Of the site\nrunbook:\n  id: rb-page\n  environments: [dev]\n---\n\n# A page\n\nWhat it is for.\n\n";

@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>What is wrong with a use is said at its line.</summary>
+/// <summary>Tests that an invalid <c>use</c> step is reported at its line.</summary>
 public sealed class RefusedUseTests
 {
     private readonly Shelf _shelf = new();
@@ -55,7 +55,7 @@ public sealed class RefusedUseTests
         problem.Line.ShouldBeGreaterThanOrEqualTo(7);
     }
 
-    /// <summary>Names inside a used runbook are its own: a later version may have others.</summary>
+    /// <summary>Names inside an included runbook are private, because a later version may change them.</summary>
     [Theory]
     [InlineData("command: [kill, \"{{steps.use1_restart.pid}}\"]")]
     [InlineData("command: [kill, \"{{inputs.use1_server}}\"]")]
@@ -128,7 +128,7 @@ public sealed class RefusedUseTests
         problem.Message.ShouldContain("at most 1000 characters");
     }
 
-    /// <summary>Without a catalog nobody can tell what would run.</summary>
+    /// <summary>Without a catalog, the steps of the included runbook cannot be resolved.</summary>
     [Fact]
     public void Use_WithoutACatalog_IsNoWholeRunbook()
     {

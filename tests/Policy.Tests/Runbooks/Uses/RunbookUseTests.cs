@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>A runbook that uses another one has its steps, bound to what it gives them.</summary>
+/// <summary>Tests that a <c>use</c> step expands to the steps of the included runbook, bound to the passed inputs.</summary>
 public sealed class RunbookUseTests
 {
     private const string Restart = """
@@ -96,7 +96,7 @@ public sealed class RunbookUseTests
         runbook.Uses.ShouldHaveSingleItem();
     }
 
-    /// <summary>In prod a rollback is mandatory, but not for what only looks.</summary>
+    /// <summary>Prod requires a rollback, but not for checks, which are read-only.</summary>
     [Fact]
     public void ChecksOfTheOtherOne_UsedAsSteps_NeedNoRollbackInProd()
     {
@@ -164,7 +164,7 @@ public sealed class RunbookUseTests
         refused.Code.ShouldBe("inputs_invalid");
         refused.Errors["inputs.host"].ShouldHaveSingleItem().ShouldBe("is used as server of rb-restart, which must match [a-z0-9-]+.");
         overridden.Errors["inputs.use1_mode"].ShouldHaveSingleItem().ShouldContain("not an input of this runbook");
-        // An optional input that nobody gives leaves the default of the used one.
+        // When the optional input is omitted, the default of the included runbook applies.
         Plan(runbook, ("host", "\"web-1\"")).Steps[2].Omitted.ShouldBeNull();
     }
 

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>A runbook that uses another one runs what it would run with the other one's steps written out.</summary>
+/// <summary>Tests that including a runbook with <c>use</c> produces the same plan as writing its steps inline.</summary>
 public sealed partial class SameAsWrittenOutTests
 {
     private static readonly string[] Texts = ["web-1", "a b", "$(id)", "`id`", "it's \"so\"", "line\nbreak", "-rf", "{{inputs.a}}", "{{", "}}", "\u00e9\ud83d\ude00;&|"];
@@ -39,7 +39,10 @@ public sealed partial class SameAsWrittenOutTests
         used.Steps.Select(Shown).ShouldBe(plain.Steps.Select(Shown));
     }
 
-    /// <summary>What runs and how it is judged. Scripts have values in variables, whose names differ.</summary>
+    /// <summary>
+    /// Describes what the step runs and its policy decision. Scripts hold values in variables whose names differ by a prefix, so the prefix
+    /// is removed.
+    /// </summary>
     private static string Shown(PlannedStep step) => string.Join('\n',
     [
         .. step.Command.Argv.Select(Plain), .. step.Rollback?.Command.Argv.Select(Plain) ?? [], .. step.Targets,

@@ -3,7 +3,10 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Runbooks that others may use. Each is stored as the catalog stores it, so that nothing but its normal form is used.</summary>
+/// <summary>
+/// An in-memory catalog of runbooks that other runbooks can include. Like the real catalog, it keeps only the canonical form of each
+/// runbook.
+/// </summary>
 internal sealed class Shelf : IUsedRunbookResolver
 {
     private readonly Dictionary<string, VersionedRunbook> _stored = new(StringComparer.Ordinal);
@@ -16,7 +19,7 @@ internal sealed class Shelf : IUsedRunbookResolver
         return _stored.GetValueOrDefault(runbookId);
     }
 
-    /// <summary>Stores a runbook as its newest version.</summary>
+    /// <summary>Stores a runbook as its latest version.</summary>
     public Runbook Store(string yaml)
     {
         var loaded = RunbookLoader.Load(yaml, usableRunbooks: this);

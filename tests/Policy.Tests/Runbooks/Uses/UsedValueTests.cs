@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>What steps find goes into a used runbook, and what that one finds comes back.</summary>
+/// <summary>Tests passing step outputs into an included runbook and reading the outputs that it returns.</summary>
 public sealed class UsedValueTests
 {
     private const string Head = "runbook_id: rb-outer\ntitle: T\ninputs: [{name: signal, default: TERM}]\nsteps:\n";
@@ -52,7 +52,7 @@ public sealed class UsedValueTests
         filled.Digest.ShouldNotBe(step.Digest);
     }
 
-    /// <summary>The pattern of the used runbook's input is why its value may stand in code.</summary>
+    /// <summary>The value may appear in code only because the input pattern of the included runbook restricts it.</summary>
     [Theory]
     [InlineData("4711", null)]
     [InlineData("1; reboot", "steps.find.text is used as pid of rb-kill, which must match [0-9]+.")]
@@ -99,7 +99,7 @@ public sealed class UsedValueTests
         Plan(runbook).Steps[3].Command.Argv.ShouldBe(["kill", "-TERM", "steps.stop_end.ended"]);
     }
 
-    /// <summary>Values go in and come back through a runbook between.</summary>
+    /// <summary>Values are passed in and returned through an intermediate runbook.</summary>
     [Fact]
     public void Values_GoThroughSeveralUses()
     {

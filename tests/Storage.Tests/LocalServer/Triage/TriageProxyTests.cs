@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Tests.LocalServer.Triage;
 
-/// <summary>The socket that runbook steps get, on a real server.</summary>
+/// <summary>Tests the restricted PostgreSQL socket that runbook steps use, against a real server.</summary>
 public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : IClassFixture<TriageProxyTests.RunningCluster>
 {
     [Fact]

@@ -2,7 +2,7 @@ using Cavra.Actors.SystemTests.Cluster;
 
 namespace Cavra.Actors.SystemTests.Workers.Transports;
 
-/// <summary>The conformance tests with <c>--transport orleans</c>, and the confinement that only this transport needs.</summary>
+/// <summary>Runs the conformance tests with <c>--transport orleans</c>, plus the sandbox restrictions that only this transport needs.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class GrainClientConformanceTests : WorkerConformanceTests, IClassFixture<GrainClientWorker>
 {
@@ -28,7 +28,7 @@ public sealed class GrainClientConformanceTests : WorkerConformanceTests, IClass
     [Fact]
     public async Task StepWithHostAccess_CannotReadTheKey()
     {
-        // Only the sandbox may stand between the step and the key, not the file's permissions.
+        // Make the key world-readable, so that only the sandbox can block the read.
         var (key, neighbor) = (Path.Combine(_worker.Folder, "worker.key"), Path.Combine(_worker.Folder, "neighbor"));
         await File.WriteAllTextAsync(neighbor, "visible\n");
         File.SetUnixFileMode(_worker.Folder, (UnixFileMode)0b111_101_101);

@@ -9,8 +9,8 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Workers.Transports;
 
 /// <summary>
-/// An enrolled worker process on one transport of the shared cluster. It alone offers the capability <see cref="Name"/>. It gets its certificate
-/// and the servers' addresses, and nothing else of the installation.
+/// An enrolled worker process that connects to the shared cluster over one transport. No other worker offers the capability
+/// <see cref="Name"/>. The process receives only its certificate and the server addresses from the installation.
 /// </summary>
 public abstract class TransportWorker(ClusterOfProcesses processes, string transport) : IAsyncLifetime
 {
@@ -23,7 +23,7 @@ public abstract class TransportWorker(ClusterOfProcesses processes, string trans
 
     internal bool IsGrainClient => transport == "orleans";
 
-    /// <summary>Holds the key. Steps that see the machine can see this folder, unlike the temporary directory.</summary>
+    /// <summary>The folder that holds the worker's key. Steps with host access can see this folder, unlike the temporary directory.</summary>
     internal string Folder { get; } = Path.Combine(AppContext.BaseDirectory, $"worker-{Guid.NewGuid():N}");
 
     internal SessionClient Client { get; private set; } = null!;
@@ -47,7 +47,7 @@ public abstract class TransportWorker(ClusterOfProcesses processes, string trans
 
     public async ValueTask DisposeAsync()
     {
-        // A worker that leaves properly gets no runs of later tests.
+        // Stop gracefully, so that runs of later tests are not assigned to this worker.
         if (Process is { HasExited: false })
         {
             RunningInstallation.Signal(Process, "TERM");
@@ -130,7 +130,7 @@ public abstract class TransportWorker(ClusterOfProcesses processes, string trans
         return await Client.Start($"{transport}-{topic}".ToUpperInvariant(), id, "dev-flex", inputs);
     }
 
-    /// <summary>Follows a run to its successful end and returns its events.</summary>
+    /// <summary>Waits for the session to end, asserts that it completed, and returns its events.</summary>
     internal async Task<List<JsonNode>> CompleteAsync(long run)
     {
         var events = await Client.FollowToEnd(run);

@@ -8,7 +8,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Workers.Transports;
 
-/// <summary>What a worker must do on every transport. Each transport has a subclass.</summary>
+/// <summary>Verifies the behavior that a worker must have on every transport. Each transport has a subclass.</summary>
 public abstract class WorkerConformanceTests(TransportWorker worker)
 {
     private SessionClient Client => worker.Client;
@@ -89,7 +89,7 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
     [Fact]
     public async Task InputFile_ReachesTheStep_AndComesBackAsAKeptFile()
     {
-        // Larger than one part of an upload.
+        // The content is larger than one upload part.
         var content = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Range(1, 400_000).Select(n => $"{n}\n")));
         var input = await UploadAsync("operator", HttpMethod.Post, "/api/v1/input-files?name=numbers.txt", content);
 
@@ -172,7 +172,7 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
         TransportWorker.ReadOutput(events).ShouldBe("before\nafter\n");
     }
 
-    /// <summary>Starts a run whose step waits until the returned file exists.</summary>
+    /// <summary>Starts a session whose step waits until the returned file exists.</summary>
     private async Task<(long Run, string Release)> StartBlockedRunAsync(string topic)
     {
         var folder = Directory.CreateDirectory(Path.Combine(worker.Cluster.Data.Root, $"{worker.Name}-{topic}")).FullName;

@@ -2,7 +2,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Units;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox.Units;
 
-/// <summary>What a step may ask of a real service manager, through the program that it finds as <c>systemctl</c>.</summary>
+/// <summary>Tests which operations a step can perform on a real systemd through its <c>systemctl</c> shim.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ServiceBrokerTests(SandboxFixture sandbox, ServiceManager manager) : IClassFixture<SandboxFixture>, IClassFixture<ServiceManager>
 {
@@ -47,7 +47,7 @@ public sealed class ServiceBrokerTests(SandboxFixture sandbox, ServiceManager ma
         (await Ask("list-units", "--failed", "--no-legend", "--plain")).Output.ShouldStartWith("broken.service");
     }
 
-    /// <summary>Runs the step's <c>systemctl</c> in a sandbox that has the broker.</summary>
+    /// <summary>Runs the step's <c>systemctl</c> in a sandbox with the broker attached.</summary>
     private async Task<(int? Code, string Output, string Error)> Ask(params string[] arguments)
     {
         var request = sandbox.Request("dev-flex", ["bash", "-c", SystemctlBroker.ClientScript, "systemctl", .. arguments]);

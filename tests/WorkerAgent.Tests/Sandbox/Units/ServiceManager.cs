@@ -2,21 +2,23 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox.Units;
 
-/// <summary>A real systemd in namespaces of its own, with units that a test may start. It ends with this object, and with this program.</summary>
+/// <summary>
+/// Runs a real systemd in separate namespaces, with units that tests can start. systemd stops on dispose or when this process exits.
+/// </summary>
 public sealed class ServiceManager : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-systemd-").FullName;
     private Process? _process;
 
-    /// <summary>Why there is none here; null when there is.</summary>
+    /// <summary>Why systemd tests cannot run on this machine, or null if they can.</summary>
     internal static string? Obstacle { get; } =
         !Environment.IsPrivilegedProcess ? "a systemd of its own needs root"
         : !File.Exists("/lib/systemd/systemd") ? "systemd is not installed"
         : Directory.Exists("/sys/fs/cgroup/systemd") ? null
         : "this machine has no control groups of version 1 for it";
 
-    /// <summary>A program that asks this systemd, as <c>systemctl</c> asks the machine's.</summary>
+    /// <summary>The path of a script that runs <c>systemctl</c> against this systemd instance.</summary>
     internal string Client => Path.Combine(_folder, "systemctl");
 
     public async ValueTask InitializeAsync()
@@ -60,7 +62,9 @@ public sealed class ServiceManager : IAsyncLifetime
     }
 }
 
-/// <summary>A test that uses a <see cref="ServiceManager"/>; skipped, with the reason, where there can be none.</summary>
+/// <summary>
+/// Marks a test that uses a <see cref="ServiceManager"/>. The test is skipped, with a reason, if systemd cannot run on this machine.
+/// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ServiceManagerFactAttribute : FactAttribute
 {

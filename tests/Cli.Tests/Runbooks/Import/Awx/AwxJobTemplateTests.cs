@@ -19,7 +19,6 @@ public sealed class AwxJobTemplateTests
             + "--input release=latest --input workers=8 \"$@\"\n");
     }
 
-    /// <summary>With inputs in their places the command is one that the connector takes.</summary>
     [Fact]
     public void Command_WithValues_IsOneOfAnsible()
     {
@@ -33,7 +32,7 @@ public sealed class AwxJobTemplateTests
         filled.Argv.ShouldContain("release=1.2 {{ x }} a=\"b\"");
     }
 
-    /// <summary>What the import writes is good for the reader behind <c>cavra host import</c>.</summary>
+    /// <summary>The generated host file must be valid input for <c>cavra host import</c>.</summary>
     [Fact]
     public void Inventory_AsHostFile_IsReadWithGroupsAndVariables()
     {
@@ -118,7 +117,10 @@ public sealed class AwxJobTemplateTests
         imported.Open.Count.ShouldBe(selector is null ? 1 : 0);
     }
 
-    /// <summary>A tenant has one inventory, so a host that two of AWX have stands in the file of the first, in the groups of both.</summary>
+    /// <summary>
+    /// A tenant has a single inventory. A host in two AWX inventories is therefore written to the first one's file, with the groups of
+    /// both.
+    /// </summary>
     [Theory]
     [InlineData("", 0)]
     [InlineData("rack: b", 1)]
@@ -195,7 +197,6 @@ public sealed class AwxJobTemplateTests
         made.Files.ShouldAllBe(f => !f.Text.Contains("postgres"));
     }
 
-    /// <summary>A value that is yes or no is no secret, whatever its name.</summary>
     [Fact]
     public void Flag_NamedLikeASecret_IsAVariable() =>
         AwxSample.Template("\"extra_vars\": \"use_token: true\"").Command().ShouldBe("site.yml -e {\"use_token\": true}");

@@ -3,7 +3,7 @@ using Cavra.Actors.Importers.Awx;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 
-/// <summary>Exports as <c>awx export</c> writes them.</summary>
+/// <summary>Builds and imports sample exports in the format that <c>awx export</c> writes.</summary>
 internal static class AwxSample
 {
     internal static readonly DateTimeOffset Now = new(2026, 3, 20, 12, 0, 0, TimeSpan.Zero);
@@ -12,13 +12,13 @@ internal static class AwxSample
 
     internal static string Shop => File("shop.json");
 
-    /// <summary>A file of this folder.</summary>
+    /// <summary>Reads a sample file from this test directory.</summary>
     internal static string File(string name) => System.IO.File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Runbooks", "Import", "Awx", name));
 
-    /// <summary>An export with the job template <c>T</c>, two hosts, and groups.</summary>
-    /// <param name="template">Further fields of the template.</param>
-    /// <param name="related">What belongs to the template.</param>
-    /// <param name="more">Further lists of the export.</param>
+    /// <summary>Builds an export with the job template <c>T</c>, two hosts and their groups.</summary>
+    /// <param name="template">Additional JSON fields for the template.</param>
+    /// <param name="related">The contents of the template's <c>related</c> object.</param>
+    /// <param name="more">Additional top-level lists for the export.</param>
     internal static string Export(string template = "", string related = "", string more = "") => $$$$"""
         {
           "projects": [{"name": "P", "scm_type": "git", "scm_url": "https://git.example.org/p.git", "scm_branch": ""}],
@@ -44,10 +44,10 @@ internal static class AwxSample
 
     internal static ImportedFolder Import(string export) => AwxExportImporter.ImportIfExport("awx.json", export, Now).ShouldNotBeNull();
 
-    /// <summary>The runbook of the template <c>T</c>.</summary>
+    /// <summary>Imports the job template <c>T</c> and returns its runbook.</summary>
     internal static Imported Template(string template = "", string related = "") => Imported.Of(Import(Export(template, related)), "rb-t");
 
-    /// <summary>The runbook of a template that asks one question.</summary>
+    /// <summary>Imports a job template with one survey question and returns its runbook.</summary>
     internal static Imported Question(string question, string template = "") =>
         Template(
             $"\"survey_enabled\": true{template}",

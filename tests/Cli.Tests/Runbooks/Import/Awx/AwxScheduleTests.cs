@@ -6,7 +6,7 @@ public sealed class AwxScheduleTests
     private const string Survey =
         "\"survey_spec\": {\"spec\": [{\"variable\": \"v\", \"type\": \"text\", \"required\": false, \"default\": \"\"}]}";
 
-    /// <summary>An export has a schedule twice: with its template, and in the list of all.</summary>
+    /// <summary>An export lists each schedule twice: under its template and in the top-level list.</summary>
     [Fact]
     public void Schedule_OfATemplate_IsAddedOnce()
     {

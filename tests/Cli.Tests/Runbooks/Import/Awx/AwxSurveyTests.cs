@@ -54,7 +54,7 @@ public sealed class AwxSurveyTests
         new AnsibleConnector().SubstituteInputs(imported.Runbook.Steps[0].Command, values).Argv.ShouldBe(["site.yml", "-e", "{\"v\": [\"c\"]}"]);
     }
 
-    /// <summary>AWX does not hand over the variable then; an empty text would be something else.</summary>
+    /// <summary>AWX leaves the variable undefined when the question is skipped, which is not the same as an empty string.</summary>
     [Fact]
     public void Question_WithoutAnswerOrDefault_MustBeAnswered()
     {
@@ -87,7 +87,7 @@ public sealed class AwxSurveyTests
                 var text = number.ToString(CultureInfo.InvariantCulture);
                 Fits(text, isWhole: true).ShouldBe(isBetween, $"{number} in {from}..{to}");
                 Fits(text, isWhole: false).ShouldBe(isBetween, $"{number} in {from}..{to}");
-                // The half beyond a number, away from 0.
+                // Appending ".5" moves the number half a unit away from zero.
                 var half = number < 0 ? number - 0.5m : number + 0.5m;
                 Fits($"{text}.5", isWhole: false).ShouldBe(half >= from && half <= to, $"{half} in {from}..{to}");
             }

@@ -57,7 +57,9 @@ public sealed class AwxWorkflowTests
         }
     }
 
-    /// <summary>Whichever stands first in the export, and though one has the name of the template that it starts.</summary>
+    /// <summary>
+    /// This must work regardless of the order in the export, and even if a workflow has the same name as the template that it starts.
+    /// </summary>
     [Fact]
     public void Workflow_InAnother_IsUsedLikeATemplate()
     {
@@ -89,7 +91,7 @@ public sealed class AwxWorkflowTests
         made.MissingParts.Select(m => (m.Description, m.IsOpenPoint)).ShouldBe([("rb-w: limit of the workflow W", true), ("rb-w: allow_simultaneous", false)]);
     }
 
-    /// <summary>The loader finds the used runbooks beside the one that uses them.</summary>
+    /// <summary>Validation looks for the used runbooks in the same directory as the workflow's runbook.</summary>
     [Fact]
     public async Task Runbook_OfAWorkflow_IsGoodBesideTheOthers()
     {

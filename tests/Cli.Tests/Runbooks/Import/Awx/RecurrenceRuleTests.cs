@@ -9,7 +9,10 @@ public sealed class RecurrenceRuleTests
 {
     private static readonly DateTimeOffset Now = new(2026, 3, 20, 12, 0, 0, TimeSpan.Zero);
 
-    /// <summary>A rule with its line, then the next ten dates as python-dateutil 2.9 has them, by which AWX starts its jobs.</summary>
+    /// <summary>
+    /// Pairs of lines: a rule and its cron expression, then the next ten run times as computed by python-dateutil 2.9, which AWX uses to
+    /// schedule jobs.
+    /// </summary>
     private const string Dates = """
         DTSTART;TZID=Europe/Berlin:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1 | 0 3 * * *
           260321T0300 260322T0300 260323T0300 260324T0300 260325T0300 260326T0300 260327T0300 260328T0300 260329T0300 260330T0300
