@@ -3,20 +3,22 @@ using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Bench.Scenarios;
 using Cavra.Actors.Runbooks.Model;
 
-IScenario[] all = [new ThreeStepRuns(), new SandboxedSteps(), new LiveEvents(), new Memory(), new RedactedOutput()];
+IScenario[] defaults = [new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
+    new RedactionThroughputScenario()];
 
 // Requires root and takes minutes, so it runs only when requested by name.
-IScenario[] fleets = [new Fleet()];
-IScenario[] peers = [new Peers()];
+IScenario[] fleets = [new FleetScenario()];
+IScenario[] peers = [new PeerComparisonScenario()];
 
 // These scenarios take minutes and one needs a C compiler, so they run only when requested by name.
-IScenario[] clusters =
+IScenario[] slowScenarios =
 [
-    new ClusterRuns(), new SiloFailover(), new StreamFailover(), new RestartWithLiveSessions(), new Years(), new Trials(), new Client(), new AtRest(),
+    new ClusterThroughputScenario(), new SiloFailoverScenario(), new StreamFailoverScenario(), new ServerRestartScenario(),
+    new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(), new IdleUsageScenario(),
 ];
 
-var known = string.Join(", ", all.Concat(peers).Concat(fleets).Concat(clusters).Select(s => s.Name));
-var only = new Option<string[]>("--only") { Description = "scenarios to run: " + known, AllowMultipleArgumentsPerToken = true };
+var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));
+var only = new Option<string[]>("--only") { Description = "scenarios to run: " + scenarioNames, AllowMultipleArgumentsPerToken = true };
 var json = new Option<string?>("--json") { Description = "also write the numbers to this file" };
 var seconds = new Option<double>("--seconds") { Description = "length of one measured run", DefaultValueFactory = _ => 5 };
 var soak = new Option<string?>("--soak")
@@ -41,37 +43,37 @@ var root = new RootCommand("Measures this build on this machine, as ratios again
 root.SetAction(
     async (arguments, cancellation) =>
     {
-        var length = TimeSpan.Zero;
-        if (arguments.GetValue(soak) is { } text && !DurationFormat.TryParse(text, out length))
+        var soakDuration = TimeSpan.Zero;
+        if (arguments.GetValue(soak) is { } text && !DurationFormat.TryParse(text, out soakDuration))
         {
             await Console.Error.WriteLineAsync($"bench: --soak {text}: not a duration such as 90s or 10m");
             return 2;
         }
 
-        var context = new BenchContext { Duration = length > TimeSpan.Zero ? length : TimeSpan.FromSeconds(arguments.GetValue(seconds)) };
+        var context = new BenchContext { Duration = soakDuration > TimeSpan.Zero ? soakDuration : TimeSpan.FromSeconds(arguments.GetValue(seconds)) };
         var names = arguments.GetValue(only) ?? [];
-        IScenario[] offered =
-            names.Length > 0 ? [.. all, .. peers, .. fleets, .. clusters]
-            : arguments.GetValue(withPeers) ? [.. all, .. peers]
-            : all;
-        if (length > TimeSpan.Zero)
-            offered = [new Soak()];
+        IScenario[] available =
+            names.Length > 0 ? [.. defaults, .. peers, .. fleets, .. slowScenarios]
+            : arguments.GetValue(withPeers) ? [.. defaults, .. peers]
+            : defaults;
+        if (soakDuration > TimeSpan.Zero)
+            available = [new SoakScenario()];
         else if (arguments.GetValue(beside) is { } checkout)
-            offered = [new Beside(checkout)];
-        var wanted = names.Length > 0 && offered.Length > 1 ? offered.Where(s => names.Contains(s.Name)).ToArray() : offered;
-        if (wanted.Length == 0)
+            available = [new BuildComparisonScenario(checkout)];
+        var selected = names.Length > 0 && available.Length > 1 ? available.Where(s => names.Contains(s.Name)).ToArray() : available;
+        if (selected.Length == 0)
         {
             await Console.Error.WriteLineAsync("bench: no such scenario; --help lists them");
             return 2;
         }
 
         var failed = 0;
-        foreach (var scenario in wanted)
+        foreach (var scenario in selected)
         {
             await Console.Error.WriteLineAsync($"bench: {scenario.Name} ...");
             try
             {
-                await scenario.Run(context, cancellation);
+                await scenario.RunAsync(context, cancellation);
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
@@ -81,9 +83,9 @@ root.SetAction(
             }
         }
 
-        ReportWriter.Table(context.Results);
+        BenchReportWriter.PrintTable(context.Results);
         if (arguments.GetValue(json) is { } path)
-            ReportWriter.File(path, context.Results);
+            BenchReportWriter.WriteJsonFile(path, context.Results);
         return failed == 0 ? 0 : 1;
     }
 );
@@ -91,8 +93,8 @@ var fleet = new Command("fleet", "Measures steps on 1,000 hosts against plain ss
 fleet.SetAction(
     (arguments, cancellation) =>
     {
-        string[] same = arguments.GetValue(json) is { } path ? ["--only", "fleet", "--json", path] : ["--only", "fleet"];
-        return root.Parse(same).InvokeAsync(cancellationToken: cancellation);
+        string[] rootArguments = arguments.GetValue(json) is { } path ? ["--only", "fleet", "--json", path] : ["--only", "fleet"];
+        return root.Parse(rootArguments).InvokeAsync(cancellationToken: cancellation);
     }
 );
 root.Add(fleet);

@@ -5,20 +5,20 @@ namespace Cavra.Actors.Assurance;
 public sealed class SaasContractTests
 {
     [Fact]
-    public void Handoff_WithDefaults_IsTheContractsPair()
+    public void BuildWorkerHandoff_Defaults_MatchesContract()
     {
-        var pair = Handoff("""{"tenant_id":"  tenant-demo "}""");
+        var pair = BuildHandoff("""{"tenant_id":"  tenant-demo "}""");
         var (request, response) = (pair["request"]!, pair["response"]!);
-        Text(request["schema_version"]).ShouldBe("cavra.saas_control_plane.request.v1");
-        Text(request["operation"]).ShouldBe("saas_operating_automation_worker_handoff");
-        Text(request["tenant_id"]).ShouldBe("tenant-demo");
-        Text(request["requested_by"]).ShouldBe("community");
-        Text(request["correlation_id"]).ShouldBe(Text(response["correlation_id"]));
+        GetString(request["schema_version"]).ShouldBe("cavra.saas_control_plane.request.v1");
+        GetString(request["operation"]).ShouldBe("saas_operating_automation_worker_handoff");
+        GetString(request["tenant_id"]).ShouldBe("tenant-demo");
+        GetString(request["requested_by"]).ShouldBe("community");
+        GetString(request["correlation_id"]).ShouldBe(GetString(response["correlation_id"]));
         request["payload"]!
             .AsObject()
             .Select(p => p.Key)
             .ShouldBe(["deployment_environment", "worker_mode", "required_checks", "worker_targets", "handoff_boundary"]);
-        Text(response["status"]).ShouldBe("requires_private_service");
+        GetString(response["status"]).ShouldBe("requires_private_service");
         var summary = response["payload"]!["summary"]!.AsObject();
         summary
             .Select(p => p.Key)
@@ -37,40 +37,40 @@ public sealed class SaasContractTests
                 "private_validation_required",
                 "boundary",
             ]);
-        summary["required_checks"]!.AsArray().Select(Text).ShouldBe(SaasContractBuilder.Checks);
+        summary["required_checks"]!.AsArray().Select(GetString).ShouldBe(SaasContractBuilder.Checks);
         response["payload"]!["private_modules_required"]!.AsArray().Count.ShouldBe(7);
     }
 
     [Theory]
     [InlineData(Example)]
     [InlineData("""{"request":EXAMPLE,"response":{"operation":"saas_operating_automation_worker_handoff","payload":{"summary":{"worker_mode":"live"}}}}""")]
-    public void ContractsOwnDocument_AsksForWhatItsPayloadSays(string body)
+    public void BuildWorkerHandoff_ContractDocumentAsInput_UsesRequestPayload(string body)
     {
-        var pair = Handoff(body.Replace("EXAMPLE", Example, StringComparison.Ordinal));
-        Text(pair["request"]!["requested_by"]).ShouldBe("console");
+        var pair = BuildHandoff(body.Replace("EXAMPLE", Example, StringComparison.Ordinal));
+        GetString(pair["request"]!["requested_by"]).ShouldBe("console");
         var summary = pair["response"]!["payload"]!["summary"]!;
-        (Text(summary["worker_mode"]), Text(summary["deployment_environment"])).ShouldBe(("shadow", "staging"));
-        summary["required_checks"]!.AsArray().Select(Text).ShouldBe(["billing_monitoring", "support_followup"]);
-        summary["worker_targets"]!.AsArray().Select(Text).ShouldBe(["billing_monitoring", "support_followup"]);
-        (Text(summary["scheduler_ref"]), Text(summary["evidence_sink_ref"]), Text(summary["retry_policy_ref"])).ShouldBe(
+        (GetString(summary["worker_mode"]), GetString(summary["deployment_environment"])).ShouldBe(("shadow", "staging"));
+        summary["required_checks"]!.AsArray().Select(GetString).ShouldBe(["billing_monitoring", "support_followup"]);
+        summary["worker_targets"]!.AsArray().Select(GetString).ShouldBe(["billing_monitoring", "support_followup"]);
+        (GetString(summary["scheduler_ref"]), GetString(summary["evidence_sink_ref"]), GetString(summary["retry_policy_ref"])).ShouldBe(
             ("scheduler-saas-operating-automation", "evidence-sink-saas-operating-automation", "retry-policy-saas-operating-automation")
         );
     }
 
     [Fact]
-    public void AnswerOfOperatingAutomation_IsAHandoffOfItsChecks_WithWhatBlocksThem()
+    public void BuildWorkerHandoff_AutomationResultAsInput_KeepsChecksAndBlockers()
     {
-        const string Asked =
+        const string RequestJson =
             """{"tenant_id":"t","required_checks":["support_followup"],"support_followup_status":"blocked","dashboard_refresh_status":"blocked","blockers":["owner pending"]}""";
         var automation = SaasContractBuilder.BuildOperatingAutomation(
-            SaasAutomationRequest.FromFields(SaasRequestParser.ParseAutomationFields(Parse(Asked))), "saas-0");
+            SaasAutomationRequest.FromFields(SaasRequestParser.ParseAutomationFields(ParseJson(RequestJson))), "saas-0");
         foreach (var part in new[] { automation, automation["request"]!.AsObject(), automation["response"]!.AsObject() })
         {
-            var summary = Handoff(part.ToJsonString())["response"]!["payload"]!["summary"]!;
-            summary["required_checks"]!.AsArray().Select(Text).ShouldBe(["support_followup"]);
-            summary["worker_targets"]!.AsArray().Select(Text).ShouldBe(["support_followup"]);
+            var summary = BuildHandoff(part.ToJsonString())["response"]!["payload"]!["summary"]!;
+            summary["required_checks"]!.AsArray().Select(GetString).ShouldBe(["support_followup"]);
+            summary["worker_targets"]!.AsArray().Select(GetString).ShouldBe(["support_followup"]);
             string[] blockers = part == automation["request"] ? [] : ["owner pending", "support_followup_status is blocked"];
-            summary["blockers"]!.AsArray().Select(Text).ShouldBe(blockers);
+            summary["blockers"]!.AsArray().Select(GetString).ShouldBe(blockers);
         }
     }
 
@@ -78,10 +78,10 @@ public sealed class SaasContractTests
     [InlineData("""{"tenant_id":"t","required_checks":["a"]}""", "a", "a")]
     [InlineData("""{"tenant_id":"t","worker_targets":["b"]}""", "b", "b")]
     [InlineData("""{"tenant_id":"t","required_checks":["a"],"worker_targets":["b"]}""", "a", "b")]
-    public void Checks_AreThoseThatWereAskedFor(string body, string check, string target)
+    public void BuildWorkerHandoff_ChecksAndTargets_DefaultToEachOther(string body, string check, string target)
     {
-        var summary = Handoff(body)["response"]!["payload"]!["summary"]!;
-        (Text(summary["required_checks"]![0]), Text(summary["worker_targets"]![0])).ShouldBe((check, target));
+        var summary = BuildHandoff(body)["response"]!["payload"]!["summary"]!;
+        (GetString(summary["required_checks"]![0]), GetString(summary["worker_targets"]![0])).ShouldBe((check, target));
         (summary["required_checks"]!.AsArray().Count, summary["worker_targets"]!.AsArray().Count).ShouldBe((1, 1));
     }
 
@@ -94,8 +94,8 @@ public sealed class SaasContractTests
         """{"tenant_id":"t","operation":"saas_billing"}""",
         "operation must be one of: saas_operating_automation, saas_operating_automation_worker_handoff"
     )]
-    public void WhatCannotBeMeant_IsRefusedWithItsPlace(string body, string message) =>
-        Should.Throw<ContractViolationException>(() => Handoff(body)).Message.ShouldBe(message);
+    public void BuildWorkerHandoff_UnknownOrConflictingInput_ThrowsWithFieldPath(string body, string message) =>
+        Should.Throw<ContractViolationException>(() => BuildHandoff(body)).Message.ShouldBe(message);
 
     [Theory]
     [InlineData("{}", "tenant_id is required")]
@@ -109,8 +109,8 @@ public sealed class SaasContractTests
     )]
     [InlineData("""{"tenant_id":"t","required_checks":[]}""", "required_checks must be a non-empty list of at most 100 strings")]
     [InlineData("""{"tenant_id":"t","worker_targets":[1]}""", "worker_targets must contain strings of 1 to 200 characters")]
-    public void WrongField_IsNamed(string body, string message) =>
-        Should.Throw<ContractViolationException>(() => Handoff(body)).Message.ShouldBe(message);
+    public void BuildWorkerHandoff_InvalidField_ThrowsNamingField(string body, string message) =>
+        Should.Throw<ContractViolationException>(() => BuildHandoff(body)).Message.ShouldBe(message);
 
     [Theory]
     [InlineData("""{"notes":{"Client_Secret":"x"}}""", "sensitive field", "payload.notes.Client_Secret")]
@@ -119,20 +119,21 @@ public sealed class SaasContractTests
     [InlineData("""{"x":"see xoxb-0123456789abcdef here"}""", "sensitive value", "payload.x")]
     [InlineData("""{"x":"-----BEGIN RSA PRIVATE KEY-----"}""", "sensitive value", "payload.x")]
     [InlineData("""{"my_token_count":1}""", "sensitive field", "payload.my_token_count")]
-    public void Secret_IsRefusedWithItsPlace(string body, string what, string place)
+    public void FindViolationInBody_Secret_ReportsFieldPath(string body, string expectedKind, string expectedPath)
     {
         var problem = SensitiveDataGuard.FindViolationInBody(JsonDocument.Parse(body).RootElement, "tenant_id").ShouldNotBeNull();
-        problem.ShouldStartWith(what);
-        problem.ShouldEndWith(place);
+        problem.ShouldStartWith(expectedKind);
+        problem.ShouldEndWith(expectedPath);
     }
 
     [Theory]
     [InlineData("""{"x":"ghp_short","y":"sk_live_short","z":"-----BEGIN PUBLIC KEY-----"}""")]
     [InlineData("""{"blockers":null,"n":1,"b":true}""")]
-    public void WhatIsNoSecret_Passes(string body) => SensitiveDataGuard.FindViolationInBody(JsonDocument.Parse(body).RootElement).ShouldBeNull();
+    public void FindViolationInBody_NoSecret_ReturnsNull(string body) =>
+        SensitiveDataGuard.FindViolationInBody(JsonDocument.Parse(body).RootElement).ShouldBeNull();
 
     [Fact]
-    public void Automation_HasItsEightStatuses()
+    public void BuildOperatingAutomation_IncludesAllEightStatusFields()
     {
         var pair = SaasContractBuilder.BuildOperatingAutomation(
             SaasAutomationRequest.FromFields(new(JsonDocument.Parse("""{"tenant_id":"t","closeout_retry_status":"ready"}""").RootElement)),
@@ -140,23 +141,23 @@ public sealed class SaasContractTests
         );
         var summary = pair["response"]!["payload"]!["summary"]!;
         SaasAutomationRequest
-            .StatusFields.Select(f => Text(summary[f]))
+            .StatusFields.Select(f => GetString(summary[f]))
             .ShouldBe(["unknown", "unknown", "unknown", "unknown", "unknown", "unknown", "unknown", "ready"]);
-        (Text(summary["automation_scope"]), Text(summary["automation_cadence"])).ShouldBe(("trial-to-paid-customer-scale", "daily"));
+        (GetString(summary["automation_scope"]), GetString(summary["automation_cadence"])).ShouldBe(("trial-to-paid-customer-scale", "daily"));
     }
 
     private const string Example =
         """{"schema_version":"cavra.saas_control_plane.request.v1","operation":"saas_operating_automation_worker_handoff","tenant_id":"tenant-demo","requested_by":"console","private_implementation_required":true,"payload":{"deployment_environment":"staging","worker_mode":"shadow","required_checks":["billing_monitoring","support_followup"],"worker_targets":["billing_monitoring","support_followup"],"handoff_boundary":"public request shape only"}}""";
 
-    private static JsonObject Handoff(string body)
+    private static JsonObject BuildHandoff(string body)
     {
-        var fields = SaasRequestParser.ParseHandoffFields(Parse(body));
+        var fields = SaasRequestParser.ParseHandoffFields(ParseJson(body));
         var pair = SaasContractBuilder.BuildWorkerHandoff(SaasHandoffRequest.FromFields(fields), SaasContractBuilder.CreateCorrelationId("abcdef"u8));
         fields.ThrowIfUnknownFields();
         return pair;
     }
 
-    private static JsonElement Parse(string json) => JsonDocument.Parse(json).RootElement;
+    private static JsonElement ParseJson(string json) => JsonDocument.Parse(json).RootElement;
 
-    private static string Text(JsonNode? node) => node!.GetValue<string>();
+    private static string GetString(JsonNode? node) => node!.GetValue<string>();
 }

@@ -30,7 +30,7 @@ internal sealed class AdvancingClock : TimeProvider
 
     private sealed class AdvancingTimer : ITimer
     {
-        private readonly Lock _gate = new();
+        private readonly Lock _lock = new();
         private readonly AdvancingClock _clock;
         private readonly Action _callback;
         private readonly ITimer _timer;
@@ -40,19 +40,19 @@ internal sealed class AdvancingClock : TimeProvider
         public AdvancingTimer(AdvancingClock clock, Action callback)
         {
             (_clock, _callback) = (clock, callback);
-            _timer = System.CreateTimer(_ => Fire(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer = System.CreateTimer(_ => InvokeCallbackIfDue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            lock (_gate) (_dueAt, _period) = (dueTime == Timeout.InfiniteTimeSpan ? null : _clock.GetUtcNow() + dueTime, period);
+            lock (_lock) (_dueAt, _period) = (dueTime == Timeout.InfiniteTimeSpan ? null : _clock.GetUtcNow() + dueTime, period);
             Reschedule();
             return true;
         }
 
         public void Reschedule()
         {
-            lock (_gate)
+            lock (_lock)
             {
                 var wait = _dueAt is { } due ? TimeSpan.FromTicks(Math.Max(0, (due - _clock.GetUtcNow()).Ticks)) : Timeout.InfiniteTimeSpan;
                 _timer.Change(wait, Timeout.InfiniteTimeSpan);
@@ -61,7 +61,7 @@ internal sealed class AdvancingClock : TimeProvider
 
         public void Dispose()
         {
-            lock (_gate) _dueAt = null;
+            lock (_lock) _dueAt = null;
             _clock._timers.TryRemove(this, out _);
             _timer.Dispose();
         }
@@ -72,10 +72,10 @@ internal sealed class AdvancingClock : TimeProvider
             return ValueTask.CompletedTask;
         }
 
-        private void Fire()
+        private void InvokeCallbackIfDue()
         {
             bool isDue;
-            lock (_gate)
+            lock (_lock)
             {
                 var now = _clock.GetUtcNow();
                 isDue = _dueAt <= now;

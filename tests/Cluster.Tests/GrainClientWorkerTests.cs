@@ -9,12 +9,12 @@ using Cavra.Actors.WorkerAgent.GrainClient;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Configuration;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 
 /// <summary>Tests the worker's real Orleans client against the production silo configuration on TestingHost.</summary>
-public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixture<GatewayCluster>
+public sealed class GrainClientWorkerTests(GatewayClusterFixture gateway) : IClassFixture<GatewayClusterFixture>
 {
     private static readonly AgentRegistration Registration = new()
     {
@@ -24,51 +24,51 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         Sandbox = ["dev-flex"],
     };
 
-    private WholeCluster Cluster => gateway.Cluster;
+    private ClusterTestHarness Cluster => gateway.Cluster;
 
     [Fact]
-    public async Task Worker_CompletesARun_AndAnotherAfterItsSiloIsKilled()
+    public async Task Worker_SiloKilled_ReconnectsAndCompletesNextSession()
     {
-        await using var own = new GatewayCluster();
-        await own.InitializeAsync();
-        await using var server = CreateServer(own.Enroll("worker-a"));
+        await using var isolated = new GatewayClusterFixture();
+        await isolated.InitializeAsync();
+        await using var server = CreateOrchestratorClient(isolated.EnrollWorker("worker-a"));
         await server.RegisterWorkerAsync(Registration, default);
         await using var first = await server.OpenChannelAsync(default);
-        await own.Cluster.StartRunAsync(1, Steps(2));
-        await ServeRunAsync(first, 1);
-        (await own.Cluster.UntilAsync(1, SessionState.Completed)).TransportChannel.ShouldBe(TransportChannel.Grain);
-        var killed = server.Description;
+        await isolated.Cluster.StartSessionAsync(1, Steps(2));
+        await ServeSessionAsync(first, 1);
+        (await isolated.Cluster.WaitForStateAsync(1, SessionState.Completed)).TransportChannel.ShouldBe(TransportChannel.Grain);
+        var killedGateway = server.Description;
 
-        await own.Cluster.Servers.KillSiloAsync();
+        await isolated.Cluster.Servers.KillSiloAsync();
         await using var second = await ReconnectAsync(server);
-        await own.Cluster.StartRunAsync(2, Steps(2));
-        await ServeRunAsync(second, 2);
+        await isolated.Cluster.StartSessionAsync(2, Steps(2));
+        await ServeSessionAsync(second, 2);
 
-        (await own.Cluster.UntilAsync(2, SessionState.Completed)).WorkerId.ShouldBe(new("worker-a"));
-        server.Description.ShouldNotBe(killed);
+        (await isolated.Cluster.WaitForStateAsync(2, SessionState.Completed)).WorkerId.ShouldBe(new("worker-a"));
+        server.Description.ShouldNotBe(killedGateway);
     }
 
     [Fact]
-    public async Task Registration_TakesNameAndTenantFromTheCertificate()
+    public async Task RegisterWorker_UsesNameAndTenantFromCertificate()
     {
-        await using var server = CreateServer(gateway.Enroll("claims", tenant: "other"));
+        await using var server = CreateOrchestratorClient(gateway.EnrollWorker("claims", tenant: "other"));
 
         await server.RegisterWorkerAsync(Registration with { WorkerId = "somebody", Tenants = [Demo], InProcess = true }, default);
 
-        var view = (await Cluster.Worker("claims").GetWorkerViewAsync()).ShouldNotBeNull();
+        var view = (await Cluster.GetWorkerGrain("claims").GetWorkerViewAsync()).ShouldNotBeNull();
         view.Tenants.ShouldBe([new("other")]);
         view.InProcess.ShouldBeFalse();
-        (await Cluster.Worker("somebody").GetWorkerViewAsync()).ShouldBeNull();
+        (await Cluster.GetWorkerGrain("somebody").GetWorkerViewAsync()).ShouldBeNull();
     }
 
     [Fact]
-    public async Task EndpointOfAnotherWorker_IsRefused() =>
-        (await FailToRegisterAsync(gateway.Enroll("mine") with { Worker = "theirs" })).Code.ShouldBe("worker_mismatch");
+    public async Task RegisterWorker_NameDiffersFromCertificate_IsRejected() =>
+        (await AssertRegistrationFailsAsync(gateway.EnrollWorker("mine") with { Worker = "theirs" })).Code.ShouldBe("worker_mismatch");
 
     [Fact]
-    public async Task InvalidRequests_AreRefused_AndInvalidFramesAnswered()
+    public async Task Gateway_InvalidRequestsAndFrames_ReturnErrorCodes()
     {
-        await using var server = CreateServer(gateway.Enroll("invalid", tenant: "other"));
+        await using var server = CreateOrchestratorClient(gateway.EnrollWorker("invalid", tenant: "other"));
         Func<Task>[] requests =
         [
             () => server.RegisterWorkerAsync(Registration with { MaxConcurrency = 0 }, default),
@@ -83,22 +83,22 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         await using var link = await server.OpenChannelAsync(default);
         await link.SendFramesAsync([new StepStartedFrame { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }], default);
 
-        var answer = await link.ReceiveFramesAsync(default).AsTask().WaitAsync(WholeCluster.Patience);
-        answer.ShouldHaveSingleItem().ShouldBeOfType<AckFrame>().Code.ShouldBe("malformed_frame");
+        var replies = await link.ReceiveFramesAsync(default).AsTask().WaitAsync(ClusterTestHarness.WaitTimeout);
+        replies.ShouldHaveSingleItem().ShouldBeOfType<AckFrame>().Code.ShouldBe("malformed_frame");
     }
 
     [Fact]
-    public async Task OtherGrains_RejectAWorkersCalls_OnEverySilo()
+    public async Task GrainCall_FromWorkerToOtherGrain_IsRejectedOnEverySilo()
     {
-        var options = gateway.Enroll("curious");
+        var options = gateway.EnrollWorker("curious");
         var address = new GatewayAddress("127.0.0.1", new IPEndPoint(IPAddress.Loopback, options.Gateways[0].Port));
         await using var connection = await GatewayConnection.OpenAsync(address, options, default);
         var names = Enumerable.Range(1, 24).Select(n => $"target-{n}").ToList();
-        foreach (var name in names) await Cluster.Worker(name).GetWorkerViewAsync();
+        foreach (var name in names) await Cluster.GetWorkerGrain(name).GetWorkerViewAsync();
         IAgentWorker GetWorker(string name) => connection.Grains.GetGrain<IAgentWorker>(name);
 
         // A silo that is too busy to handle the first announcement learns the worker's ID in the background.
-        await WholeCluster.Poller.UntilAsync(async () =>
+        await ClusterTestHarness.Poller.UntilAsync(async () =>
         {
             var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).GetWorkerViewAsync())));
             return errors.All(error => error is UnauthorizedAccessException);
@@ -106,84 +106,86 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     }
 
     [Fact]
-    public async Task ExpiredOrForeignCertificate_CannotConnect()
+    public async Task RegisterWorker_ExpiredOrForeignCertificate_CannotConnect()
     {
         using var foreign = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow);
 
-        (await FailToRegisterAsync(gateway.Enroll("expired", issuedAt: DateTimeOffset.UtcNow.AddDays(-366)))).Code.ShouldBe("unreachable");
-        (await FailToRegisterAsync(gateway.Enroll("foreign", signer: foreign))).Code.ShouldBe("unreachable");
+        (await AssertRegistrationFailsAsync(gateway.EnrollWorker("expired", issuedAt: DateTimeOffset.UtcNow.AddDays(-366)))).Code.ShouldBe("unreachable");
+        (await AssertRegistrationFailsAsync(gateway.EnrollWorker("foreign", signer: foreign))).Code.ShouldBe("unreachable");
     }
 
     [Fact]
-    public async Task RenewedCertificate_IsPresentedOnANewConnection()
+    public async Task Worker_CertificateRenewed_ReconnectsWithNewCertificate()
     {
-        var options = gateway.Enroll("renewed", tenant: "before");
-        await using var server = CreateServer(options);
+        var options = gateway.EnrollWorker("renewed", tenant: "before");
+        await using var server = CreateOrchestratorClient(options);
         await server.RegisterWorkerAsync(Registration, default);
         await using var link = await server.OpenChannelAsync(default);
 
-        gateway.Renew(options, tenant: "after");
+        gateway.RenewCertificate(options, tenant: "after");
 
-        await Should.ThrowAsync<OrchestratorClientException>(() => link.ReceiveFramesAsync(default).AsTask().WaitAsync(WholeCluster.Patience));
+        await Should.ThrowAsync<OrchestratorClientException>(
+            () => link.ReceiveFramesAsync(default).AsTask().WaitAsync(ClusterTestHarness.WaitTimeout));
         await server.RegisterWorkerAsync(Registration, default);
-        (await Cluster.Worker("renewed").GetWorkerViewAsync()).ShouldNotBeNull().Tenants.ShouldBe([new("after")]);
+        (await Cluster.GetWorkerGrain("renewed").GetWorkerViewAsync()).ShouldNotBeNull().Tenants.ShouldBe([new("after")]);
     }
 
     [Fact]
-    public async Task RemovedCa_DisconnectsItsWorkers()
+    public async Task Gateway_WorkerCaReplaced_DisconnectsWorkers()
     {
-        await using var own = new GatewayCluster();
-        await own.InitializeAsync();
-        await using var server = CreateServer(own.Enroll("locked-out"));
+        await using var isolated = new GatewayClusterFixture();
+        await isolated.InitializeAsync();
+        await using var server = CreateOrchestratorClient(isolated.EnrollWorker("locked-out"));
         await server.RegisterWorkerAsync(Registration, default);
         await using var link = await server.OpenChannelAsync(default);
         using var replacement = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow);
 
-        own.ReplaceWorkerAuthority(replacement);
+        isolated.ReplaceWorkerAuthority(replacement);
 
-        await Should.ThrowAsync<OrchestratorClientException>(() => link.ReceiveFramesAsync(default).AsTask().WaitAsync(WholeCluster.Patience));
+        await Should.ThrowAsync<OrchestratorClientException>(
+            () => link.ReceiveFramesAsync(default).AsTask().WaitAsync(ClusterTestHarness.WaitTimeout));
         (await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(Registration, default))).Code.ShouldBe("unreachable");
     }
 
     [Fact]
-    public async Task SiloWithoutTheSetting_DoesNotAcceptWorkers()
+    public async Task RegisterWorker_AcceptWorkersDisabled_IsRejected()
     {
-        await using var own = new GatewayCluster { AcceptsWorkers = false };
-        await own.InitializeAsync();
+        await using var isolated = new GatewayClusterFixture { AcceptsWorkers = false };
+        await isolated.InitializeAsync();
 
-        (await FailToRegisterAsync(own.Enroll("unwanted"))).Message.ShouldContain("CAVRA_CLUSTER__ACCEPT_WORKERS=true");
+        (await AssertRegistrationFailsAsync(isolated.EnrollWorker("unwanted"))).Message.ShouldContain("CAVRA_CLUSTER__ACCEPT_WORKERS=true");
     }
 
     [Fact]
-    public void AcceptingWorkers_WithoutClusterTls_OrWithOneCaForBoth_IsAStartupError()
+    public void AcceptWorkers_NoClusterTlsOrSharedCa_FailsAtStartup()
     {
         var settings = gateway.CreateSettings();
         (settings["DATABASE"], settings["CLUSTER:ROLE"], settings["AGENT_TLS:CA"]) = ("Host=unused", "silo", settings["CLUSTER:TLS:CA"]);
-        var sharedCa = ReadCluster(settings);
+        var sharedCa = ReadClusterSettings(settings);
         var certificates = ClusterTlsConfigurator.FromFiles(sharedCa.Tls!);
         using var files = certificates.Files;
 
         Should.Throw<SettingException>(() => new GatewayCertificates(certificates, sharedCa.WorkerGateway!)).Message.ShouldContain("separate CAs");
-        Should.Throw<SettingException>(() => ReadCluster(settings.Where(s => !s.Key.StartsWith("CLUSTER:TLS", StringComparison.Ordinal))))
+        Should.Throw<SettingException>(() => ReadClusterSettings(settings.Where(s => !s.Key.StartsWith("CLUSTER:TLS", StringComparison.Ordinal))))
             .Message.ShouldStartWith("CAVRA_CLUSTER__ACCEPT_WORKERS requires TLS");
     }
 
-    private static ClusterSettings ReadCluster(IEnumerable<KeyValuePair<string, string>> settings) =>
+    private static ClusterSettings ReadClusterSettings(IEnumerable<KeyValuePair<string, string>> settings) =>
         ClusterSettings.FromConfiguration(new ConfigurationBuilder().AddInMemoryCollection(settings!).Build());
 
-    private static GrainOrchestratorClient CreateServer(GrainClientOptions options) =>
+    private static GrainOrchestratorClient CreateOrchestratorClient(GrainClientOptions options) =>
         new(new GatewayClient(options), ChannelPingDefaults.Interval, problem => Assert.Fail(problem));
 
-    private static async Task<OrchestratorClientException> FailToRegisterAsync(GrainClientOptions options)
+    private static async Task<OrchestratorClientException> AssertRegistrationFailsAsync(GrainClientOptions options)
     {
-        await using var server = CreateServer(options);
+        await using var server = CreateOrchestratorClient(options);
         return await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(Registration, default));
     }
 
     private static async Task<IWorkerLink> ReconnectAsync(GrainOrchestratorClient server)
     {
         IWorkerLink? link = null;
-        await WholeCluster.Poller.UntilAsync(async () => await Record.ExceptionAsync(async () =>
+        await ClusterTestHarness.Poller.UntilAsync(async () => await Record.ExceptionAsync(async () =>
         {
             await server.RegisterWorkerAsync(Registration, default);
             link = await server.OpenChannelAsync(default);
@@ -192,15 +194,16 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     }
 
     /// <summary>Accepts a run and reports success for each step, until the server ends the assignment.</summary>
-    private static async Task ServeRunAsync(IWorkerLink link, long run)
+    private static async Task ServeSessionAsync(IWorkerLink link, long sessionId)
     {
-        using var timeout = new CancellationTokenSource(WholeCluster.Patience);
+        using var timeout = new CancellationTokenSource(ClusterTestHarness.WaitTimeout);
         while (true)
         {
-            foreach (var frame in (await link.ReceiveFramesAsync(timeout.Token)).OfType<SessionFrame>().Where(frame => frame.SessionId.Value == run))
+            foreach (var frame in (await link.ReceiveFramesAsync(timeout.Token)).OfType<SessionFrame>()
+                .Where(frame => frame.SessionId.Value == sessionId))
             {
                 if (frame is CancelFrame) return;
-                await link.SendFramesAsync(RobotWorker.CreateReplies(frame), timeout.Token);
+                await link.SendFramesAsync(FakeClusterWorker.CreateReplies(frame), timeout.Token);
             }
         }
     }

@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 
@@ -8,13 +8,13 @@ namespace Cavra.Actors.Cluster;
 public sealed class StreamFailureTests
 {
     [Fact]
-    public async Task SiloKilled_SubscribersGetEveryLaterChange_WithoutSubscribingAgain()
+    public async Task ChangeStream_SiloKilled_DeliversLaterChangesWithoutResubscribing()
     {
-        await using var cluster = await WholeCluster.StartAsync();
+        await using var cluster = await ClusterTestHarness.StartAsync();
         var (client, silos) = (cluster.Servers.ClientServices, cluster.Servers.Silos);
         // With several tenants, the killed silo almost certainly holds some stream's subscriptions. It is also a subscriber, as with the role "both".
-        var readers = await Task.WhenAll(Enumerable.Range(1, 6).Select(n => ChangeReader.SubscribeAsync(client, $"tenant-{n}")));
-        await Task.WhenAll(readers.Select(reader => ChangeReader.SubscribeAsync(silos[0], reader.Tenant.Value)));
+        var readers = await Task.WhenAll(Enumerable.Range(1, 6).Select(n => TestChangeSubscriber.SubscribeAsync(client, $"tenant-{n}")));
+        await Task.WhenAll(readers.Select(reader => TestChangeSubscriber.SubscribeAsync(silos[0], reader.Tenant.Value)));
         await PublishAndReceiveAsync(readers[..3], "before", silos[0], silos[1], client);
 
         await cluster.Servers.KillSiloAsync();
@@ -25,55 +25,55 @@ public sealed class StreamFailureTests
     }
 
     [Fact]
-    public async Task SiloKilled_FollowedRuns_PublishTheirRemainingEventsToTheSameInbox()
+    public async Task SessionStream_SiloKilled_DeliversRemainingEventsToSameInbox()
     {
-        await using var cluster = await WholeCluster.StartAsync();
-        await cluster.AddWorkerAsync("worker-a", room: 6);
+        await using var cluster = await ClusterTestHarness.StartAsync();
+        await cluster.AddWorkerAsync("worker-a", maxConcurrency: 6);
         int[] runs = [1, 2, 3, 4];
-        foreach (var run in runs) await cluster.StartRunAsync(run, Steps(1).GatedAt(1));
-        foreach (var run in runs) await cluster.UntilAsync(run, SessionState.WaitingForApproval);
+        foreach (var run in runs) await cluster.StartSessionAsync(run, Steps(1).WithGatesAt(1));
+        foreach (var run in runs) await cluster.WaitForStateAsync(run, SessionState.WaitingForApproval);
 
-        await cluster.CrashAsync();
+        await cluster.CrashSiloAndRecoverAsync();
 
         foreach (var run in runs)
         {
-            await cluster.FollowAsync(run);
-            var before = (await cluster.EventsAsync(run))[^1].EventId;
+            await cluster.FollowSessionAsync(run);
+            var lastEventId = (await cluster.ReadEventsAsync(run))[^1].EventId;
             var approver = Operator with { Subject = "anna", Roles = ["approver"] };
-            (await cluster.Session(run)
+            (await cluster.GetSessionGrain(run)
                 .ExecuteCommandAsync(new DecideStep { Actor = approver, StepNumber = 1, Approved = true })).Refusal.ShouldBeNull();
-            await cluster.UntilAsync(run, SessionState.Completed);
-            await cluster.WaitForStreamedEventsAsync(run, before);
+            await cluster.WaitForStateAsync(run, SessionState.Completed);
+            await cluster.WaitForStreamedEventsAsync(run, lastEventId);
         }
     }
 
     [Fact]
-    public async Task NewStreamWhoseSubscriptionsAreUnreachable_DoesNotDelayOtherStreams()
+    public async Task ChangeStream_SubscriptionGrainStalled_DoesNotDelayOtherStreams()
     {
         var stall = new StallingFilter("events/changes/stalled");
-        await using var cluster = await WholeCluster.StartAsync(new() { ConfigureSilo = s => s.AddSingleton<IIncomingGrainCallFilter>(stall) });
+        await using var cluster = await ClusterTestHarness.StartAsync(new() { ConfigureSilo = s => s.AddSingleton<IIncomingGrainCallFilter>(stall) });
         var (client, silo) = (cluster.Servers.ClientServices, cluster.Servers.Silos[0]);
-        var (stalled, healthy) = (await ChangeReader.SubscribeAsync(client, "stalled"), await ChangeReader.SubscribeAsync(client, "healthy"));
+        var (stalled, healthy) = (await TestChangeSubscriber.SubscribeAsync(client, "stalled"), await TestChangeSubscriber.SubscribeAsync(client, "healthy"));
         await PublishAndReceiveAsync([healthy], "before", silo);
 
         stall.IsActive = true;
-        ChangeReader.Publish(silo, stalled.Tenant, "delayed");
-        await stall.Entered.Task.WaitAsync(WholeCluster.Patience);
+        TestChangeSubscriber.PublishChange(silo, stalled.Tenant, "delayed");
+        await stall.Entered.Task.WaitAsync(ClusterTestHarness.WaitTimeout);
         await PublishAndReceiveAsync([healthy], "during", silo);
 
         stall.Released.SetResult();
-        await stalled.WaitForAsync("delayed");
+        await stalled.WaitForChangesAsync("delayed");
     }
 
-    private static async Task PublishAndReceiveAsync(ChangeReader[] readers, string name, params IServiceProvider[] servers)
+    private static async Task PublishAndReceiveAsync(TestChangeSubscriber[] readers, string name, params IServiceProvider[] servers)
     {
         var changes = servers.Select((server, index) => (Server: server, Id: $"{name} {index}")).ToArray();
         foreach (var reader in readers)
         {
-            foreach (var (server, id) in changes) ChangeReader.Publish(server, reader.Tenant, id);
+            foreach (var (server, id) in changes) TestChangeSubscriber.PublishChange(server, reader.Tenant, id);
         }
 
-        foreach (var reader in readers) await reader.WaitForAsync([.. changes.Select(change => change.Id)]);
+        foreach (var reader in readers) await reader.WaitForChangesAsync([.. changes.Select(change => change.Id)]);
     }
 
     private sealed class StallingFilter(string grainKey) : IIncomingGrainCallFilter

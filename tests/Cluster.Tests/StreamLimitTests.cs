@@ -18,7 +18,7 @@ public sealed class StreamLimitTests
     [Theory]
     [InlineData(10_000, 1, BoundedMessageBuffer.MaxCount)]
     [InlineData(100, 256 * 1024, 15)]
-    public async Task QueueOverItsLimit_KeepsTheNewestMessages(int count, int characters, int kept)
+    public async Task Queue_OverLimit_KeepsNewestMessages(int count, int characters, int expectedCount)
     {
         var queue = new LocalStreamQueue();
         var update = CreateUpdate(characters);
@@ -26,11 +26,11 @@ public sealed class StreamLimitTests
 
         var messages = await queue.GetQueueMessagesAsync(int.MaxValue, CancellationToken.None);
 
-        messages.Select(m => (int)m.SequenceToken.SequenceNumber).ShouldBe(Enumerable.Range(count - kept + 1, kept));
+        messages.Select(m => (int)m.SequenceToken.SequenceNumber).ShouldBe(Enumerable.Range(count - expectedCount + 1, expectedCount));
     }
 
     [Fact]
-    public async Task EmptyQueue_ReadWaitsForAMessage()
+    public async Task GetQueueMessages_EmptyQueue_WaitsForMessage()
     {
         var queue = new LocalStreamQueue();
         var read = queue.GetQueueMessagesAsync(10, CancellationToken.None);
@@ -38,11 +38,11 @@ public sealed class StreamLimitTests
 
         queue.Add(Inbox, CreateUpdate(1));
 
-        (await read.WaitAsync(WholeCluster.Patience)).ShouldHaveSingleItem();
+        (await read.WaitAsync(ClusterTestHarness.WaitTimeout)).ShouldHaveSingleItem();
     }
 
     [Fact]
-    public void SlowSubscriber_LosesItsOldestMessages_AndOthersLoseNone()
+    public void DeliveryCache_SlowSubscriber_DropsOnlyItsOldestMessages()
     {
         var cache = new StreamDeliveryCache();
         using var slow = cache.GetCacheCursor(Inbox, null);
@@ -52,15 +52,15 @@ public sealed class StreamLimitTests
         for (var sequence = 1; sequence <= 100; sequence++)
         {
             cache.AddToCache([new StreamMessage(Inbox, sequence, update), new StreamMessage(StreamNames.GetInboxId("b"), sequence, update)]);
-            Drain(fast).ShouldBe([sequence]);
+            DrainCursor(fast).ShouldBe([sequence]);
         }
 
         cache.IsUnderPressure().ShouldBeFalse();
-        Drain(slow).ShouldBe(Enumerable.Range(86, 15));
+        DrainCursor(slow).ShouldBe(Enumerable.Range(86, 15));
     }
 
     [Fact]
-    public void FollowerThatIsNotRenewed_Expires_AndAnEarlierFeedsUnfollowDoesNotRemoveALaterOne()
+    public void FollowerRegistry_RemovesExpiredFollowersAndIgnoresStaleRemove()
     {
         var (time, publisher, followers) = (new ManualTimeProvider(), new RecordingPublisher(), new SessionEventBroadcaster(e => throw e));
         var inboxes = new InboxFollowerRegistry(new(1), followers, publisher, time);
@@ -76,7 +76,7 @@ public sealed class StreamLimitTests
         publisher.Inboxes.ShouldBe(["live"]);
     }
 
-    private static List<int> Drain(IQueueCacheCursor cursor)
+    private static List<int> DrainCursor(IQueueCacheCursor cursor)
     {
         List<int> sequences = [];
         while (cursor.MoveNextWithResult().Kind == QueueCacheCursorMoveResultKind.Success)
@@ -91,7 +91,7 @@ public sealed class StreamLimitTests
         EventType = "step.output",
         Payload = new('x', characters),
         Actor = "system",
-        CreatedAt = SessionGiven.T0,
+        CreatedAt = SessionTestData.T0,
         Hash = [],
     }]));
 

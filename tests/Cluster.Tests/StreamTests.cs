@@ -5,48 +5,48 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Streams;
 using Cavra.Actors.Streams;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 
 /// <summary>Tests event streams and grain storage in a healthy cluster.</summary>
-public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedCluster>
+public sealed class StreamTests(SharedClusterFixture fixture) : IClassFixture<SharedClusterFixture>
 {
     // ADO.NET grain storage would parse these keys as hexadecimal and store each pair under the same number.
     private static readonly string[] HexadecimalTenants = ["0cafe", "cafe", "042", "42"];
-    private readonly WholeCluster _cluster = shared.Cluster;
+    private readonly ClusterTestHarness _cluster = fixture.Cluster;
 
     private IServiceProvider Client => _cluster.Servers.ClientServices;
 
     [Fact]
-    public async Task Changes_FromEachSiloAndFromAClient_ReachSubscribersOnClientAndSilo()
+    public async Task ChangeStream_PublishedFromAnyServer_ReachesAllSubscribers()
     {
         var silos = _cluster.Servers.Silos;
-        ChangeReader[] readers = [await ChangeReader.SubscribeAsync(Client, "fan-out"), await ChangeReader.SubscribeAsync(silos[0], "fan-out")];
+        TestChangeSubscriber[] readers = [await TestChangeSubscriber.SubscribeAsync(Client, "fan-out"), await TestChangeSubscriber.SubscribeAsync(silos[0], "fan-out")];
 
-        ChangeReader.Publish(silos[0], readers[0].Tenant, "first silo");
-        ChangeReader.Publish(silos[1], readers[0].Tenant, "second silo");
-        ChangeReader.Publish(Client, readers[0].Tenant, "client");
+        TestChangeSubscriber.PublishChange(silos[0], readers[0].Tenant, "first silo");
+        TestChangeSubscriber.PublishChange(silos[1], readers[0].Tenant, "second silo");
+        TestChangeSubscriber.PublishChange(Client, readers[0].Tenant, "client");
 
-        foreach (var reader in readers) await reader.WaitForAsync("first silo", "second silo", "client");
+        foreach (var reader in readers) await reader.WaitForChangesAsync("first silo", "second silo", "client");
     }
 
     [Fact]
-    public async Task Subscriptions_OfTenantsWithTheSameHexadecimalValue_AreSeparate()
+    public async Task ChangeStream_TenantsWithSameHexValue_HaveSeparateSubscriptions()
     {
-        List<ChangeReader> readers = [];
-        foreach (var tenant in HexadecimalTenants) readers.Add(await ChangeReader.SubscribeAsync(Client, tenant));
+        List<TestChangeSubscriber> readers = [];
+        foreach (var tenant in HexadecimalTenants) readers.Add(await TestChangeSubscriber.SubscribeAsync(Client, tenant));
 
-        foreach (var reader in readers) ChangeReader.Publish(_cluster.Servers.Silos[0], reader.Tenant, reader.Tenant.Value);
+        foreach (var reader in readers) TestChangeSubscriber.PublishChange(_cluster.Servers.Silos[0], reader.Tenant, reader.Tenant.Value);
 
-        foreach (var reader in readers) await reader.WaitForAsync(reader.Tenant.Value);
+        foreach (var reader in readers) await reader.WaitForChangesAsync(reader.Tenant.Value);
         // Ignore late changes from the audit schedule test, which uses the same tenants.
-        foreach (var reader in readers) reader.Received.Intersect(HexadecimalTenants).ShouldBe([reader.Tenant.Value]);
+        foreach (var reader in readers) reader.ReceivedIds.Intersect(HexadecimalTenants).ShouldBe([reader.Tenant.Value]);
         HexadecimalTenants.Select(tenant => $"events/changes/{tenant}").ShouldBeSubsetOf(await ReadStoredKeysAsync());
     }
 
     [Fact]
-    public async Task AuditSchedules_OfTenantsWithTheSameHexadecimalValue_AreSeparateAndSurviveDeactivation()
+    public async Task AuditSchedule_TenantsWithSameHexValue_AreStoredSeparately()
     {
         foreach (var tenant in HexadecimalTenants) await RunAuditWorkerAsync(tenant, enabled: true);
         await RunAuditWorkerAsync("42", enabled: false);
@@ -54,7 +54,7 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
         foreach (var tenant in HexadecimalTenants)
         {
             var schedule = _cluster.Servers.Client.GetGrain<IAuditSchedule>(AuditSchedule.GetKey(new(tenant)));
-            await _cluster.DeactivateAsync(schedule);
+            await _cluster.DeactivateGrainAsync(schedule);
             var stored = await schedule.GetAsync();
             if (tenant == "42") stored.ShouldBeNull();
             else (stored!.Cadence, stored.MaxRetries, stored.Policy).ShouldBe((tenant, 7, new RetryPolicy(9, 1, 1.5)));
@@ -65,26 +65,26 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
     }
 
     [Fact]
-    public async Task SubscriptionRemovedByOrleans_Resubscribe_ReceivesChangesAgain()
+    public async Task Resubscribe_SubscriptionRemovedByOrleans_ReceivesChangesAgain()
     {
-        var reader = await ChangeReader.SubscribeAsync(Client, "removed");
+        var reader = await TestChangeSubscriber.SubscribeAsync(Client, "removed");
         var stream = _cluster.Servers.Client.GetStreamProvider(StreamNames.Provider).GetStream<ChangeBatch>(StreamNames.GetChangesId(reader.Tenant));
         await (await stream.GetAllSubscriptionHandles()).ShouldHaveSingleItem().UnsubscribeAsync();
 
         reader.Subscription.Resubscribe();
-        await WholeCluster.Poller.UntilAsync(async () => (await stream.GetAllSubscriptionHandles()).Count == 1);
-        ChangeReader.Publish(_cluster.Servers.Silos[0], reader.Tenant, "after");
+        await ClusterTestHarness.Poller.UntilAsync(async () => (await stream.GetAllSubscriptionHandles()).Count == 1);
+        TestChangeSubscriber.PublishChange(_cluster.Servers.Silos[0], reader.Tenant, "after");
 
-        await reader.WaitForAsync("after");
+        await reader.WaitForChangesAsync("after");
     }
 
     [Fact]
-    public async Task Cleanup_DeletesOnlyOldInboxes()
+    public async Task SubscriptionCleanup_DeletesOnlyOldInboxes()
     {
         var subscriber = Client.GetRequiredService<IEventSubscriber>();
         await Task.WhenAll(subscriber.SubscribeToInbox("old", _ => { }).Established, subscriber.SubscribeToInbox("recent", _ => { }).Established)
-            .WaitAsync(WholeCluster.Patience);
-        await ChangeReader.SubscribeAsync(Client, "old");
+            .WaitAsync(ClusterTestHarness.WaitTimeout);
+        await TestChangeSubscriber.SubscribeAsync(Client, "old");
         await _cluster.Database.ExecuteAsync(
             "UPDATE orleans.orleansstorage SET modifiedon = now() - interval '15 days' WHERE grainidextension LIKE '%/old'");
         var before = await ReadStoredKeysAsync();
@@ -95,42 +95,42 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
     }
 
     [Fact]
-    public async Task FollowedRuns_DeliverEveryEvent_WithoutSqlForStreams()
+    public async Task SessionStream_FollowedSessions_DeliversEventsWithoutStorageQueries()
     {
         await _cluster.AddWorkerAsync("worker-a");
         var statements = 0;
         using var listener = ListenToSql(text => Interlocked.Add(ref statements, text.Contains("orleansstorage") ? 1 : 0));
-        var changes = await ChangeReader.SubscribeAsync(Client, Demo.Value);
+        var changes = await TestChangeSubscriber.SubscribeAsync(Client, Demo.Value);
         await OpenStreamsAsync(changes);
         Interlocked.Exchange(ref statements, 0).ShouldBeGreaterThan(0, "subscribing is stored, so the listener must have seen it");
 
         for (var run = 1; run <= 10; run++)
         {
-            await _cluster.FollowAsync(run);
-            await _cluster.StartRunAsync(run, Steps(2));
-            await _cluster.UntilAsync(run, SessionState.Completed);
+            await _cluster.FollowSessionAsync(run);
+            await _cluster.StartSessionAsync(run, Steps(2));
+            await _cluster.WaitForStateAsync(run, SessionState.Completed);
             await _cluster.WaitForStreamedEventsAsync(run, afterEventId: 0);
-            await changes.WaitForAsync($"{run}");
+            await changes.WaitForChangesAsync($"{run}");
         }
 
         statements.ShouldBe(0);
     }
 
     /// <summary>Publishes once from each silo to each stream that a run uses. A silo stores its registration with a stream's first message.</summary>
-    private async Task OpenStreamsAsync(ChangeReader changes)
+    private async Task OpenStreamsAsync(TestChangeSubscriber changes)
     {
-        var workers = await ChangeReader.SubscribeAsync(Client, "system");
+        var workers = await TestChangeSubscriber.SubscribeAsync(Client, "system");
         foreach (var (index, silo) in _cluster.Servers.Silos.Index())
         {
-            foreach (var reader in (ChangeReader[])[changes, workers])
+            foreach (var reader in (TestChangeSubscriber[])[changes, workers])
             {
-                ChangeReader.Publish(silo, reader.Tenant, $"silo {index}");
-                await reader.WaitForAsync($"silo {index}");
+                TestChangeSubscriber.PublishChange(silo, reader.Tenant, $"silo {index}");
+                await reader.WaitForChangesAsync($"silo {index}");
             }
 
             var marker = new SessionId(1000 + index);
-            await silo.GetRequiredService<IEventPublisher>().PublishSessionUpdateAsync(WholeCluster.Inbox, new(marker, new(1, [])));
-            await WholeCluster.Poller.UntilAsync(() => _cluster.Updates.Any(update => update.Session == marker));
+            await silo.GetRequiredService<IEventPublisher>().PublishSessionUpdateAsync(ClusterTestHarness.Inbox, new(marker, new(1, [])));
+            await ClusterTestHarness.Poller.UntilAsync(() => _cluster.Updates.Any(update => update.Session == marker));
         }
     }
 
@@ -150,7 +150,7 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
         return listener;
     }
 
-    private Task<IReadOnlyList<string>> ReadStoredKeysAsync() => _cluster.Database.ReadAsync("SELECT grainidextension FROM orleans.orleansstorage");
+    private Task<IReadOnlyList<string>> ReadStoredKeysAsync() => _cluster.Database.ReadFirstColumnAsync("SELECT grainidextension FROM orleans.orleansstorage");
 
     private async Task RunAuditWorkerAsync(string tenant, bool enabled)
     {

@@ -9,28 +9,28 @@ namespace Cavra.Actors.Deploy;
 /// <summary>Reads the files under <c>deploy/</c> the same way as the tools that consume them.</summary>
 internal static partial class DeployFiles
 {
-    public static string Repository { get; } = FindRepository();
+    public static string RepositoryRoot { get; } = FindRepository();
 
-    public static string At(string path) => Path.Combine(Repository, "deploy", path);
+    public static string GetPath(string path) => Path.Combine(RepositoryRoot, "deploy", path);
 
     /// <summary>
     /// All environment variables that a server or worker accepts, taken from the generated options page and the worker's settings table.
     /// </summary>
     public static IReadOnlySet<string> KnownVariables { get; } =
         new HashSet<string>([
-            .. Option().Matches(File.ReadAllText(Path.Combine(Repository, "docs/reference/options.md"))).Select(m => m.Groups["name"].Value),
-            .. WorkerKey()
-                .Matches(File.ReadAllText(Path.Combine(Repository, "src/WorkerAgent/Hosting/WorkerProcessSettings.cs")))
+            .. OptionRowRegex().Matches(File.ReadAllText(Path.Combine(RepositoryRoot, "docs/reference/options.md"))).Select(m => m.Groups["name"].Value),
+            .. WorkerSettingKeyRegex()
+                .Matches(File.ReadAllText(Path.Combine(RepositoryRoot, "src/WorkerAgent/Hosting/WorkerProcessSettings.cs")))
                 .Select(m => "CAVRA_WORKER__" + m.Groups["name"].Value.ToUpperInvariant()),
         ]);
 
     /// <summary>
     /// Reads the documents of a YAML file under <c>deploy/</c>. Anchors and merge keys are resolved, and every scalar is a string.
     /// </summary>
-    public static List<JsonNode> Read(string path) => Parse(File.ReadAllText(At(path)));
+    public static List<JsonNode> ReadYaml(string path) => ParseYaml(File.ReadAllText(GetPath(path)));
 
     /// <summary>Parses YAML documents. Anchors and merge keys are resolved, and every scalar is a string.</summary>
-    public static List<JsonNode> Parse(string yaml)
+    public static List<JsonNode> ParseYaml(string yaml)
     {
         using var text = new StringReader(yaml);
         var parser = new MergingParser(new Parser(text));
@@ -42,14 +42,14 @@ internal static partial class DeployFiles
     }
 
     /// <summary>Returns the node at a path such as <c>spec/template/metadata</c>, or null if there is none.</summary>
-    public static JsonNode? Get(this JsonNode? node, string path)
+    public static JsonNode? GetNode(this JsonNode? node, string path)
     {
         foreach (var part in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
         {
             node = node switch
             {
-                JsonArray array => int.TryParse(part, out var at) && at < array.Count ? array[at] : null,
-                JsonObject thing => thing[part],
+                JsonArray array => int.TryParse(part, out var index) && index < array.Count ? array[index] : null,
+                JsonObject jsonObject => jsonObject[part],
                 _ => null,
             };
         }
@@ -57,9 +57,9 @@ internal static partial class DeployFiles
         return node;
     }
 
-    public static IEnumerable<JsonNode> Each(this JsonNode? node, string path) => (node.Get(path) as JsonArray ?? []).OfType<JsonNode>();
+    public static IEnumerable<JsonNode> GetItems(this JsonNode? node, string path) => (node.GetNode(path) as JsonArray ?? []).OfType<JsonNode>();
 
-    public static string Text(this JsonNode? node, string path) => node.Get(path)?.ToString() ?? "";
+    public static string GetText(this JsonNode? node, string path) => node.GetNode(path)?.ToString() ?? "";
 
     private static JsonNode? ToJson(object? value) => value switch
     {
@@ -77,8 +77,8 @@ internal static partial class DeployFiles
     }
 
     [GeneratedRegex(@"^\| `(?<name>CAVRA_[A-Z_]+)`", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex Option();
+    private static partial Regex OptionRowRegex();
 
     [GeneratedRegex("\"Worker:(?<name>[A-Za-z_]+)\"", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex WorkerKey();
+    private static partial Regex WorkerSettingKeyRegex();
 }

@@ -9,47 +9,47 @@ namespace Cavra.Actors.Deploy;
 public class KubernetesFieldTests
 {
     // cert-manager kinds are omitted because they are not built into Kubernetes.
-    private static readonly Dictionary<string, Func<string, object>> Readers = new()
+    private static readonly Dictionary<string, Func<string, object>> DeserializersByKind = new()
     {
-        ["ServiceAccount"] = Strict<V1ServiceAccount>,
-        ["Service"] = Strict<V1Service>,
-        ["StatefulSet"] = Strict<V1StatefulSet>,
-        ["Deployment"] = Strict<V1Deployment>,
-        ["PodDisruptionBudget"] = Strict<V1PodDisruptionBudget>,
-        ["HorizontalPodAutoscaler"] = Strict<V2HorizontalPodAutoscaler>,
-        ["NetworkPolicy"] = Strict<V1NetworkPolicy>,
-        ["ConfigMap"] = Strict<V1ConfigMap>,
-        ["Ingress"] = Strict<V1Ingress>,
+        ["ServiceAccount"] = DeserializeStrict<V1ServiceAccount>,
+        ["Service"] = DeserializeStrict<V1Service>,
+        ["StatefulSet"] = DeserializeStrict<V1StatefulSet>,
+        ["Deployment"] = DeserializeStrict<V1Deployment>,
+        ["PodDisruptionBudget"] = DeserializeStrict<V1PodDisruptionBudget>,
+        ["HorizontalPodAutoscaler"] = DeserializeStrict<V2HorizontalPodAutoscaler>,
+        ["NetworkPolicy"] = DeserializeStrict<V1NetworkPolicy>,
+        ["ConfigMap"] = DeserializeStrict<V1ConfigMap>,
+        ["Ingress"] = DeserializeStrict<V1Ingress>,
     };
 
     [Fact]
-    public void EveryField_IsOneThatKubernetesKnows()
+    public void BaseManifests_EveryField_MatchesKubernetesSchema()
     {
-        Check(Directory.GetFiles(DeployFiles.At("kubernetes/base"), "*.yaml").SelectMany(DeployFiles.Read)).ShouldBeGreaterThan(15);
+        ValidateManifests(Directory.GetFiles(DeployFiles.GetPath("kubernetes/base"), "*.yaml").SelectMany(DeployFiles.ReadYaml)).ShouldBeGreaterThan(15);
     }
 
     /// <summary>Asserts that each built-in Kubernetes object passes strict deserialization.</summary>
     /// <returns>The number of objects that were validated.</returns>
-    internal static int Check(IEnumerable<JsonNode> objects)
+    internal static int ValidateManifests(IEnumerable<JsonNode> objects)
     {
-        var known = objects.Where(o => Readers.ContainsKey(o.Text("kind"))).ToList();
-        foreach (var one in known) Should.NotThrow(() => Read(one), $"{one.Text("kind")} {one.Text("metadata/name")}");
+        var known = objects.Where(o => DeserializersByKind.ContainsKey(o.GetText("kind"))).ToList();
+        foreach (var manifest in known) Should.NotThrow(() => DeserializeManifest(manifest), $"{manifest.GetText("kind")} {manifest.GetText("metadata/name")}");
         return known.Count;
     }
 
     [Theory]
     [InlineData("spec/template/spec", "restartPolcy", "Always")]
     [InlineData("spec", "replicas", "two")]
-    public void Field_UnknownOrOfAnotherType_IsFound(string path, string field, string value)
+    public void DeserializeManifest_UnknownFieldOrWrongType_Throws(string path, string field, string value)
     {
-        var deployment = DeployFiles.Read("kubernetes/base/api.yaml").First(o => o.Text("kind") == "Deployment");
-        ((JsonObject)deployment.Get(path)!)[field] = value;
+        var deployment = DeployFiles.ReadYaml("kubernetes/base/api.yaml").First(o => o.GetText("kind") == "Deployment");
+        ((JsonObject)deployment.GetNode(path)!)[field] = value;
 
-        Should.Throw<YamlException>(() => Read(deployment));
+        Should.Throw<YamlException>(() => DeserializeManifest(deployment));
     }
 
     // JSON is valid YAML, and the deserializer accepts a quoted number for a numeric field.
-    private static object Read(JsonNode one) => Readers[one.Text("kind")](one.ToJsonString());
+    private static object DeserializeManifest(JsonNode manifest) => DeserializersByKind[manifest.GetText("kind")](manifest.ToJsonString());
 
-    private static object Strict<T>(string text) => KubernetesYaml.Deserialize<T>(text, strict: true)!;
+    private static object DeserializeStrict<T>(string text) => KubernetesYaml.Deserialize<T>(text, strict: true)!;
 }

@@ -32,9 +32,9 @@ public sealed class TestScriptTests : IDisposable
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
     [Fact]
-    public async Task TestThatHangs_IsEndedAndNamed_AndCountsAsBroken()
+    public async Task TestScript_HangingTest_IsKilledAndReportedAsBroken()
     {
-        var (code, output) = await RunAsync(
+        var (code, output) = await RunTestScriptAsync(
             "",
             """
             echo "[D::Some.Tests] [Long Running Test] 'Some.Tests.Hangs', Elapsed: 00:08:00"
@@ -50,7 +50,7 @@ public sealed class TestScriptTests : IDisposable
     [Fact]
     public async Task FastTier_FailedTest_IsNotRetried()
     {
-        var (code, output) = await RunAsync("", FailsOnce);
+        var (code, output) = await RunTestScriptAsync("", FailsOnce);
 
         code.ShouldBe(1, output);
         output.ShouldEndWith("0 passed, 1 failed, 0 skipped\n");
@@ -60,7 +60,7 @@ public sealed class TestScriptTests : IDisposable
     [Fact]
     public async Task SlowTier_TestPassesOnRetry_IsListedAsUnsteady()
     {
-        var (code, output) = await RunAsync("--slow", FailsOnce);
+        var (code, output) = await RunTestScriptAsync("--slow", FailsOnce);
 
         code.ShouldBe(0, output);
         output.ShouldContain("UNSTEADY Some.Test");
@@ -73,16 +73,16 @@ public sealed class TestScriptTests : IDisposable
     [InlineData("if first; then report Failed 1; else report Passed; fi")]
     public async Task SlowTier_CrashedProject_FailsTheRunWithoutRetry(string runner)
     {
-        var (code, output) = await RunAsync("--slow", runner);
+        var (code, output) = await RunTestScriptAsync("--slow", runner);
 
         code.ShouldBe(1, output);
         Calls.Length.ShouldBe(1);
     }
 
     [Fact]
-    public async Task All_RunsBothTiers_AndAddsTheirCounts()
+    public async Task TestScript_AllOption_RunsBothTiersAndSumsCounts()
     {
-        var (code, output) = await RunAsync("--all", "report Passed");
+        var (code, output) = await RunTestScriptAsync("--all", "report Passed");
 
         code.ShouldBe(0, output);
         output.ShouldEndWith("2 passed, 0 failed, 0 skipped\n");
@@ -90,25 +90,25 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task UnknownOption_IsRefused()
+    public async Task TestScript_UnknownOption_ExitsWithUsageError()
     {
-        var (code, output) = await RunAsync("--slwo", "report Passed");
+        var (code, output) = await RunTestScriptAsync("--slwo", "report Passed");
 
         code.ShouldBe(2, output);
         output.ShouldContain("unexpected argument '--slwo'");
     }
 
-    private async Task<(int Code, string Output)> RunAsync(string arguments, string runner)
+    private async Task<(int Code, string Output)> RunTestScriptAsync(string arguments, string runner)
     {
         var project = Directory.CreateDirectory(Path.Combine(_home, "tests", "Some.Tests")).FullName;
         await File.WriteAllTextAsync(Path.Combine(project, "Some.Tests.csproj"), "<Project />");
         Directory.CreateDirectory(Path.Combine(_home, "Some.Tests", "release"));
         var scripts = Directory.CreateDirectory(Path.Combine(_home, ".ci")).FullName;
-        File.Copy(Path.Combine(DeployFiles.Repository, ".ci/trx.awk"), Path.Combine(scripts, "trx.awk"));
+        File.Copy(Path.Combine(DeployFiles.RepositoryRoot, ".ci/trx.awk"), Path.Combine(scripts, "trx.awk"));
         var dotnet = Path.Combine(_home, "dotnet");
         await File.WriteAllTextAsync(dotnet, StandInPrelude + runner);
         File.SetUnixFileMode(dotnet, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        var shell = new Shell(_home) { Variables = { ["CAVRA_HOME"] = _home, ["CAVRA_BIN"] = _home, ["CAVRA_DOTNET"] = dotnet } };
-        return await shell.Run($"'{Path.Combine(DeployFiles.Repository, ".ci/test")}' {arguments}");
+        var shell = new IsolatedShell(_home) { Variables = { ["CAVRA_HOME"] = _home, ["CAVRA_BIN"] = _home, ["CAVRA_DOTNET"] = dotnet } };
+        return await shell.RunCommandAsync($"'{Path.Combine(DeployFiles.RepositoryRoot, ".ci/test")}' {arguments}");
     }
 }

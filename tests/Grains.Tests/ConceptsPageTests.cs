@@ -15,20 +15,20 @@ public sealed partial class ConceptsPageTests
     [InlineData("Worker states", typeof(WorkerState))]
     [InlineData("Approval states", typeof(ApprovalState))]
     [InlineData("Break-glass states", typeof(BreakGlassState))]
-    public void Diagram_HasExactlyTheStates(string title, Type states)
+    public void StateDiagram_EachStateMachine_MatchesEnumValues(string title, Type states)
     {
         var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, "docs/concepts.md"));
         var diagram = page.Split($"## {title}\n")[1].Split("```")[1];
-        var drawn = Arrow()
+        var diagramStates = TransitionRegex()
             .Matches(diagram)
             .SelectMany(m => new[] { m.Groups["from"].Value, m.Groups["to"].Value })
             .Distinct()
             .Where(s => s != "[*]");
-        drawn.Order(StringComparer.Ordinal).ShouldBe(Enum.GetNames(states).Select(Snake).Order(StringComparer.Ordinal));
+        diagramStates.Order(StringComparer.Ordinal).ShouldBe(Enum.GetNames(states).Select(ToSnakeCase).Order(StringComparer.Ordinal));
     }
 
-    private static string Snake(string name) => System.Text.Json.JsonNamingPolicy.SnakeCaseLower.ConvertName(name);
+    private static string ToSnakeCase(string name) => System.Text.Json.JsonNamingPolicy.SnakeCaseLower.ConvertName(name);
 
     [GeneratedRegex(@"(?<from>\S+) --> (?<to>\w+|\[\*\])", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex Arrow();
+    private static partial Regex TransitionRegex();
 }

@@ -11,7 +11,7 @@ public sealed class KernelFactAttribute : FactAttribute
 {
     /// <summary>Checks for the tools that create the virtual machine.</summary>
     public KernelFactAttribute() =>
-        Skip = ProgramsFactAttribute.Reason(
+        Skip = ProgramsFactAttribute.GetSkipReason(
             "debootstrap",
             "mke2fs",
             RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "qemu-system-aarch64" : "qemu-system-x86_64"

@@ -6,21 +6,21 @@ namespace Cavra.Actors.Packages;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ProgramsFactAttribute : FactAttribute
 {
-    private static readonly string[] Folders = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/sbin", "/sbin"];
+    private static readonly string[] SearchPaths = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/sbin", "/sbin"];
 
     public ProgramsFactAttribute(params string[] programs)
     {
         Programs = programs;
-        Skip = Reason(programs);
+        Skip = GetSkipReason(programs);
     }
 
     /// <summary>The programs that the test runs.</summary>
     public IReadOnlyList<string> Programs { get; }
 
     /// <summary>Returns the reason to skip a test that needs root and these programs, or null if the test can run.</summary>
-    internal static string? Reason(params IEnumerable<string> programs)
+    internal static string? GetSkipReason(params IEnumerable<string> programs)
     {
-        var missing = programs.Where(p => !Folders.Any(f => File.Exists(Path.Combine(f, p)))).ToList();
+        var missing = programs.Where(p => !SearchPaths.Any(f => File.Exists(Path.Combine(f, p)))).ToList();
         if (!Environment.IsPrivilegedProcess) return "needs root: it makes a system of its own";
         return missing.Count > 0 ? $"not installed: {string.Join(", ", missing)}" : null;
     }

@@ -4,10 +4,10 @@ using Cavra.Actors.Deploy.Packages;
 namespace Cavra.Actors.Packages;
 
 /// <summary>Installs the Debian package on a separate Debian system, where a real systemd starts and stops its units.</summary>
-[Collection(BuiltPackages.Name)]
-public sealed class SystemdTests(BuiltPackages packages)
+[Collection(BuiltPackagesFixture.Name)]
+public sealed class SystemdTests(BuiltPackagesFixture packages)
 {
-    private const string Server = """
+    private const string ServerScript = """
         failed() { journalctl --no-pager -n 30 -u cavra-silo -u cavra-host -u cavra-worker@local-1; }
         trap '[ $? = 0 ] || failed' EXIT
         export CAVRA_DATA=/var/lib/cavra-host
@@ -66,7 +66,7 @@ public sealed class SystemdTests(BuiltPackages packages)
         echo "all done"
         """;
 
-    private const string Long = """
+    private const string LongRunningRunbook = """
         runbook_id: rb-long
         title: A step that takes its time
         owner: sre
@@ -76,20 +76,20 @@ public sealed class SystemdTests(BuiltPackages packages)
         """;
 
     [ProgramsFact("debootstrap")]
-    public async Task DebianPackage_UnderSystemd_StartsAtBoot_FinishesStepsBeforeItStops_AndIsPurged()
+    public async Task DebianPackage_UnderSystemd_SurvivesRebootRestartAndReinstall()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "machine")).FullName;
         var package = Directory.GetFiles(packages.Folder, "cavra_*.deb").Single();
         File.Copy(package, Path.Combine(folder, Path.GetFileName(package)));
-        await File.WriteAllTextAsync(Path.Combine(folder, "rb-long.yaml"), Long, TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(packages.Folder, "server"), Server, TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(folder, "rb-long.yaml"), LongRunningRunbook, TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(packages.Folder, "server"), ServerScript, TestContext.Current.CancellationToken);
 
         // Allow ten minutes for each of the two boots, plus the time that debootstrap needs on first use.
-        var (code, output) = await new Shell(packages.Folder, TimeSpan.FromMinutes(40)).Run(
-            $"'{Path.Combine(DeployFiles.Repository, "tests/Packages/machine")}' machine \"$(cat server)\""
+        var (exitCode, output) = await new IsolatedShell(packages.Folder, TimeSpan.FromMinutes(40)).RunCommandAsync(
+            $"'{Path.Combine(DeployFiles.RepositoryRoot, "tests/Packages/machine")}' machine \"$(cat server)\""
         );
 
-        code.ShouldBe(0, output);
+        exitCode.ShouldBe(0, output);
         output.ShouldContain("boot 2: active active");
         output.ShouldContain("step 1 wait: succeeded");
         output.ShouldContain("kept keys and data");

@@ -6,20 +6,20 @@ namespace Cavra.Actors;
 public sealed partial class InvariantsPageTests
 {
     [Fact]
-    public void EachRow_HasTests_AndEachTestsIdARow()
+    public void InvariantsPage_DocumentedIds_MatchTestNamePrefixes()
     {
-        var rows = Row().Matches(File.ReadAllText(Repository.File("docs/internals/invariants.md"))).Select(m => m.Groups["id"].Value).ToList();
-        var tests = Directory.EnumerateFiles(Repository.File("tests"), "*.cs", SearchOption.AllDirectories)
+        var documentedIds = InvariantRowRegex().Matches(File.ReadAllText(RepositoryPaths.GetPath("docs/internals/invariants.md"))).Select(m => m.Groups["id"].Value).ToList();
+        var testedIds = Directory.EnumerateFiles(RepositoryPaths.GetPath("tests"), "*.cs", SearchOption.AllDirectories)
             .Where(file => !file.Contains("node_modules", StringComparison.Ordinal))
-            .SelectMany(file => Test().Matches(File.ReadAllText(file)).Select(m => m.Groups["id"].Value))
+            .SelectMany(file => InvariantTestRegex().Matches(File.ReadAllText(file)).Select(m => m.Groups["id"].Value))
             .Distinct().Order(StringComparer.Ordinal);
 
-        rows.ShouldBe(tests);
+        documentedIds.ShouldBe(testedIds);
     }
 
     [GeneratedRegex(@"^\| (?<id>[A-F]\d\d) \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex Row();
+    private static partial Regex InvariantRowRegex();
 
     [GeneratedRegex(@"\b(void|Task) (?<id>[A-F]\d\d)_", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex Test();
+    private static partial Regex InvariantTestRegex();
 }

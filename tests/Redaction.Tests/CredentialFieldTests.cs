@@ -50,11 +50,11 @@ public sealed class CredentialFieldTests
     [InlineData("[client]\r\nuser = deployer\r\npassword = first-Secret-1 # old\r\nother='second-Secret-2'\r\n", "[client]\nuser = deployer\n")]
     [InlineData("export PGHOST=db.internal\nDB_PASS=first-Secret-1\nDB_URL=postgres://app:second-Secret-2@db/x", "export PGHOST=db.internal")]
     [InlineData("region: eu-west-1\npasswords:\n  user: first-Secret-1\nkey: |\n  second-Secret-2\n", "region: eu-west-1")]
-    public void KnownFormat_MasksSecretFields_AndLeavesTheRestReadable(string credential, string ordinary)
+    public void MaskText_KnownFormat_MasksOnlySecretFields(string credential, string nonSecretText)
     {
-        using var redactor = Shown.With(credential);
+        using var redactor = RedactorTestHelper.CreateRedactor(credential);
 
-        redactor.MaskText(ordinary).ShouldBe(ordinary);
+        redactor.MaskText(nonSecretText).ShouldBe(nonSecretText);
         redactor.MaskText("a first-Secret-1 b second-Secret-2 c").ShouldBe("a *** b *** c");
         redactor.MaskText(credential).ShouldNotContain("-Secret-");
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(credential));
@@ -68,9 +68,9 @@ public sealed class CredentialFieldTests
     [InlineData("-----BEGIN THING-----\nZmlyc3QgbGluZQ==\nkey=\n-----END THING-----")]
     [InlineData("TOKEN=\"first-line\nname=second-line\"")]
     [InlineData("{\"token\": \"first-line\",\n\"name\": \"second-line\"")]
-    public void UnknownFormat_MasksEveryLine(string credential)
+    public void MaskText_UnknownFormat_MasksEveryLine(string credential)
     {
-        using var redactor = Shown.With(credential);
+        using var redactor = RedactorTestHelper.CreateRedactor(credential);
 
         foreach (var line in credential.Split('\n'))
             redactor.MaskText($"< {line} >").ShouldStartWith("< ***");
@@ -83,18 +83,18 @@ public sealed class CredentialFieldTests
     [InlineData("PIN=123", "PIN=123")]
     [InlineData("# was: Tr0ub4dor", "# was: Tr0ub4dor")]
     [InlineData("user: {word: Tr0ub4dor}", "{word: Tr0ub4dor}")]
-    public void DoubtfulField_IsMasked(string line, string printed)
+    public void MaskText_PossiblySecretField_IsMasked(string line, string printed)
     {
-        using var redactor = Shown.With($"TOKEN=first-Secret-1\n{line}");
+        using var redactor = RedactorTestHelper.CreateRedactor($"TOKEN=first-Secret-1\n{line}");
 
         redactor.MaskText(printed).ShouldBe("***");
     }
 
     [Fact]
-    public void JsonOnOneLine_IsMaskedWhole_AndByField()
+    public void MaskText_SingleLineJson_MasksWholeValueAndSecretFields()
     {
         const string Credential = """{"user":"deployer","token":"first-Secret-1"}""";
-        using var redactor = Shown.With(Credential);
+        using var redactor = RedactorTestHelper.CreateRedactor(Credential);
 
         redactor.MaskText($"{Credential} first-Secret-1 deployer").ShouldBe("*** *** deployer");
     }

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Redaction;
 /// <summary>Tests the masking of passwords in Redis, .pgpass, .netrc and Docker files, and of private keys without their BEGIN line.</summary>
 public sealed class CredentialFileTests
 {
-    private const string Line = "q0Zy7VbN3kLm9XwP2aHs5TgU8cJd1RfE4oIv6YnB0zQx3MlK7pWe9SuD2hGt5CiA";
+    private const string Base64Line = "q0Zy7VbN3kLm9XwP2aHs5TgU8cJd1RfE4oIv6YnB0zQx3MlK7pWe9SuD2hGt5CiA";
 
     [Theory]
     [InlineData("port 6379\nrequirepass hunter2\n", "port 6379\nrequirepass ***\n")]
@@ -29,10 +29,10 @@ public sealed class CredentialFileTests
     [InlineData("{\"auths\":{\"r.io\":{\"auth\": \"Ym9iOmh1bnRlcjI=\"}}}", "{\"auths\":{\"r.io\":{\"auth\": \"***\"}}}")]
     [InlineData("{\\\"auth\\\":\\\"Ym9iOmh1bnRlcjI=\\\"}", "{\\\"auth\\\":\\\"***\\\"}")]
     [InlineData("//r.io/:_auth=Ym9iOmh1bnRlcjI=", "//r.io/:_auth=***")]
-    [InlineData($"ok\n{Line}\n{Line}\nAB==\n-----END RSA PRIVATE KEY-----\nok", "ok\n***\n-----END RSA PRIVATE KEY-----\nok")]
-    [InlineData($"  {Line}\r\n  -----END PRIVATE KEY-----", "  ***\n  -----END PRIVATE KEY-----")]
+    [InlineData($"ok\n{Base64Line}\n{Base64Line}\nAB==\n-----END RSA PRIVATE KEY-----\nok", "ok\n***\n-----END RSA PRIVATE KEY-----\nok")]
+    [InlineData($"  {Base64Line}\r\n  -----END PRIVATE KEY-----", "  ***\n  -----END PRIVATE KEY-----")]
     [InlineData("q0Zy7VbN3kLm\n-----END EC PRIVATE KEY-----", "***\n-----END EC PRIVATE KEY-----")]
-    public void Secret_IsMasked_InAnyPieces(string text, string shown) => Check(text, shown);
+    public void MaskText_CredentialFileSecret_IsMaskedAtAnyChunkSize(string text, string expected) => AssertRedactsTo(text, expected);
 
     [Theory]
     [InlineData("requirepass\n\nport\n6379\n")]
@@ -44,31 +44,31 @@ public sealed class CredentialFileTests
     [InlineData("db:5432:shop:app\njdbc:oracle:thin:@db:1521:orcl")]
     [InlineData("password requisite pam_pwquality.so\npassword changed\nlogin with password failed\nFailed password for bob")]
     [InlineData("{\"auth\": \"required\", \"oauth\": \"disabled\"} auth=true")]
-    [InlineData($"{Line}\n{Line}\nAB==\n-----END CERTIFICATE-----\n")]
+    [InlineData($"{Base64Line}\n{Base64Line}\nAB==\n-----END CERTIFICATE-----\n")]
     [InlineData("done\n-----END PRIVATE KEY-----\n")]
-    public void OrdinaryText_StaysReadable(string text) => Check(text, text);
+    public void MaskText_OrdinaryText_IsUnchanged(string text) => AssertRedactsTo(text, text);
 
     [Fact]
-    public void LongDockerLogin_IsMaskedWhole()
+    public void MaskText_LongDockerAuth_IsFullyMasked()
     {
         var login = Convert.ToBase64String(Encoding.UTF8.GetBytes("AWS:" + new string('k', 5000)));
-        using var redactor = Shown.With();
+        using var redactor = RedactorTestHelper.CreateRedactor();
         redactor.MaskText($"\"auth\": \"{login}\"").ShouldBe("\"auth\": \"***\"");
     }
 
     [Fact]
-    public void RealKeys_CutAtEitherEnd_ShowNoFullLine()
+    public void Stream_TruncatedPrivateKey_MasksKeyLines()
     {
         using var rsa = RSA.Create(2048);
         using var curve = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var redactor = Shown.With();
+        using var redactor = RedactorTestHelper.CreateRedactor();
         foreach (var key in new[] { rsa.ExportRSAPrivateKeyPem(), rsa.ExportPkcs8PrivateKeyPem(), curve.ExportECPrivateKeyPem() })
         {
             var lines = key.Split('\n');
             foreach (var part in new[] { lines[^4..], lines[1..], lines[1..^1], lines[1..3] })
             {
                 var text = string.Join('\n', part) + "\n";
-                Shown.Of(redactor, text, Shown.Every(7, text.Length)).ShouldMatch(@"^\*\*\*\n?(-----END [A-Z ]+-----\n)?$");
+                RedactorTestHelper.RedactInChunks(redactor, text, RedactorTestHelper.GetSplitOffsets(7, text.Length)).ShouldMatch(@"^\*\*\*\n?(-----END [A-Z ]+-----\n)?$");
             }
         }
 
@@ -76,14 +76,14 @@ public sealed class CredentialFileTests
     }
 
     [Fact]
-    public void OrdinaryLines_AreNotHeldBack_AndLongBase64IsHeldWithinALimit()
+    public void Append_OrdinaryAndBase64Lines_BuffersOnlyBase64UpToLimit()
     {
-        using var redactor = Shown.With();
+        using var redactor = RedactorTestHelper.CreateRedactor();
         using var stream = redactor.OpenStream();
         Encoding.UTF8.GetString(stream.Append("Starting\nok\n"u8)).ShouldBe("Starting\nok\n");
         for (var i = 0; i < 500; i++)
         {
-            _ = stream.Append(Encoding.UTF8.GetBytes(Line + "\n"));
+            _ = stream.Append(Encoding.UTF8.GetBytes(Base64Line + "\n"));
             stream.HeldBytes.ShouldBeLessThanOrEqualTo(8 * 1024);
         }
 
@@ -92,11 +92,11 @@ public sealed class CredentialFileTests
         stream.IsHolding.ShouldBeFalse();
     }
 
-    private static void Check(string text, string shown)
+    private static void AssertRedactsTo(string text, string expected)
     {
-        using var redactor = Shown.With();
-        redactor.MaskText(text).ShouldBe(shown);
+        using var redactor = RedactorTestHelper.CreateRedactor();
+        redactor.MaskText(text).ShouldBe(expected);
         for (var size = 1; size < text.Length; size++)
-            Shown.Of(redactor, text, Shown.Every(size, text.Length)).ShouldBe(shown, $"in pieces of {size}");
+            RedactorTestHelper.RedactInChunks(redactor, text, RedactorTestHelper.GetSplitOffsets(size, text.Length)).ShouldBe(expected, $"in pieces of {size}");
     }
 }

@@ -9,9 +9,9 @@ public sealed class RedactedJsonTests
     [InlineData("""{"a":[{"reason":"use password=hunter2 \"x\""},null]}""", """{"a":[{"reason":"use password=*** \"x\""},null]}""")]
     [InlineData("""["sh","-c","PGPASSWORD=hunter2 psql"]""", """["sh","-c","PGPASSWORD=*** psql"]""")]
     [InlineData("""{"password":null,"token":12,"steps":["a","b"]}""", """{"password":null,"token":12,"steps":["a","b"]}""")]
-    public void Texts_AreMasked(string json, string shown)
+    public void MaskJson_SecretsInStrings_AreMasked(string json, string expected)
     {
-        using var redactor = Shown.With();
-        JsonElement.DeepEquals(redactor.MaskJson(JsonElement.Parse(json)), JsonElement.Parse(shown)).ShouldBeTrue();
+        using var redactor = RedactorTestHelper.CreateRedactor();
+        JsonElement.DeepEquals(redactor.MaskJson(JsonElement.Parse(json)), JsonElement.Parse(expected)).ShouldBeTrue();
     }
 }

@@ -6,32 +6,32 @@ namespace Cavra.Actors.Simulation.Silos.Tests;
 /// <summary>Hosts a virtual silo with the grains of this assembly.</summary>
 internal sealed class GrainHostFixture : IAsyncDisposable
 {
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The maximum amount of virtual time that <see cref="PassTimeUntil"/> advances.</summary>
-    public static readonly TimeSpan MostTime = TimeSpan.FromHours(20);
+    /// <summary>The maximum amount of virtual time that <see cref="AdvanceTimeUntilAsync"/> advances.</summary>
+    public static readonly TimeSpan MaxVirtualTime = TimeSpan.FromHours(20);
 
     private readonly ServiceProvider _services;
 
     private GrainHostFixture(ServiceProvider services, ManualTimeProvider time)
     {
         (_services, Time) = (services, time);
-        Host = services.GetRequiredService<VirtualSilo>();
+        Silo = services.GetRequiredService<VirtualSilo>();
     }
 
-    public VirtualSilo Host { get; }
+    public VirtualSilo Silo { get; }
 
     public ManualTimeProvider Time { get; }
 
     public IServiceProvider Services => _services;
 
-    public Probe Probe => _services.GetRequiredService<Probe>();
+    public GrainTestProbe Probe => _services.GetRequiredService<GrainTestProbe>();
 
     public static async Task<GrainHostFixture> StartAsync(
         Action<VirtualSiloOptions>? configure = null, Action<IServiceCollection>? services = null, ManualTimeProvider? time = null)
     {
         var fixture = Create(configure, services, time);
-        await fixture.Host.StartAsync();
+        await fixture.Silo.StartAsync();
         return fixture;
     }
 
@@ -44,44 +44,44 @@ internal sealed class GrainHostFixture : IAsyncDisposable
         time ??= new ManualTimeProvider();
         var collection = new ServiceCollection();
         collection.AddSingleton<TimeProvider>(time);
-        collection.AddSingleton<Probe>();
+        collection.AddSingleton<GrainTestProbe>();
         collection.AddVirtualSilo(options =>
         {
             options.AddGrains(typeof(GrainHostFixture).Assembly);
             configure?.Invoke(options);
         });
-        collection.AddSingleton<MemoryReminders>();
-        collection.AddSingleton<IReminderStore>(s => s.GetRequiredService<MemoryReminders>());
+        collection.AddSingleton<MemoryReminderStore>();
+        collection.AddSingleton<IReminderStore>(s => s.GetRequiredService<MemoryReminderStore>());
         services?.Invoke(collection);
         return new GrainHostFixture(collection.BuildServiceProvider(), time);
     }
 
-    public T Grain<T>(string key) where T : IGrainWithStringKey => Host.GetGrain<T>(key);
+    public T GetGrain<T>(string key) where T : IGrainWithStringKey => Silo.GetGrain<T>(key);
 
-    public T Service<T>() where T : notnull => _services.GetRequiredService<T>();
+    public T GetService<T>() where T : notnull => _services.GetRequiredService<T>();
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var gate in Probe.Gates.Values)
-            gate.Open();
+        foreach (var barrier in Probe.Barriers.Values)
+            barrier.Open();
         await _services.DisposeAsync();
     }
 
     /// <summary>
     /// Advances virtual time in one-second steps until the task completes. Virtual time runs faster than other threads, so set any timeout
-    /// that must not fire first to more than <see cref="MostTime"/>.
+    /// that must not fire first to more than <see cref="MaxVirtualTime"/>.
     /// </summary>
-    public async Task PassTimeUntil(Task ended)
+    public async Task AdvanceTimeUntilAsync(Task task)
     {
-        for (var passed = TimeSpan.Zero; !ended.IsCompleted; passed += TimeSpan.FromSeconds(1))
+        for (var elapsed = TimeSpan.Zero; !task.IsCompleted; elapsed += TimeSpan.FromSeconds(1))
         {
-            passed.ShouldBeLessThan(MostTime, "it does not end");
+            elapsed.ShouldBeLessThan(MaxVirtualTime, "it does not end");
             Time.Advance(TimeSpan.FromSeconds(1));
             await Task.Yield();
         }
     }
 
-    public static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(Generous);
+    public static Task<T> WaitWithTimeoutAsync<T>(Task<T> task) => task.WaitAsync(WaitTimeout);
 
-    public static Task Soon(Task task) => task.WaitAsync(Generous);
+    public static Task WaitWithTimeoutAsync(Task task) => task.WaitAsync(WaitTimeout);
 }

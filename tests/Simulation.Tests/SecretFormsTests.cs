@@ -6,7 +6,7 @@ namespace Cavra.Actors.Simulation;
 public class SecretFormsTests
 {
     private const string Secret = "Gh+7/k=_w-2@p%Q";
-    private readonly SecretForms _forms = new([Secret]);
+    private readonly SecretLeakDetector _forms = new([Secret]);
 
     [Theory]
     [InlineData(0)]
@@ -16,34 +16,34 @@ public class SecretFormsTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void E02_EachPlantedForm_IsSeen(int kind) => _forms.In("before " + SecretForms.Encode(Secret, kind) + " after").ShouldNotBeNull();
+    public void E02_Detector_EachPlantedEncoding_IsFound(int kind) => _forms.FindLeakedEncoding("before " + SecretLeakDetector.EncodeSecret(Secret, kind) + " after").ShouldNotBeNull();
 
     [Fact]
-    public void I7_WithoutTheRedactor_EveryRunWithASecretIsObjectedTo()
+    public void I7_Output_UnredactedSecret_ReportsViolation()
     {
-        using var run = new RunContext(1, RunScope.Whole);
-        run.Shown("a frame", "ok");
-        run.Violations.ShouldBeEmpty();
+        using var context = new SimulationContext(1, SimulationScope.Full);
+        context.CheckForSecrets("a frame", "ok");
+        context.Violations.ShouldBeEmpty();
 
-        run.Shown("a frame", "password=" + run.Secrets.Values[0]);
+        context.CheckForSecrets("a frame", "password=" + context.Secrets.Values[0]);
 
-        run.Violations.ShouldHaveSingleItem().ShouldStartWith("I7: a secret (plain) in a frame");
+        context.Violations.ShouldHaveSingleItem().ShouldStartWith("I7: a secret (plain) in a frame");
     }
 
     [Fact]
-    public void E01_TheRealRedactor_HidesAPrintedSecret_WhereverItIsCut()
+    public void E01_Redactor_PrintedSecretAtAnySplit_IsMasked()
     {
-        using var secrets = new PlantedSecrets(new Dice(7));
+        using var secrets = new SimulatedSecrets(new SeededRandom(7));
         for (var seed = 1; seed <= 300; seed++)
         {
-            var printed = PrintedText.Draw(new Dice(seed), secrets.Values, 3);
-            using var stream = secrets.Open();
-            var shown = new StringBuilder();
-            foreach (var piece in printed.Pieces) shown.Append(Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(piece))));
-            shown.Append(Encoding.UTF8.GetString(stream.Complete()));
+            var printed = SimulatedProcessOutput.Generate(new SeededRandom(seed), secrets.Values, 3);
+            using var stream = secrets.OpenRedactionStream();
+            var output = new StringBuilder();
+            foreach (var piece in printed.Chunks) output.Append(Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(piece))));
+            output.Append(Encoding.UTF8.GetString(stream.Complete()));
 
-            secrets.Forms.In(shown.ToString()).ShouldBeNull($"seed {seed}: {string.Join('|', printed.Pieces)}");
-            if (printed.HasSecret) shown.ToString().ShouldContain("***");
+            secrets.LeakDetector.FindLeakedEncoding(output.ToString()).ShouldBeNull($"seed {seed}: {string.Join('|', printed.Chunks)}");
+            if (printed.HasSecret) output.ToString().ShouldContain("***");
         }
     }
 }

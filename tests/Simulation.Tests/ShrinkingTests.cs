@@ -3,51 +3,52 @@ namespace Cavra.Actors.Simulation;
 public class ShrinkingTests
 {
     /// <summary>A deliberately wrong check: it reports a session that is canceled after a failed write, which is harmless.</summary>
-    private sealed class MistakenCheck
+    private sealed class FalsePositiveCheck
     {
-        private bool _failedBefore;
+        private bool _hasWriteFailed;
 
-        public string? Look(string who, string what)
+        public string? CheckTraceEntry(string source, string message)
         {
-            if (who == "store" && what.Contains(": Before", StringComparison.Ordinal))
-                _failedBefore = true;
+            if (source == "store" && message.Contains(": Before", StringComparison.Ordinal))
+                _hasWriteFailed = true;
             return
-                _failedBefore && who.StartsWith("session", StringComparison.Ordinal) && what.Contains("session.cancelled", StringComparison.Ordinal)
+                _hasWriteFailed && source.StartsWith("session", StringComparison.Ordinal) && message.Contains("session.cancelled", StringComparison.Ordinal)
                 ? "cancelled after a failed write"
                 : null;
         }
     }
 
-    private static RunResult Run(int seed, RunScope scope) => SimulatedCluster.Run(seed, scope, new MistakenCheck().Look);
+    private static SimulationResult SimulateWithFalsePositive(int seed, SimulationScope scope) =>
+        SimulatedCluster.RunSeed(seed, scope, new FalsePositiveCheck().CheckTraceEntry);
 
     [Fact]
-    public void AFailure_BecomesSmall_AndStillFails_AlsoFromItsText()
+    public void Shrink_FailingSeed_ReturnsSmallReproducibleFailure()
     {
         var failed = Enumerable
             .Range(1, 200)
-            .Select(seed => Run(seed, RunScope.Whole))
-            .First(r => r.Failed && r.Struck.Length > 30 && r.Tickets.Length > 2);
+            .Select(seed => SimulateWithFalsePositive(seed, SimulationScope.Full))
+            .First(r => r.Failed && r.InjectedFaults.Length > 30 && r.Tickets.Length > 2);
 
-        var (small, runs) = new Shrinking(Run, 400).Shrink(failed);
+        var (shrunk, attemptCount) = new FailureShrinker(SimulateWithFalsePositive, 400).Shrink(failed);
 
-        runs.ShouldBeInRange(1, 400);
-        small.Rule.ShouldBe(failed.Rule);
-        small.Tickets.Length.ShouldBe(1);
-        small.Workers.ShouldBeLessThanOrEqualTo(failed.Workers);
-        small.Struck.Length.ShouldBeLessThan(10);
-        small.Struck.Select(s => s.Strike.Fault).ShouldContain("StoreBefore");
-        var again = Run(failed.Seed, RunScope.TryParse(small.Scope.ToString(), out _)!);
-        again.Violations.ShouldBe(small.Violations);
-        again.Timeline.ShouldBe(small.Timeline);
+        attemptCount.ShouldBeInRange(1, 400);
+        shrunk.FirstViolatedRule.ShouldBe(failed.FirstViolatedRule);
+        shrunk.Tickets.Length.ShouldBe(1);
+        shrunk.Workers.ShouldBeLessThanOrEqualTo(failed.Workers);
+        shrunk.InjectedFaults.Length.ShouldBeLessThan(10);
+        shrunk.InjectedFaults.Select(s => s.Strike.Fault).ShouldContain("StoreBefore");
+        var replayed = SimulateWithFalsePositive(failed.Seed, SimulationScope.TryParse(shrunk.Scope.ToString(), out _)!);
+        replayed.Violations.ShouldBe(shrunk.Violations);
+        replayed.Timeline.ShouldBe(shrunk.Timeline);
     }
 
     [Fact]
-    public void AFailure_IsPrintedWithSeed_ShrunkHistory_AndTimeline()
+    public void FailureReport_FailingSeed_PrintsSeedShrunkHistoryAndTimeline()
     {
-        var failed = Enumerable.Range(1, 200).Select(seed => Run(seed, RunScope.Whole)).First(r => r.Failed);
+        var failed = Enumerable.Range(1, 200).Select(seed => SimulateWithFalsePositive(seed, SimulationScope.Full)).First(r => r.Failed);
         using var text = new StringWriter();
 
-        SweepReport.Failure(text, failed, new(Run, 200));
+        SimulationReportPrinter.PrintShrunkFailure(text, failed, new(SimulateWithFalsePositive, 200));
 
         text.ToString().ShouldContain($"seed {failed.Seed} FAILED: objection: cancelled after a failed write");
         text.ToString().ShouldContain("StoreBefore:");
@@ -56,12 +57,13 @@ public class ShrinkingTests
     }
 
     [Fact]
-    public void AllThatASeedHas_IsTheSeedsRun()
+    public void Simulate_ScopeListsAllFaultsAndTickets_MatchesUnscopedTrace()
     {
-        var whole = SimulatedCluster.Run(65);
-        var named = SimulatedCluster.Run(65, new RunScope { Only = [.. whole.Struck.Select(s => s.Strike)], Tickets = [.. whole.Tickets] });
+        var unscoped = SimulatedCluster.RunSeed(65);
+        var scoped = SimulatedCluster.RunSeed(
+            65, new SimulationScope { Only = [.. unscoped.InjectedFaults.Select(s => s.Strike)], Tickets = [.. unscoped.Tickets] });
 
-        named.Digest.ShouldBe(whole.Digest);
+        scoped.Digest.ShouldBe(unscoped.Digest);
     }
 
     [Theory]
@@ -71,9 +73,9 @@ public class ShrinkingTests
     [InlineData("only=Drop")]
     [InlineData("faults=weather")]
     [InlineData("sessions=1")]
-    public void AScopeThatIsNone_IsRefusedInWords(string text)
+    public void TryParse_InvalidScope_ReturnsProblem(string text)
     {
-        RunScope.TryParse(text, out var problem).ShouldBeNull();
+        SimulationScope.TryParse(text, out var problem).ShouldBeNull();
         problem.ShouldNotBeNull().ShouldContain(text);
     }
 }

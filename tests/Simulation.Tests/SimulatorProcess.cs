@@ -5,7 +5,7 @@ namespace Cavra.Actors.Simulation;
 /// <summary>Runs the simulator in a separate process.</summary>
 internal static class SimulatorProcess
 {
-    public static async Task<(int Code, string Output)> Run(params string[] arguments)
+    public static async Task<(int Code, string Output)> RunSimulatorAsync(params string[] arguments)
     {
         var build = new DirectoryInfo(AppContext.BaseDirectory).Name;
         var dll = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "..", "..", "Simulator", build, "Cavra.Actors.Simulator.dll"));

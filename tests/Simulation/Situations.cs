@@ -3,7 +3,7 @@ namespace Cavra.Actors.Simulation;
 /// <summary>
 /// The rare situations that a suite of simulation runs must reach. Each is counted, because a situation that is never reached is untested.
 /// </summary>
-internal static class Situation
+internal static class CoverageSituation
 {
     public const string Completed = "session completed";
     public const string Failed = "session failed";
@@ -25,14 +25,14 @@ internal static class Situation
     public const string WorkerLostInStep = "worker lost while a step ran";
     public const string WorkerLostBetween = "worker lost between steps";
     public const string WorkerRecovered = "lost worker came back";
-    public const string LostRunGoesOn = "lost run went on beside the next one";
+    public const string LostAttemptOverlapped = "lost run went on beside the next one";
     public const string LateOutcome = "outcome of a lost run told later";
     public const string UnknownAfterRestart = "worker restarted while its step ran";
     public const string ResultFromJournal = "result reported from the journal after a restart";
     public const string ZombieHeldBack = "zombie without lease started nothing";
     public const string WaitedForTurn = "step waited for its turn on a full worker";
     public const string Revoked = "heartbeat revoked an assignment";
-    public const string CrashWithLive = "host crashed with live sessions";
+    public const string CrashWithActiveSessions = "host crashed with live sessions";
     public const string CrashAtCommit = "host crashed between commit and answer";
     public const string CommitUnknown = "commit done, answer lost";
     public const string CommitNotDone = "commit failed before it was done";
@@ -54,8 +54,8 @@ internal static class Situation
     public const string VoteTooLate = "vote on what was decided";
     public const string RolloutStopped = "host failed before the last one was begun";
     public const string HostsOutOfOrder = "hosts ended in another order than they began";
-    public const string HostTakenBack = "step taken back on a host";
-    public const string ServerWentOn = "server went on after its client's end";
+    public const string HostRolledBack = "step taken back on a host";
+    public const string RemoteWorkContinued = "server went on after its client's end";
     public const string StepFailed = "step failed";
     public const string StepTimedOut = "step timed out";
     public const string StepRetried = "step retried";
@@ -68,10 +68,10 @@ internal static class Situation
     public const string PausedByOperator = "paused by an operator";
     public const string Resumed = "resumed";
     public const string TargetWaited = "session waited for a target";
-    public const string TargetPassedOn = "waiting session got its targets";
-    public const string TargetGivenBack = "paused session gave back targets that it had not acted on";
-    public const string WorkerGivenBack = "waiting session gave its worker back";
-    public const string BudgetUsedUp = "action budget used up, a human asked";
+    public const string TargetAcquiredAfterWait = "waiting session got its targets";
+    public const string TargetReleased = "paused session gave back targets that it had not acted on";
+    public const string WorkerReleased = "waiting session gave its worker back";
+    public const string BudgetExhausted = "action budget used up, a human asked";
     public const string QueueTimeout = "queue timeout";
     public const string DoubleActivation = "two activations of one session wrote, one was let";
     public const string BackoutQueued = "backed out while queued or assigned";
@@ -81,7 +81,7 @@ internal static class Situation
     public const string BackoutRollback = "backed out while rolling back";
     public const string ExpiryLate = "approval expired while no timer fired";
     public const string VoteAtExpiry = "votes around the instant of expiry";
-    public const string OtherDigest = "vote on another digest refused";
+    public const string DigestMismatch = "vote on another digest refused";
     public const string VotedTwice = "second vote of one person refused";
     public const string TwoKeys = "approval given by two people";
     public const string RollbackDenied = "rollback denied by policy";
@@ -95,7 +95,7 @@ internal static class Situation
     public const string StoppedWhileWaiting = "worker stopped while its session waited";
     public const string DataLost = "worker started again without its data folder";
     public const string ApprovedWhileStopped = "approved while the worker was stopped";
-    public const string PlaceGivenUp = "waiting session gave its place to another";
+    public const string WorkerSlotYielded = "waiting session gave its place to another";
     public const string LostWhilePaused = "worker lost while paused";
     public const string Unresponsive = "no result in time";
     public const string OtherWorkerApproval = "approved for one worker, asked again for another";
@@ -117,25 +117,25 @@ internal static class Situation
     public const string LateSuccess = "lost run turned out well";
     public const string LostTwice = "session lost two workers";
     public const string ResumedPastFailure = "resumed past a failed step";
-    public const string HostLeftOut = "group went on without a host";
+    public const string HostSkipped = "group went on without a host";
     public const string AnsweredTwice = "question answered twice at once";
-    public const string AnsweredWrongly = "answer refused that does not fit its question";
+    public const string InvalidAnswer = "answer refused that does not fit its question";
     public const string AnsweredLate = "answer after its question was over";
     public const string NeverAnswered = "question that nobody answered in time";
-    public const string CouldNot = "person could not do a step";
-    public const string TakenBackByHand = "step taken back by a person";
-    public const string NotTakenBackByHand = "step not taken back by a person";
+    public const string ManualStepNotDone = "person could not do a step";
+    public const string ManualRollbackDone = "step taken back by a person";
+    public const string ManualRollbackNotDone = "step not taken back by a person";
     public const string PreviewChanged = "preview showed something else right before its step";
 
     /// <summary>
     /// A frozen worker's step outlived its timeout while another session wanted its target. This is too rare to require within a thousand
     /// seeds.
     /// </summary>
-    public static readonly string OrphanBeyondBound = "orphan beyond its bound";
+    public static readonly string OrphanPastDeadline = "orphan beyond its bound";
 
     /// <summary>All situations that a suite must reach.</summary>
     public static ImmutableArray<string> All { get; } =
-        [.. typeof(Situation).GetFields().Where(f => f.IsLiteral).Select(f => (string)f.GetRawConstantValue()!)];
+        [.. typeof(CoverageSituation).GetFields().Where(f => f.IsLiteral).Select(f => (string)f.GetRawConstantValue()!)];
 }
 
 /// <summary>Counts how often each situation was reached.</summary>
@@ -145,12 +145,12 @@ internal sealed class SituationCounts
 
     public IReadOnlyDictionary<string, long> Counts => _counts;
 
-    public void Reach(string situation) => _counts[situation] = _counts.GetValueOrDefault(situation) + 1;
+    public void Increment(string situation) => _counts[situation] = _counts.GetValueOrDefault(situation) + 1;
 
     public void Add(SituationCounts other)
     {
         foreach (var (name, count) in other._counts) _counts[name] = _counts.GetValueOrDefault(name) + count;
     }
 
-    public IEnumerable<string> Missing() => Situation.All.Where(s => !_counts.ContainsKey(s));
+    public IEnumerable<string> GetUnreachedSituations() => CoverageSituation.All.Where(s => !_counts.ContainsKey(s));
 }

@@ -4,8 +4,8 @@ using Cavra.Actors.Simulator;
 
 // Exit codes: 0 if all rules held, 1 if a rule was violated, 2 for a usage error, and 3 if `--every-situation` is set and a situation was
 // not reached.
-const int Broken = 1, Usage = 2, NotReached = 3;
-const int MostShrinkingRuns = 600, MostFailuresShown = 3;
+const int ViolationExitCode = 1, UsageExitCode = 2, NotReachedExitCode = 3;
+const int MaxShrinkingRuns = 600, MaxFailuresShown = 3;
 
 var seed = new Option<int?>("--seed") { Description = "run this seed alone and print all that happens; same seed, same trace" };
 var scope = new Option<string?>("--scope") { Description = "with --seed: only this part of its run, as a shrunk failure printed it" };
@@ -14,13 +14,13 @@ var seeds = new Option<int?>("--seeds") { Description = "how many seeds; 1000 un
 var minutes = new Option<double?>("--minutes") { Description = "stop after so long" };
 var faults = new Option<string>("--faults")
 {
-    Description = "what may go wrong, with commas: " + string.Join(", ", Enum.GetNames<Faults>().Select(n => n.ToLowerInvariant())),
+    Description = "what may go wrong, with commas: " + string.Join(", ", Enum.GetNames<FaultKinds>().Select(n => n.ToLowerInvariant())),
     DefaultValueFactory = _ => "all",
 };
-var every = new Option<bool>("--every-situation") { Description = "fail (exit code 3) when a situation was never reached" };
+var everySituation = new Option<bool>("--every-situation") { Description = "fail (exit code 3) when a situation was never reached" };
 faults.Validators.Add(result =>
 {
-    var names = Enum.GetNames<Faults>();
+    var names = Enum.GetNames<FaultKinds>();
     foreach (var word in result.GetValueOrDefault<string>()!.Split(',', StringSplitOptions.TrimEntries))
         if (!names.Contains(word, StringComparer.OrdinalIgnoreCase))
             result.AddError($"--faults: '{word}' is not a kind of fault; there are {string.Join(", ", names.Select(n => n.ToLowerInvariant()))}");
@@ -35,7 +35,7 @@ minutes.Validators.Add(result =>
 });
 scope.Validators.Add(result =>
 {
-    if (result.GetValueOrDefault<string?>() is { } text && RunScope.TryParse(text, out var problem) is null) result.AddError($"--scope: {problem}");
+    if (result.GetValueOrDefault<string?>() is { } text && SimulationScope.TryParse(text, out var problem) is null) result.AddError($"--scope: {problem}");
 });
 var traces = new Option<bool>("--traces") { Description = "print the digest of each seed's trace: the same in every process at the same commit" };
 var mutations = new Option<string?>("--mutations")
@@ -50,14 +50,14 @@ var part = new Option<string>("--part")
 };
 part.Validators.Add(result =>
 {
-    if (Part(result.GetValueOrDefault<string>()!) is null) result.AddError("--part: K/N with K from 1 to N");
+    if (ParseShard(result.GetValueOrDefault<string>()!) is null) result.AddError("--part: K/N with K from 1 to N");
 });
 var firstFailure = new Option<bool>("--first-failure") { Description = "print the first seed that fails, and no more", Hidden = true };
 var root = new RootCommand(
     "Runs clusters in virtual time, each from a seed: the real grains, and workers, people, network, database and processes that fail."
 )
 {
-    seed, scope, from, seeds, minutes, faults, every, traces, mutations, part, firstFailure,
+    seed, scope, from, seeds, minutes, faults, everySituation, traces, mutations, part, firstFailure,
 };
 root.Validators.Add(result =>
 {
@@ -70,50 +70,53 @@ root.SetAction(parsed =>
 {
     if (parsed.GetResult(mutations) is not null)
     {
-        var (k, n) = Part(parsed.GetValue(part)!)!.Value;
-        return new MutationRun(SourceTree.Find(), parsed.GetValue(seeds) ?? 10_000, Console.Out).Run(parsed.GetValue(mutations), k, n);
+        var (k, n) = ParseShard(parsed.GetValue(part)!)!.Value;
+        return new MutationTestRunner(SourceRootLocator.FindRoot(), parsed.GetValue(seeds) ?? 10_000, Console.Out)
+            .RunMutations(parsed.GetValue(mutations), k, n);
     }
 
-    var kinds = Enum.Parse<Faults>(parsed.GetValue(faults)!, ignoreCase: true);
-    var whole = RunScope.Whole with { Allowed = kinds };
+    var kinds = Enum.Parse<FaultKinds>(parsed.GetValue(faults)!, ignoreCase: true);
+    var fullScope = SimulationScope.Full with { Allowed = kinds };
     if (parsed.GetValue(firstFailure))
-        return FirstFailure.Print(
+        return FailingSeedFinder.PrintFailure(
             Console.Out,
-            FirstFailure.Find(parsed.GetValue(from), parsed.GetValue(seeds) ?? 10_000, whole, Environment.ProcessorCount)
+            FailingSeedFinder.FindLowest(parsed.GetValue(from), parsed.GetValue(seeds) ?? 10_000, fullScope, Environment.ProcessorCount)
         )
-            ? Broken
+            ? ViolationExitCode
             : 0;
-    if (parsed.GetValue(seed) is { } one)
+    if (parsed.GetValue(seed) is { } singleSeed)
     {
-        var alone = parsed.GetValue(scope) is { } text ? RunScope.TryParse(text, out _)! : whole;
-        var result = SimulatedCluster.Run(one, alone);
-        SweepReport.Whole(Console.Out, result);
-        return result.Failed ? Broken : 0;
+        var seedScope = parsed.GetValue(scope) is { } text ? SimulationScope.TryParse(text, out _)! : fullScope;
+        var result = SimulatedCluster.RunSeed(singleSeed, seedScope);
+        SimulationReportPrinter.PrintFullRun(Console.Out, result);
+        return result.Failed ? ViolationExitCode : 0;
     }
 
     var limit = parsed.GetValue(minutes) is { } length ? TimeSpan.FromMinutes(length) : (TimeSpan?)null;
     var first = parsed.GetValue(from);
     var count = Math.Min(parsed.GetValue(seeds) ?? (limit is null ? 1000 : int.MaxValue), int.MaxValue - Math.Max(0, first));
-    Action<RunResult>? each = parsed.GetValue(traces)
+    Action<SimulationResult>? onResult = parsed.GetValue(traces)
         ? r => Console.Out.WriteLine($"seed {r.Seed} trace {r.Digest}{(r.Failed ? " FAILED: " + r.Violations[0] : "")}")
         : null;
-    var sweep = new SeedSweep(whole, Environment.ProcessorCount) { Progress = s => SweepReport.Progress(Console.Error, s), Each = each };
-    sweep.Run(first, count, limit);
-    SweepReport.Summary(Console.Out, sweep);
-    foreach (var failed in sweep.Failures.Take(MostFailuresShown))
-        SweepReport.Failure(Console.Out, failed, new((s, p) => SimulatedCluster.Run(s, p), MostShrinkingRuns));
-    if (sweep.Failed > MostFailuresShown)
+    var sweep = new ParallelSeedRunner(
+        fullScope, Environment.ProcessorCount)
+    { OnProgress = s => SimulationReportPrinter.PrintProgress(Console.Error, s), OnResult = onResult };
+    sweep.RunSeeds(first, count, limit);
+    SimulationReportPrinter.PrintSummary(Console.Out, sweep);
+    foreach (var failed in sweep.Failures.Take(MaxFailuresShown))
+        SimulationReportPrinter.PrintShrunkFailure(Console.Out, failed, new((s, p) => SimulatedCluster.RunSeed(s, p), MaxShrinkingRuns));
+    if (sweep.FailureCount > MaxFailuresShown)
         Console.Out.WriteLine(
-            $"and {sweep.Failed - MostFailuresShown} more, the first of them: {string.Join(", ", sweep.Failures.Skip(MostFailuresShown).Select(f => f.Seed.ToString(CultureInfo.InvariantCulture)))}"
+            $"and {sweep.FailureCount - MaxFailuresShown} more, the first of them: {string.Join(", ", sweep.Failures.Skip(MaxFailuresShown).Select(f => f.Seed.ToString(CultureInfo.InvariantCulture)))}"
         );
-    if (sweep.Failed > 0)
-        return Broken;
-    return parsed.GetValue(every) && sweep.Situations.Missing().Any() ? NotReached : 0;
+    if (sweep.FailureCount > 0)
+        return ViolationExitCode;
+    return parsed.GetValue(everySituation) && sweep.Situations.GetUnreachedSituations().Any() ? NotReachedExitCode : 0;
 });
 var arguments = root.Parse(args);
 var code = arguments.Invoke();
-return arguments.Errors.Count > 0 ? Usage : code;
+return arguments.Errors.Count > 0 ? UsageExitCode : code;
 
-static (int K, int N)? Part(string text) =>
+static (int K, int N)? ParseShard(string text) =>
     text.Split('/') is [var first, var second] && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var k)
     && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && k >= 1 && k <= n ? (k, n) : null;

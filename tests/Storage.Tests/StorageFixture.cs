@@ -15,7 +15,7 @@ public sealed class StorageFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Database = await TestDatabase.CreateAsync();
-        Storage = await OpenAsync();
+        Storage = await OpenStorageAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -25,7 +25,7 @@ public sealed class StorageFixture : IAsyncLifetime
     }
 
     /// <summary>Opens another storage instance on the same database, as a second silo would.</summary>
-    public Task<PostgresStorage> OpenAsync(StorageOptions? options = null, TimeProvider? time = null) =>
+    public Task<PostgresStorage> OpenStorageAsync(StorageOptions? options = null, TimeProvider? time = null) =>
         PostgresStorage.OpenAsync(
             Database.OwnerConnectionString,
             options
@@ -38,16 +38,16 @@ public sealed class StorageFixture : IAsyncLifetime
             NullLoggerFactory.Instance
         );
 
-    public async Task<NpgsqlConnection> ConnectAsync(string role = "cavra_owner")
+    public async Task<NpgsqlConnection> OpenConnectionAsync(string role = "cavra_owner")
     {
-        var connection = new NpgsqlConnection(Database.ConnectionStringFor(role) + ";Pooling=false");
+        var connection = new NpgsqlConnection(Database.GetConnectionString(role) + ";Pooling=false");
         await connection.OpenAsync();
         return connection;
     }
 
-    public async Task<object?> ScalarAsync(string sql, string role = "cavra_owner")
+    public async Task<object?> QueryScalarAsync(string sql, string role = "cavra_owner")
     {
-        await using var connection = await ConnectAsync(role);
+        await using var connection = await OpenConnectionAsync(role);
         await using var command = new NpgsqlCommand(sql, connection);
         return await command.ExecuteScalarAsync();
     }

@@ -18,18 +18,18 @@ namespace Cavra.Actors.SystemTests;
 /// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Longest =
+    private static readonly string[] SlowestCollections =
     [
-        ClusterCollection.Name, UsualCollection.Name, nameof(DailyWorkTests), FaultCollection.Name,
+        ClusterCollection.Name, DefaultInstallationCollection.Name, nameof(RoutineRunbookTests), FaultCollection.Name,
         nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
-        where T : ITestCollection => [.. testCollections.OrderBy(c => Place(c.TestCollectionDisplayName))];
+        where T : ITestCollection => [.. testCollections.OrderBy(c => GetRank(c.TestCollectionDisplayName))];
 
-    private static int Place(string name)
+    private static int GetRank(string name)
     {
-        var place = Array.FindIndex(Longest, name.Contains);
-        return place < 0 ? Longest.Length : place;
+        var index = Array.FindIndex(SlowestCollections, name.Contains);
+        return index < 0 ? SlowestCollections.Length : index;
     }
 }

@@ -6,10 +6,10 @@ namespace Cavra.Actors.Testing;
 /// </summary>
 public sealed class ManualTimeProvider : TimeProvider
 {
-    private readonly Lock _gate = new();
-    private readonly PriorityQueue<(ManualTimer Timer, long Version), (DateTimeOffset Due, long Order)> _due = new();
+    private readonly Lock _lock = new();
+    private readonly PriorityQueue<(ManualTimer Timer, long Version), (DateTimeOffset Due, long Order)> _timers = new();
     private DateTimeOffset _now;
-    private long _order;
+    private long _nextOrder;
 
     public ManualTimeProvider(DateTimeOffset? start = null)
     {
@@ -25,18 +25,18 @@ public sealed class ManualTimeProvider : TimeProvider
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
     /// <summary>The due time of the next timer, or null if no timer is scheduled.</summary>
-    public DateTimeOffset? NextDue
+    public DateTimeOffset? NextDueTime
     {
         get
         {
-            lock (_gate)
-                return TryPeek(out _, out var due) ? due : null;
+            lock (_lock)
+                return TryPeekNextTimer(out _, out var due) ? due : null;
         }
     }
 
     public override DateTimeOffset GetUtcNow()
     {
-        lock (_gate)
+        lock (_lock)
             return _now;
     }
 
@@ -50,7 +50,7 @@ public sealed class ManualTimeProvider : TimeProvider
     }
 
     /// <summary>Advances the clock and fires the timers that become due. Returns the number of timers fired.</summary>
-    public int Advance(TimeSpan by) => AdvanceTo(GetUtcNow() + by);
+    public int Advance(TimeSpan duration) => AdvanceTo(GetUtcNow() + duration);
 
     /// <summary>
     /// Advances the clock to <paramref name="target"/> and fires the timers that become due. Returns the number of timers fired.
@@ -61,55 +61,55 @@ public sealed class ManualTimeProvider : TimeProvider
         while (true)
         {
             ManualTimer? timer;
-            lock (_gate)
+            lock (_lock)
             {
-                if (!TryPeek(out timer, out var due) || due > target)
+                if (!TryPeekNextTimer(out timer, out var due) || due > target)
                 {
                     if (target > _now)
                         _now = target;
                     return fired;
                 }
 
-                _due.Dequeue();
+                _timers.Dequeue();
                 if (due > _now)
                     _now = due;
-                timer!.Rearm(due);
+                timer!.ScheduleNextPeriod(due);
             }
 
-            timer.Fire();
+            timer.InvokeCallback();
             fired++;
         }
     }
 
     /// <summary>Advances the clock to the next timer and fires only that timer. Returns false if no timer is scheduled.</summary>
-    public bool FireNext()
+    public bool TryFireNextTimer()
     {
         ManualTimer? timer;
-        lock (_gate)
+        lock (_lock)
         {
-            if (!TryPeek(out timer, out var due))
+            if (!TryPeekNextTimer(out timer, out var due))
                 return false;
-            _due.Dequeue();
+            _timers.Dequeue();
             if (due > _now)
                 _now = due;
-            timer!.Rearm(due);
+            timer!.ScheduleNextPeriod(due);
         }
 
-        timer.Fire();
+        timer.InvokeCallback();
         return true;
     }
 
-    private bool TryPeek(out ManualTimer? timer, out DateTimeOffset due)
+    private bool TryPeekNextTimer(out ManualTimer? timer, out DateTimeOffset due)
     {
-        while (_due.TryPeek(out var entry, out var when))
+        while (_timers.TryPeek(out var entry, out var priority))
         {
             if (entry.Timer.Version == entry.Version)
             {
-                (timer, due) = (entry.Timer, when.Due);
+                (timer, due) = (entry.Timer, priority.Due);
                 return true;
             }
 
-            _due.Dequeue();
+            _timers.Dequeue();
         }
 
         (timer, due) = (null, default);
@@ -123,25 +123,25 @@ public sealed class ManualTimeProvider : TimeProvider
 
         internal long Version { get; private set; }
 
-        internal void Fire() => callback(state);
+        internal void InvokeCallback() => callback(state);
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            lock (clock._gate)
+            lock (clock._lock)
             {
                 if (_disposed)
                     return false;
                 Version++;
                 _period = period;
                 if (dueTime != Timeout.InfiniteTimeSpan)
-                    Set(clock._now + dueTime);
+                    ScheduleAt(clock._now + dueTime);
                 return true;
             }
         }
 
         public void Dispose()
         {
-            lock (clock._gate)
+            lock (clock._lock)
             {
                 _disposed = true;
                 Version++;
@@ -154,13 +154,13 @@ public sealed class ManualTimeProvider : TimeProvider
             return ValueTask.CompletedTask;
         }
 
-        internal void Rearm(DateTimeOffset fired)
+        internal void ScheduleNextPeriod(DateTimeOffset firedAt)
         {
             Version++;
             if (_period > TimeSpan.Zero)
-                Set(fired + _period);
+                ScheduleAt(firedAt + _period);
         }
 
-        private void Set(DateTimeOffset due) => clock._due.Enqueue((this, Version), (due, clock._order++));
+        private void ScheduleAt(DateTimeOffset due) => clock._timers.Enqueue((this, Version), (due, clock._nextOrder++));
     }
 }

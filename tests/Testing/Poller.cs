@@ -11,27 +11,27 @@ public sealed class Poller(TimeSpan timeout, TimeSpan interval)
     public Func<string>? DescribeState { get; init; }
 
     /// <summary>Waits until the condition is true. By default, the timeout message quotes the condition's source code.</summary>
-    public Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "") =>
-        PollAsync(_ => Task.FromResult(condition()), () => awaited);
+    public Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string description = "") =>
+        PollUntilTrueAsync(_ => Task.FromResult(condition()), () => description);
 
     /// <inheritdoc cref="UntilAsync(Func{bool}, string)"/>
-    public Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "") =>
-        PollAsync(_ => condition(), () => awaited);
+    public Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string description = "") =>
+        PollUntilTrueAsync(_ => condition(), () => description);
 
     /// <summary>Waits until the condition is true. The condition's token is canceled at the timeout.</summary>
-    public Task UntilAsync(Func<CancellationToken, Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "") =>
-        PollAsync(condition, () => awaited);
+    public Task UntilAsync(Func<CancellationToken, Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string description = "") =>
+        PollUntilTrueAsync(condition, () => description);
 
     /// <summary>Returns the first value that meets the condition. The timeout message includes the last value that was read.</summary>
     public async Task<T> ReadUntilAsync<T>(
-        Func<Task<T>> read, Func<T, bool> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "")
+        Func<Task<T>> read, Func<T, bool> condition, [CallerArgumentExpression(nameof(condition))] string description = "")
     {
         T last = default!;
-        await PollAsync(async _ => condition(last = await read()), () => $"{awaited}\nLast value: {last}");
+        await PollUntilTrueAsync(async _ => condition(last = await read()), () => $"{description}\nLast value: {last}");
         return last;
     }
 
-    private async Task PollAsync(Func<CancellationToken, Task<bool>> condition, Func<string> describeAwaited)
+    private async Task PollUntilTrueAsync(Func<CancellationToken, Task<bool>> condition, Func<string> getDescription)
     {
         using var deadline = new CancellationTokenSource(timeout);
         using var timer = interval > TimeSpan.Zero ? new PeriodicTimer(interval) : null;
@@ -46,7 +46,7 @@ public sealed class Poller(TimeSpan timeout, TimeSpan interval)
         }
         catch (OperationCanceledException error) when (deadline.IsCancellationRequested)
         {
-            throw new TimeoutException($"Timed out after {timeout} while waiting for: {describeAwaited()}\n{DescribeState?.Invoke()}".TrimEnd(), error);
+            throw new TimeoutException($"Timed out after {timeout} while waiting for: {getDescription()}\n{DescribeState?.Invoke()}".TrimEnd(), error);
         }
     }
 }

@@ -4,9 +4,9 @@ namespace Cavra.Actors.Testing;
 public static class WorkingCopy
 {
     /// <summary>The repository root, or the folder of the test binaries if they are not inside a repository.</summary>
-    public static string Root { get; } = Find();
+    public static string Root { get; } = FindRoot();
 
-    private static string Find()
+    private static string FindRoot()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Cavra.Actors.sln"))) folder = folder.Parent;

@@ -16,27 +16,27 @@ internal readonly record struct CpuTime(double Api, double Workers, double Postg
     // USER_HZ is 100 on every Linux that .NET runs on.
     private const double TickMicroseconds = 10_000;
 
-    internal double Sum => Api + Workers + Postgres;
+    internal double Total => Api + Workers + Postgres;
 
     /// <summary>Reads the CPU time that the installation's processes have used so far.</summary>
-    internal static CpuTime Of(RunningInstallation installation)
+    internal static CpuTime FromInstallation(RunningInstallation installation)
     {
-        var postmaster = installation.Postmaster;
+        var postmaster = installation.PostmasterPid;
         // The CPU time of exited backends is included in the postmaster's child times.
-        var backends = Directory.EnumerateDirectories("/proc").Select(d => Stat(Path.GetFileName(d))).Where(s => s.Parent == postmaster);
+        var backends = Directory.EnumerateDirectories("/proc").Select(d => ReadProcStat(Path.GetFileName(d))).Where(s => s.Parent == postmaster);
         return new CpuTime(
-            Own(installation.Api.Id),
-            installation.Workers.Values.Sum(w => Own(w.Id)),
-            Own(postmaster) + (Stat($"{postmaster}").Children * TickMicroseconds) + backends.Sum(b => b.Own * TickMicroseconds));
+            ReadProcessMicroseconds(installation.ApiProcess.Id),
+            installation.WorkerProcesses.Values.Sum(w => ReadProcessMicroseconds(w.Id)),
+            ReadProcessMicroseconds(postmaster) + (ReadProcStat($"{postmaster}").Children * TickMicroseconds) + backends.Sum(b => b.Own * TickMicroseconds));
     }
 
     /// <summary>Returns the CPU time used between two readings.</summary>
     public static CpuTime operator -(CpuTime later, CpuTime earlier) =>
         new(later.Api - earlier.Api, later.Workers - earlier.Workers, later.Postgres - earlier.Postgres);
 
-    private static double Own(int pid) => Stat($"{pid}").Own * TickMicroseconds;
+    private static double ReadProcessMicroseconds(int pid) => ReadProcStat($"{pid}").Own * TickMicroseconds;
 
-    private static (int Parent, long Own, long Children) Stat(string pid)
+    private static (int Parent, long Own, long Children) ReadProcStat(string pid)
     {
         if (!int.TryParse(pid, out _))
             return default;
@@ -46,8 +46,8 @@ internal readonly record struct CpuTime(double Api, double Workers, double Postg
             // the CPU times.
             var text = File.ReadAllText($"/proc/{pid}/stat");
             var fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
-            long At(int index) => long.Parse(fields[index], CultureInfo.InvariantCulture);
-            return ((int)At(1), At(11) + At(12), At(13) + At(14));
+            long ParseField(int index) => long.Parse(fields[index], CultureInfo.InvariantCulture);
+            return ((int)ParseField(1), ParseField(11) + ParseField(12), ParseField(13) + ParseField(14));
         }
         catch (IOException)
         {

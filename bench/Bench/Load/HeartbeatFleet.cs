@@ -12,7 +12,7 @@ namespace Cavra.Actors.Bench.Load;
 /// </summary>
 internal sealed class HeartbeatFleet : IAsyncDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(15);
     private static readonly object Registration = new
     {
         capabilities = new[] { "shell" },
@@ -21,64 +21,64 @@ internal sealed class HeartbeatFleet : IAsyncDisposable
         max_concurrency = 1,
     };
     private readonly List<HttpClient> _workers = [];
-    private readonly CancellationTokenSource _stop = new();
-    private Task _beating = Task.CompletedTask;
-    private long _beats;
-    private long _errors;
+    private readonly CancellationTokenSource _stopSource = new();
+    private Task _heartbeatLoops = Task.CompletedTask;
+    private long _heartbeatCount;
+    private long _errorCount;
 
     /// <summary>The number of successful heartbeats.</summary>
-    internal long Beats => Interlocked.Read(ref _beats);
+    internal long HeartbeatCount => Interlocked.Read(ref _heartbeatCount);
 
     /// <summary>The number of failed heartbeats.</summary>
-    internal long Errors => Interlocked.Read(ref _errors);
+    internal long ErrorCount => Interlocked.Read(ref _errorCount);
 
     /// <summary>Registers the workers and starts their heartbeats.</summary>
-    internal static async Task<HeartbeatFleet> Start(RunningInstallation installation, int count, CancellationToken cancellationToken)
+    internal static async Task<HeartbeatFleet> StartAsync(RunningInstallation installation, int count, CancellationToken cancellationToken)
     {
         var fleet = new HeartbeatFleet();
         using var authority = WorkerCertificateAuthority.LoadLegacyCa(installation.Data) ?? throw new InvalidOperationException("the installation has no worker CA");
         for (var n = 0; n < count; n++)
-            fleet._workers.Add(Client(installation, authority, $"soak-{n:0000}"));
+            fleet._workers.Add(CreateWorkerClient(installation, authority, $"soak-{n:0000}"));
         await Parallel.ForEachAsync(
             fleet._workers,
             new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancellationToken },
             async (worker, token) =>
             {
-                using var answer = await worker.PostAsJsonAsync("/api/v1/agent/register", Registration, token);
-                answer.EnsureSuccessStatusCode();
+                using var response = await worker.PostAsJsonAsync("/api/v1/agent/register", Registration, token);
+                response.EnsureSuccessStatusCode();
             }
         );
-        fleet._beating = Task.WhenAll(fleet._workers.Select((w, n) => fleet.Beat(w, Interval * n / count)));
+        fleet._heartbeatLoops = Task.WhenAll(fleet._workers.Select((w, n) => fleet.SendHeartbeatsAsync(w, HeartbeatInterval * n / count)));
         return fleet;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _beating;
+        await _stopSource.CancelAsync();
+        await _heartbeatLoops;
         foreach (var worker in _workers) worker.Dispose();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
-    private async Task Beat(HttpClient worker, TimeSpan first)
+    private async Task SendHeartbeatsAsync(HttpClient worker, TimeSpan initialDelay)
     {
         try
         {
-            await Task.Delay(first, _stop.Token);
-            using var tick = new PeriodicTimer(Interval);
+            await Task.Delay(initialDelay, _stopSource.Token);
+            using var timer = new PeriodicTimer(HeartbeatInterval);
             do
             {
                 try
                 {
-                    using var answer = await worker.PostAsJsonAsync("/api/v1/agent/heartbeat", new { state = "idle", current_load = 0 }, _stop.Token);
-                    Interlocked.Increment(ref answer.IsSuccessStatusCode ? ref _beats : ref _errors);
+                    using var response = await worker.PostAsJsonAsync("/api/v1/agent/heartbeat", new { state = "idle", current_load = 0 }, _stopSource.Token);
+                    Interlocked.Increment(ref response.IsSuccessStatusCode ? ref _heartbeatCount : ref _errorCount);
                 }
                 catch (HttpRequestException)
                 {
-                    Interlocked.Increment(ref _errors);
+                    Interlocked.Increment(ref _errorCount);
                 }
             }
-            while (await tick.WaitForNextTickAsync(_stop.Token));
+            while (await timer.WaitForNextTickAsync(_stopSource.Token));
         }
         catch (OperationCanceledException)
         {
@@ -86,9 +86,9 @@ internal sealed class HeartbeatFleet : IAsyncDisposable
         }
     }
 
-    private static HttpClient Client(RunningInstallation installation, WorkerCertificateAuthority authority, string id)
+    private static HttpClient CreateWorkerClient(RunningInstallation installation, WorkerCertificateAuthority authority, string workerId)
     {
-        var issued = authority.IssueWorkerCertificate(id, "demo", DateTimeOffset.UtcNow);
+        var issued = authority.IssueWorkerCertificate(workerId, "demo", DateTimeOffset.UtcNow);
         using var pem = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
         var options = new SslClientAuthenticationOptions
         {

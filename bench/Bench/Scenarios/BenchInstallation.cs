@@ -9,9 +9,9 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal static class BenchInstallation
 {
     /// <summary>Starts an installation. With <paramref name="noop"/>, step commands are not executed; everything else is real.</summary>
-    internal static Task<RunningInstallation> Start(bool noop, int workers = 1, string? programs = null, bool samples = true) =>
-        RunningInstallation.Start(
-            programs ?? RunningCluster.Programs,
+    internal static Task<RunningInstallation> StartAsync(bool noop, int workers = 1, string? programs = null, bool samples = true) =>
+        RunningInstallation.StartAsync(
+            programs ?? RunningCluster.BinariesRoot,
             Directory.CreateTempSubdirectory("cavra-").FullName,
             workers,
             workers,
@@ -20,30 +20,30 @@ internal static class BenchInstallation
                 ["CAVRA_API__RATE_LIMIT"] = "1000000",
                 ["CAVRA_API__BURST"] = "1000000",
                 ["CAVRA_BENCH_NOOP_EXECUTOR"] = noop ? "true" : "false",
-                ["CAVRA_RUNBOOKS"] = samples ? "" : RunningInstallation.NoSamples,
+                ["CAVRA_RUNBOOKS"] = samples ? "" : RunningInstallation.NoSamplesPath,
                 ["DOTNET_TieredPGO"] = "1",
             },
             noop ? ["--bench-noop-executor", "--max-concurrency", "256"] : ["--max-concurrency", "16"]
         );
 
-    internal static async Task Put(RunningInstallation installation, string id, string yaml)
+    internal static async Task PutRunbookAsync(RunningInstallation installation, string id, string yaml)
     {
-        using var admin = installation.Client("admin");
+        using var admin = installation.CreateClient("admin");
         using var content = new StringContent(yaml, Encoding.UTF8, "application/yaml");
-        using var answer = await admin.PutAsync(new Uri($"/api/v1/runbooks/{id}", UriKind.Relative), content);
-        if (answer.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.Created))
-            throw new InvalidOperationException($"PUT {id}: {(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}");
+        using var response = await admin.PutAsync(new Uri($"/api/v1/runbooks/{id}", UriKind.Relative), content);
+        if (response.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.Created))
+            throw new InvalidOperationException($"PUT {id}: {(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}");
     }
 
     /// <summary>Waits until the given number of external workers is connected.</summary>
-    internal static async Task AwaitWorkers(RunningInstallation installation, int count)
+    internal static async Task WaitForWorkersAsync(RunningInstallation installation, int count)
     {
-        using var viewer = installation.Client("viewer");
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (await tick.WaitForNextTickAsync(bound.Token))
+        using var viewer = installation.CreateClient("viewer");
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (await timer.WaitForNextTickAsync(timeout.Token))
         {
-            using var document = JsonDocument.Parse(await viewer.GetStringAsync(new Uri("/api/v1/workers", UriKind.Relative), bound.Token));
+            using var document = JsonDocument.Parse(await viewer.GetStringAsync(new Uri("/api/v1/workers", UriKind.Relative), timeout.Token));
             var ready = document
                 .RootElement.GetProperty("items")
                 .EnumerateArray()
@@ -54,16 +54,16 @@ internal static class BenchInstallation
     }
 
     /// <summary>Switches between external workers and the server's in-process worker.</summary>
-    internal static async Task UseWorkers(RunningInstallation installation, bool workers)
+    internal static async Task SetWorkerOrchestrationAsync(RunningInstallation installation, bool enabled)
     {
-        using var admin = installation.Client("admin");
+        using var admin = installation.CreateClient("admin");
         using var content = new StringContent(
-            $$"""{"enabled": {{(workers ? "true" : "false")}}, "scope": "global", "reason": "bench"}""",
+            $$"""{"enabled": {{(enabled ? "true" : "false")}}, "scope": "global", "reason": "bench"}""",
             Encoding.UTF8,
             "application/json"
         );
-        using var answer = await admin.PutAsync(new Uri("/api/v1/feature-flags/worker_orchestration.enabled", UriKind.Relative), content);
-        answer.EnsureSuccessStatusCode();
+        using var response = await admin.PutAsync(new Uri("/api/v1/feature-flags/worker_orchestration.enabled", UriKind.Relative), content);
+        response.EnsureSuccessStatusCode();
     }
 
     /// <summary>A dev runbook with three auto-approved no-op steps.</summary>

@@ -9,7 +9,7 @@ internal interface IScenario
     string Name { get; }
 
     /// <summary>Runs the scenario and records its measurements in the context.</summary>
-    Task Run(BenchContext context, CancellationToken cancellationToken);
+    Task RunAsync(BenchContext context, CancellationToken cancellationToken);
 }
 
 /// <summary>Provides the timing settings to scenarios and collects their results.</summary>
@@ -23,17 +23,17 @@ internal sealed class BenchContext
     /// <summary>
     /// How long to apply load before measuring. With tiered compilation, the first ten thousand runs mostly measure the JIT compiler.
     /// </summary>
-    internal TimeSpan WarmUp => Duration * 10;
+    internal TimeSpan WarmUpDuration => Duration * 10;
 
     /// <summary>The results of this and earlier scenarios.</summary>
     internal IReadOnlyList<Measurement> Results => _results;
 
-    internal void Add(string scenario, string name, double value, string unit, string? aim = null, bool? met = null)
+    internal void AddMeasurement(string scenario, string name, double value, string unit, string? target = null, bool? met = null)
     {
-        _results.Add(new Measurement(scenario, name, value, unit, aim, met));
+        _results.Add(new Measurement(scenario, name, value, unit, target, met));
         Console.Error.WriteLine($"bench: {scenario}: {name} = {value:#,0.##} {unit}");
     }
 
     /// <summary>Returns a value measured earlier in this benchmark run, or null if that scenario did not run.</summary>
-    internal double? Value(string scenario, string name) => _results.FirstOrDefault(m => m.Scenario == scenario && m.Name == name)?.Value;
+    internal double? FindValue(string scenario, string name) => _results.FirstOrDefault(m => m.Scenario == scenario && m.Name == name)?.Value;
 }

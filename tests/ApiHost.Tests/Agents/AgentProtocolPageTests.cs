@@ -18,9 +18,9 @@ namespace Cavra.Actors.ApiHost.Tests.Agents;
 [Collection(ApiCollection.Name)]
 public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
 {
-    private const string Page = "docs/reference/agent-protocol.md";
-    private static readonly string[] Common = ["type", "message_id", "idempotency_key", "traceparent"];
-    private static readonly string[] OfSession = ["session_id", "assignment_id", "session_idempotency_key"];
+    private const string PagePath = "docs/reference/agent-protocol.md";
+    private static readonly string[] CommonFields = ["type", "message_id", "idempotency_key", "traceparent"];
+    private static readonly string[] SessionFields = ["session_id", "assignment_id", "session_idempotency_key"];
 
     /// <summary>The opening paragraph of each section, by the last literal segment of the route or by frame type.</summary>
     private static readonly Dictionary<string, string> Purposes = new(StringComparer.Ordinal)
@@ -90,28 +90,28 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     };
 
     [Fact]
-    public void ProtocolPage_SaysWhatTheCodeSays()
+    public void ProtocolPage_GeneratedTables_MatchCode()
     {
-        var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, Page));
-        page = Put(page, "requests", Requests());
-        page = Put(page, "common", Table(Rows(FrameSchemaProvider.GetDocumentedSchema(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), true)));
-        page = Put(page, "frames", string.Join('\n', FrameKind.All.Select(Frame)));
-        page = Put(page, "codes", Lines(
+        var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, PagePath));
+        page = ReplaceSection(page, "requests", FormatRequests());
+        page = ReplaceSection(page, "common", FormatFieldTable(GetFieldRows(FrameSchemaProvider.GetDocumentedSchema(FrameKind.All[0]), "", n => CommonFields.Concat(SessionFields).Contains(n), true)));
+        page = ReplaceSection(page, "frames", string.Join('\n', FrameKind.All.Select(FormatFrameSection)));
+        page = ReplaceSection(page, "codes", FormatThreeColumnTable(
             "Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.IsRetryable ? "yes" : "no")} | {c.Description}")));
-        page = Put(page, "ends", Lines(
+        page = ReplaceSection(page, "ends", FormatThreeColumnTable(
             "Close code | Reason | Description", ChannelCloseReasons.All.Select(e => $"{e.Code} | {e.Reason} | {e.Description}")));
-        GeneratedDocument.Difference(Page, page).ShouldBeNull();
+        GeneratedDocument.CompareOrWrite(PagePath, page).ShouldBeNull();
     }
 
-    private static string Put(string page, string part, string made)
+    private static string ReplaceSection(string page, string section, string content)
     {
-        var begin = page.IndexOf($"<!-- {part}:", StringComparison.Ordinal);
-        begin.ShouldBeGreaterThan(0, part);
-        var from = page.IndexOf('\n', begin) + 1;
-        return page[..from] + "\n" + made + "\n" + page[page.IndexOf("<!-- end -->", from, StringComparison.Ordinal)..];
+        var markerIndex = page.IndexOf($"<!-- {section}:", StringComparison.Ordinal);
+        markerIndex.ShouldBeGreaterThan(0, section);
+        var contentStart = page.IndexOf('\n', markerIndex) + 1;
+        return page[..contentStart] + "\n" + content + "\n" + page[page.IndexOf("<!-- end -->", contentStart, StringComparison.Ordinal)..];
     }
 
-    private string Requests()
+    private string FormatRequests()
     {
         var text = new StringBuilder("| Request | Description |\n|---|---|\n");
         var details = new StringBuilder();
@@ -133,24 +133,24 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         return text.Append(details).ToString();
     }
 
-    private static string Frame(FrameKind kind)
+    private static string FormatFrameSection(FrameKind kind)
     {
         var schema = FrameSchemaProvider.GetDocumentedSchema(kind);
         var way = kind is { IsSentByWorker: true, IsSentToWorker: true } ? "in both directions" : kind.IsSentByWorker ? "from the worker" : "to the worker";
-        string[] shared = kind.Type.IsAssignableTo(typeof(SessionFrame)) ? [.. Common, .. OfSession] : Common;
-        var table = Table(Rows(schema, "", n => !shared.Contains(n), true));
+        string[] shared = kind.Type.IsAssignableTo(typeof(SessionFrame)) ? [.. CommonFields, .. SessionFields] : CommonFields;
+        var table = FormatFieldTable(GetFieldRows(schema, "", n => !shared.Contains(n), true));
         return $"### `{kind.Name}`, {way}\n\n{Purposes[kind.Name]}\n\n"
             + $"The message has the following fields in addition to the [common fields](#frames). {Legend(table)}\n\n{table}";
     }
 
-    private static string Name(string name, bool isRequired) => isRequired ? $"**`{name}`**" : $"`{name}`";
+    private static string FormatFieldName(string name, bool isRequired) => isRequired ? $"**`{name}`**" : $"`{name}`";
 
     private static string RequestFields(RouteDoc doc)
     {
-        var table = Table(doc.Body?.Schema is { } schema
-            ? Rows(schema(), "", _ => true, false)
+        var table = FormatFieldTable(doc.Body?.Schema is { } schema
+            ? GetFieldRows(schema(), "", _ => true, false)
             : doc.QueryParameters.Select(
-                f => (Name(f.Name, f.Required), SchemaDescriptionFormatter.DescribeSchema(JsonNode.Parse(f.Schema)!), f.Description)));
+                f => (FormatFieldName(f.Name, f.Required), SchemaDescriptionFormatter.DescribeSchema(JsonNode.Parse(f.Schema)!), f.Description)));
         var introduction = doc.Body is null ? "The request takes the following query parameters." : "The request body has the following fields.";
         return $"{introduction} {Legend(table)}\n\n{table}";
     }
@@ -161,38 +161,38 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         + (table.Contains("[].", StringComparison.Ordinal) ? " A name such as `list[].field` refers to a field of each item in a list." : "");
 
     /// <summary>A table with a description of every member. Types and limits are left to the schema.</summary>
-    private static string Table(IEnumerable<(string Name, string Value, string Meaning)> members) =>
+    private static string FormatFieldTable(IEnumerable<(string Name, string Value, string Meaning)> members) =>
         "| Field | Description |\n|---|---|\n"
         + string.Concat(members.Select(m => $"| {m.Name} | {m.Meaning.TrimEnd('.')}.{AllowedValues(m.Value)} |\n"));
 
     private static string AllowedValues(string value) =>
-        Choice().Match(value) is { Success: true } choice
+        AllowedValuesRegex().Match(value) is { Success: true } choice
             ? $" Allowed values: {string.Join(", ", choice.Value.Split([", ", " or "], StringSplitOptions.None).Select(word => $"`{word}`"))}."
             : "";
 
-    private static string Lines(string head, IEnumerable<string> rows) =>
+    private static string FormatThreeColumnTable(string head, IEnumerable<string> rows) =>
         $"| {head} |\n|---|---|---|\n" + string.Concat(rows.Select(r => $"| {r} |\n"));
 
     /// <summary>A row for each member. The plan's steps are described by their schema instead.</summary>
     /// <param name="includesNested">Whether to add rows for the members of nested objects.</param>
-    private static IEnumerable<(string Name, string Value, string Meaning)> Rows(
-        JsonNode schema, string path, Func<string, bool> isWanted, bool includesNested)
+    private static IEnumerable<(string Name, string Value, string Meaning)> GetFieldRows(
+        JsonNode schema, string path, Func<string, bool> shouldInclude, bool includesNested)
     {
         var required = schema["required"]?.AsArray().Select(r => (string)r!).ToList() ?? [];
         foreach (var (name, member) in schema["properties"]!.AsObject())
         {
-            if (!isWanted(name) || name == "type") continue;
+            if (!shouldInclude(name) || name == "type") continue;
             var meaning = (string?)member!["description"];
             meaning.ShouldNotBeNullOrEmpty($"{schema["title"]} {path}{name}");
-            yield return (Name(path + name, required.Contains(name)), SchemaDescriptionFormatter.DescribeSchema(member), meaning!);
+            yield return (FormatFieldName(path + name, required.Contains(name)), SchemaDescriptionFormatter.DescribeSchema(member), meaning!);
             if (!includesNested || name == "runbook_steps") continue;
             var inner = member["items"] is { } item ? (item, $"{path}{name}[].") : (member, $"{path}{name}.");
             if (inner.Item1["properties"] is null) continue;
-            foreach (var row in Rows(inner.Item1, inner.Item2, _ => true, true)) yield return row;
+            foreach (var row in GetFieldRows(inner.Item1, inner.Item2, _ => true, true)) yield return row;
         }
     }
 
     // One of several words, as opposed to "an integer of at least 1".
     [GeneratedRegex("^(?!true or false)[a-z_-]+(, [a-z_-]+)* or [a-z_-]+(?=$|, or null$)", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Choice();
+    private static partial Regex AllowedValuesRegex();
 }

@@ -18,82 +18,84 @@ public sealed class SharedSecretsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task ACredentialPutAtOneHost_IsLeasedByAWorkerOfTheOther()
+    public async Task Lease_CredentialStoredOnOtherServer_ReturnsValue()
     {
-        var settings = Cluster(MakeKey("one"));
-        await using var first = await TestHost.Start(settings);
-        await using var second = await TestHost.Start(settings, _ => first.Database);
-        var (there, here) = (new Tenant(first, "demo"), new Tenant(second, "demo"));
-        await Put(there, "cred-a");
-        await there.Runbook("rb-secret", "  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [cred-a]\n");
-        await using var worker = await here.Worker();
+        var settings = CreateClusterSettings(CreateKeyFile("one"));
+        await using var first = await TestApiServer.StartAsync(settings);
+        await using var second = await TestApiServer.StartAsync(settings, _ => first.OwnerConnectionString);
+        var (onFirst, onSecond) = (new TestTenant(first, "demo"), new TestTenant(second, "demo"));
+        await PutCredentialAsync(onFirst, "cred-a");
+        await onFirst.SaveRunbookAsync("rb-secret", "  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [cred-a]\n");
+        await using var worker = await onSecond.ConnectWorkerAsync();
         // Each tenant's plans are built on one server. Eight tenants should cover both servers.
-        foreach (var tenant in Enumerable.Range(1, 8).Select(n => new Tenant(first, $"other-{n}")))
+        foreach (var tenant in Enumerable.Range(1, 8).Select(n => new TestTenant(first, $"other-{n}")))
         {
-            await tenant.Runbook("rb-secret", "  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [cred-a]\n");
-            await Put(tenant, "cred-a");
-            await tenant.Start("rb-secret");
+            await tenant.SaveRunbookAsync("rb-secret", "  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [cred-a]\n");
+            await PutCredentialAsync(tenant, "cred-a");
+            await tenant.StartSessionAsync("rb-secret");
         }
 
-        var session = await there.Start("rb-secret");
-        await worker.TakeAssignment();
-        var command = await worker.Next("session.command");
-        var run = new
+        var session = await onFirst.StartSessionAsync("rb-secret");
+        await worker.AcceptNextAssignmentAsync();
+        var command = await worker.ReceiveFrameAsync("session.command");
+        var attemptBody = new
         {
             session_id = session,
             assignment_id = command["assignment_id"]!.GetValue<string>(),
             step_number = 1,
             attempt = 1,
         };
-        var answer = await worker.Http.Post($"/api/v1/agent/{worker.Id}/credentials", run);
+        var response = await worker.Http.PostAsync($"/api/v1/agent/{worker.Id}/credentials", attemptBody);
 
-        answer.Status.ShouldBe(200, answer.Text);
-        Encoding.UTF8.GetString(answer["leases"][0].GetProperty("value").GetBytesFromBase64()).ShouldBe(Secret);
+        response.Status.ShouldBe(200, response.Text);
+        Encoding.UTF8.GetString(response["leases"][0].GetProperty("value").GetBytesFromBase64()).ShouldBe(Secret);
     }
 
     [Fact]
-    public async Task AHostWithoutTheKey_OrWithAnother_DoesNotStart_AndSaysWhatToDo()
+    public async Task Startup_MissingOrWrongInstallationKey_FailsWithGuidance()
     {
-        await using var first = await TestHost.Start(Cluster(MakeKey("one")));
-        await Put(new Tenant(first, "demo"), "cred-a");
+        await using var first = await TestApiServer.StartAsync(CreateClusterSettings(CreateKeyFile("one")));
+        await PutCredentialAsync(new TestTenant(first, "demo"), "cred-a");
 
-        var missing = await Should.ThrowAsync<SealedValueException>(() => TestHost.Start(Cluster(null), _ => first.Database));
-        var wrong = await Should.ThrowAsync<SealedValueException>(() => TestHost.Start(Cluster(MakeKey("two")), _ => first.Database));
+        var missing = await Should.ThrowAsync<SealedValueException>(
+            () => TestApiServer.StartAsync(CreateClusterSettings(null), _ => first.OwnerConnectionString));
+        var wrongKey = await Should.ThrowAsync<SealedValueException>(
+            () => TestApiServer.StartAsync(CreateClusterSettings(CreateKeyFile("two")), _ => first.OwnerConnectionString));
 
         ApiStartupErrorFormatter.FormatKnownError(missing, null)!.ShouldContain("installation_key_missing");
         ApiStartupErrorFormatter.FormatKnownError(missing, null)!.ShouldContain("CAVRA_SECRETS__KEY_FILE");
-        ApiStartupErrorFormatter.FormatKnownError(wrong, null)!.ShouldContain("installation_key_wrong");
+        ApiStartupErrorFormatter.FormatKnownError(wrongKey, null)!.ShouldContain("installation_key_wrong");
     }
 
     [Fact]
-    public async Task AChangedKey_OpensEverythingThatTheOneBeforeSealed()
+    public async Task Rekey_NewInstallationKey_ReencryptsAllSealedValues()
     {
-        var key = MakeKey("one");
-        await using var host = await TestHost.Start(new() { ["SECRETS:KEY_FILE"] = key });
-        var admin = new Tenant(host, "demo").Admin;
-        await Put(new Tenant(host, "demo"), "cred-a");
-        await File.AppendAllTextAsync(key, await File.ReadAllTextAsync(MakeKey("two")));
+        var key = CreateKeyFile("one");
+        await using var host = await TestApiServer.StartAsync(new() { ["SECRETS:KEY_FILE"] = key });
+        var admin = new TestTenant(host, "demo").Admin;
+        await PutCredentialAsync(new TestTenant(host, "demo"), "cred-a");
+        await File.AppendAllTextAsync(key, await File.ReadAllTextAsync(CreateKeyFile("two")));
 
-        var changed = await admin.Post("/api/v1/admin/rekey", new { });
+        var rekeyed = await admin.PostAsync("/api/v1/admin/rekey", new { });
 
-        changed.Status.ShouldBe(200, changed.Text);
-        (changed["sealed"].GetInt32(), changed["left"].GetInt32()).ShouldBe((3, 0), "the credential, the worker CA and the evidence key");
-        (await host.Read("SELECT string_agg(DISTINCT key_id, ',') FROM sealed_values")).ShouldBe(changed["key_id"].GetString());
-        (await admin.Post("/api/v1/admin/rekey", new { }))["sealed"].GetInt32().ShouldBe(0);
-        var signs = host.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId;
+        rekeyed.Status.ShouldBe(200, rekeyed.Text);
+        (rekeyed["sealed"].GetInt32(), rekeyed["left"].GetInt32()).ShouldBe((3, 0), "the credential, the worker CA and the evidence key");
+        (await host.QueryScalarAsync("SELECT string_agg(DISTINCT key_id, ',') FROM sealed_values")).ShouldBe(rekeyed["key_id"].GetString());
+        (await admin.PostAsync("/api/v1/admin/rekey", new { }))["sealed"].GetInt32().ShouldBe(0);
+        var signingKeyId = host.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId;
         await host.Api.DisposeAsync();
-        await using var later = await TestHost.Start(new() { ["SECRETS:KEY_FILE"] = Path.Combine(_folder, "two") }, _ => host.Database);
-        later.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId.ShouldBe(signs);
+        await using var later = await TestApiServer.StartAsync(new() { ["SECRETS:KEY_FILE"] = Path.Combine(_folder, "two") }, _ => host.OwnerConnectionString);
+        later.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId.ShouldBe(signingKeyId);
     }
 
-    private static Dictionary<string, string?> Cluster(string? key) => new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["SECRETS:KEY_FILE"] = key };
+    private static Dictionary<string, string?> CreateClusterSettings(string? keyFile) => new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["SECRETS:KEY_FILE"] = keyFile };
 
-    private static async Task Put(Tenant tenant, string id)
+    private static async Task PutCredentialAsync(TestTenant tenant, string id)
     {
         var body = new ByteArrayContent(Encoding.UTF8.GetBytes(Secret));
         body.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
-        (await tenant.Admin.Send(HttpMethod.Put, $"/api/v1/credentials/{id}?scope=dev", body)).Status.ShouldBe(201);
+        (await tenant.Admin.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{id}?scope=dev", body)).Status.ShouldBe(201);
     }
 
-    private string MakeKey(string name) => TestInstallationKey.Make(Path.Combine(_folder, name));
+    private string CreateKeyFile(string name) => TestInstallationKey.CreateFile(Path.Combine(_folder, name));
 }

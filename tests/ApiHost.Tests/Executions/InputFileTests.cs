@@ -10,24 +10,24 @@ namespace Cavra.Actors.ApiHost.Tests.Executions;
 [Collection(ApiCollection.Name)]
 public sealed class InputFileTests(ApiFixture fixture)
 {
-    private const string Path = "/api/v1/executions";
-    private const string Inputs = "inputs: [{name: conf, type: file, required: true}]\n";
-    private const string Step = "  - name: Check\n    command: [nginx, -t, -c, \"{{inputs.conf}}\"]\n    critical: true\n";
+    private const string BasePath = "/api/v1/executions";
+    private const string InputsYaml = "inputs: [{name: conf, type: file, required: true}]\n";
+    private const string StepYaml = "  - name: Check\n    command: [nginx, -t, -c, \"{{inputs.conf}}\"]\n    critical: true\n";
 
     [Fact]
-    public async Task File_IsNamedInTheApproval_AndGoesToItsWorkerOnly()
+    public async Task InputFile_UsedByStep_AppearsInApprovalAndIsServedOnlyToItsWorker()
     {
-        var tenant = fixture.NewTenant();
-        await tenant.Runbook("rb-conf", Step, Inputs);
-        await using var worker = await tenant.Worker();
-        await using var other = await tenant.Worker($"other-{Guid.NewGuid():N}");
-        var stored = await Send(tenant, "nginx prod.conf", Encoding.UTF8.GetBytes("worker_processes 2;"));
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-conf", StepYaml, InputsYaml);
+        await using var worker = await tenant.ConnectWorkerAsync();
+        await using var other = await tenant.ConnectWorkerAsync($"other-{Guid.NewGuid():N}");
+        var stored = await UploadInputFileAsync(tenant, "nginx prod.conf", Encoding.UTF8.GetBytes("worker_processes 2;"));
         stored.Status.ShouldBe(201, stored.Text);
 
         // An approver becomes known to the server after their first request.
-        await tenant.Approver.Get("/api/v1/approvals");
-        var started = await tenant.Operator.Post(
-            Path,
+        await tenant.Approver.GetAsync("/api/v1/approvals");
+        var started = await tenant.Operator.PostAsync(
+            BasePath,
             new
             {
                 ticket_id = "INC-F",
@@ -42,30 +42,30 @@ public sealed class InputFileTests(ApiFixture fixture)
         step.GetProperty("command")[3].GetString().ShouldBe("/run/cavra/files/conf/nginx_prod.conf");
         step.GetProperty("files")[0].GetProperty("sha256").GetString().ShouldBe(stored["sha256"].GetString());
         var id = started["session_id"].GetInt64();
-        var first = worker.TakeAssignment();
-        var holder = await Task.WhenAny(first, other.TakeAssignment()) == first ? worker : other;
-        await tenant.Viewer.Until(id, "waiting_for_approval");
-        var item = (await Asked(tenant)).GetProperty("steps")[0].GetProperty("files")[0];
+        var first = worker.AcceptNextAssignmentAsync();
+        var holder = await Task.WhenAny(first, other.AcceptNextAssignmentAsync()) == first ? worker : other;
+        await tenant.Viewer.WaitForStateAsync(id, "waiting_for_approval");
+        var item = (await WaitForFirstApprovalAsync(tenant)).GetProperty("steps")[0].GetProperty("files")[0];
         (item.GetProperty("name").GetString(), item.GetProperty("size").GetInt32()).ShouldBe(("nginx prod.conf", 19));
         var file = $"sessions/{id}/files/{stored["sha256"].GetString()}";
-        (await holder.Http.Get($"/api/v1/agent/{holder.Id}/{file}")).Text.ShouldBe("worker_processes 2;");
+        (await holder.Http.GetAsync($"/api/v1/agent/{holder.Id}/{file}")).Text.ShouldBe("worker_processes 2;");
         var stranger = holder == worker ? other : worker;
-        (await stranger.Http.Get($"/api/v1/agent/{stranger.Id}/{file}")).ShouldBeProblem(404, "not_found");
-        (await holder.Http.Get($"/api/v1/agent/{holder.Id}/sessions/{id}/files/{new string('0', 64)}")).ShouldBeProblem(404, "not_found");
+        (await stranger.Http.GetAsync($"/api/v1/agent/{stranger.Id}/{file}")).ShouldBeProblem(404, "not_found");
+        (await holder.Http.GetAsync($"/api/v1/agent/{holder.Id}/sessions/{id}/files/{new string('0', 64)}")).ShouldBeProblem(404, "not_found");
     }
 
     [Fact]
-    public async Task File_ThatCannotBe_IsRefusedWithItsReason()
+    public async Task InputFile_InvalidUploadOrReference_IsRejectedWithReason()
     {
-        var tenant = fixture.NewTenant();
-        await tenant.Runbook("rb-conf", Step, Inputs);
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-conf", StepYaml, InputsYaml);
 
-        (await Send(tenant, "big", new byte[(10 << 20) + 1])).ShouldBeProblem(413, "file_too_large");
-        (await Send(tenant, "../x", [1])).ShouldName("name");
+        (await UploadInputFileAsync(tenant, "big", new byte[(10 << 20) + 1])).ShouldBeProblem(413, "file_too_large");
+        (await UploadInputFileAsync(tenant, "../x", [1])).ShouldHaveFieldError("name");
         foreach (var conf in new object[] { "nginx.conf", new { name = "x", sha256 = new string('a', 64) } })
         {
-            var refused = await tenant.Operator.Post(
-                Path,
+            var refused = await tenant.Operator.PostAsync(
+                BasePath,
                 new
                 {
                     ticket_id = "INC-G",
@@ -79,17 +79,17 @@ public sealed class InputFileTests(ApiFixture fixture)
     }
 
     /// <summary>Waits for the first approval in the inbox, which appears shortly after its session starts waiting.</summary>
-    private static async Task<JsonElement> Asked(Tenant tenant)
+    private static async Task<JsonElement> WaitForFirstApprovalAsync(TestTenant tenant)
     {
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(50));
         var inbox = await poller.ReadUntilAsync(
-            () => tenant.Approver.Get("/api/v1/approvals"), page => page["items"].GetArrayLength() > 0, "an approval in the inbox");
+            () => tenant.Approver.GetAsync("/api/v1/approvals"), page => page["items"].GetArrayLength() > 0, "an approval in the inbox");
         return inbox["items"][0];
     }
 
-    private static async Task<ApiAnswer> Send(Tenant tenant, string name, byte[] bytes)
+    private static async Task<TestApiResponse> UploadInputFileAsync(TestTenant tenant, string name, byte[] bytes)
     {
         using var body = new ByteArrayContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-        return await tenant.Operator.Send(HttpMethod.Post, "/api/v1/input-files?name=" + Uri.EscapeDataString(name), body);
+        return await tenant.Operator.SendAsync(HttpMethod.Post, "/api/v1/input-files?name=" + Uri.EscapeDataString(name), body);
     }
 }

@@ -7,9 +7,9 @@ namespace Cavra.Actors.ApiHost.Tests.Executions;
 [Collection(ApiCollection.Name)]
 public sealed class StepFieldTests(ApiFixture fixture)
 {
-    private const string Path = "/api/v1/executions";
+    private const string BasePath = "/api/v1/executions";
 
-    private const string Steps = """
+    private const string StepsYaml = """
           - name: Look
             description: Is {{inputs.volume}} really full?
             command: [df, "{{inputs.volume}}"]
@@ -19,41 +19,41 @@ public sealed class StepFieldTests(ApiFixture fixture)
         """;
 
     [Fact]
-    public async Task FieldsOfAStep_AreSeenByEverybodyWhoDecidesOrReads()
+    public async Task StepFields_DescriptionAndExpect_AppearInEveryView()
     {
-        var tenant = fixture.NewTenant();
-        await tenant.Runbook("rb-told", Steps, "inputs: [{name: volume, default: /srv}]\n");
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-told", StepsYaml, "inputs: [{name: volume, default: /srv}]\n");
         // The quorum needs at least one known approver.
-        await tenant.Approver.Get(Path);
-        await using var worker = await tenant.Worker();
-        string[] told = ["description: Is /srv really full?", "expect: output matching %"];
+        await tenant.Approver.GetAsync(BasePath);
+        await using var worker = await tenant.ConnectWorkerAsync();
+        string[] expected = ["description: Is /srv really full?", "expect: output matching %"];
 
-        var preview = await tenant.Operator.Post(
-            Path + "/preview",
+        var preview = await tenant.Operator.PostAsync(
+            BasePath + "/preview",
             new { ticket_id = "INC-1", runbook_id = "rb-told", environment_profile = "dev-flex" }
         );
-        Fields(preview["steps"][0]).ShouldBe(told);
+        FormatStepFields(preview["steps"][0]).ShouldBe(expected);
 
-        var id = await tenant.Start("rb-told");
-        await worker.TakeAssignment();
-        await tenant.Viewer.UntilEvent(id, "approval.notified");
-        Fields((await tenant.Approver.Get("/api/v1/approvals"))["items"][0].GetProperty("steps")[0]).ShouldBe(told);
-        Fields((await tenant.Viewer.Get($"{Path}/{id}"))["steps"][0]).ShouldBe(told);
-        Fields((await tenant.Viewer.Get(Path))["items"][0].GetProperty("steps")[0]).ShouldBe(told);
-        var report = await tenant.Auditor.Get("/api/v1/evidence?since=2026-01-01T00:00:00Z");
-        Fields(report["items"][0].GetProperty("session").GetProperty("steps")[0]).ShouldBe(told);
-        var agent = await tenant.Viewer.Post(
+        var id = await tenant.StartSessionAsync("rb-told");
+        await worker.AcceptNextAssignmentAsync();
+        await tenant.Viewer.WaitForEventAsync(id, "approval.notified");
+        FormatStepFields((await tenant.Approver.GetAsync("/api/v1/approvals"))["items"][0].GetProperty("steps")[0]).ShouldBe(expected);
+        FormatStepFields((await tenant.Viewer.GetAsync($"{BasePath}/{id}"))["steps"][0]).ShouldBe(expected);
+        FormatStepFields((await tenant.Viewer.GetAsync(BasePath))["items"][0].GetProperty("steps")[0]).ShouldBe(expected);
+        var report = await tenant.Auditor.GetAsync("/api/v1/evidence?since=2026-01-01T00:00:00Z");
+        FormatStepFields(report["items"][0].GetProperty("session").GetProperty("steps")[0]).ShouldBe(expected);
+        var mcpResponse = await tenant.Viewer.PostAsync(
             "/mcp",
             new { jsonrpc = "2.0", id = 1, method = "tools/call", @params = new { name = "get_run", arguments = new { run = id } } },
             ("Accept", "application/json, text/event-stream"));
-        agent.Text.ShouldContain("Is /srv really full?");
+        mcpResponse.Text.ShouldContain("Is /srv really full?");
 
-        var bundle = await tenant.Auditor.Http.GetByteArrayAsync(new Uri($"{Path}/{id}/evidence", UriKind.Relative));
+        var bundle = await tenant.Auditor.Http.GetByteArrayAsync(new Uri($"{BasePath}/{id}/evidence", UriKind.Relative));
         await using var zip = new ZipArchive(new MemoryStream(bundle));
         using var session = await JsonDocument.ParseAsync(await zip.GetEntry("session.json")!.OpenAsync());
-        Fields(session.RootElement.GetProperty("steps")[0]).ShouldBe(told);
+        FormatStepFields(session.RootElement.GetProperty("steps")[0]).ShouldBe(expected);
     }
 
-    private static IEnumerable<string> Fields(JsonElement step) =>
+    private static IEnumerable<string> FormatStepFields(JsonElement step) =>
         step.GetProperty("fields").EnumerateArray().Select(f => $"{f.GetProperty("name").GetString()}: {f.GetProperty("value").GetString()}");
 }

@@ -13,18 +13,18 @@ public sealed class HealthResponsesTests(ApiFixture fixture)
     [Theory]
     [InlineData("/healthz", """{"status":"ok"}""")]
     [InlineData("/readyz", """{"status":"ready","checks":{"start":"ok","database":"ok","disk":"ok","runtime":"ok","policy":"ok"}}""")]
-    public async Task HealthyServer_ReturnsTheDocumentedBody(string path, string expected)
+    public async Task HealthEndpoints_HealthyServer_ReturnDocumentedBody(string path, string expected)
     {
-        var client = fixture.Host.Client(null);
+        var client = fixture.Host.CreateClient(null);
         using var response = await client.Http.GetAsync(new Uri(path, UriKind.Relative));
 
         (await response.Content.ReadAsStringAsync()).ShouldBe(expected);
         response.Headers.CacheControl.ShouldBeNull();
-        (await client.Delete(path)).ShouldBeProblem(405, "method_not_allowed");
+        (await client.DeleteAsync(path)).ShouldBeProblem(405, "method_not_allowed");
     }
 
     [Fact]
-    public async Task FailedChecks_AreListedWithoutExceptionMessages()
+    public async Task ReadinessResponse_FailedChecks_ListsThemWithoutExceptionMessages()
     {
         var entries = new Dictionary<string, HealthReportEntry>
         {
@@ -47,7 +47,7 @@ public sealed class HealthResponsesTests(ApiFixture fixture)
     }
 
     [Fact]
-    public void FailedProbes_AreNotLogged()
+    public void HealthCheckLogger_FailedProbes_AreNotLogged()
     {
         var services = fixture.Host.Api.Services;
         var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(services.GetRequiredService<HealthCheckService>().GetType());

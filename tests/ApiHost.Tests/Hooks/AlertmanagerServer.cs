@@ -13,45 +13,45 @@ namespace Cavra.Actors.ApiHost.Tests.Hooks;
 /// </summary>
 internal sealed class AlertmanagerServer : IAsyncDisposable
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
-    public static readonly Poller Poller = new(Bound, TimeSpan.FromMilliseconds(50));
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
+    public static readonly Poller Poller = new(WaitTimeout, TimeSpan.FromMilliseconds(50));
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-alertmanager-").FullName;
     private readonly Process _process;
     private readonly HttpClient _client;
 
-    private AlertmanagerServer(Uri hook, string secret)
+    private AlertmanagerServer(Uri hookUrl, string secret)
     {
-        var port = FreePort();
+        var port = FindFreePort();
         _client = new() { BaseAddress = new($"http://127.0.0.1:{port}") };
-        File.WriteAllText(At("secret"), secret);
+        File.WriteAllText(GetTempFilePath("secret"), secret);
         var sample = Path.Combine(GeneratedDocument.Root, "deploy/observability/alertmanager/alertmanager.yml");
-        File.WriteAllText(At("alertmanager.yml"), File.ReadAllText(sample)
-            .Replace("https://cavra.example.com/hooks/HOOK", hook.AbsoluteUri, StringComparison.Ordinal)
-            .Replace("/etc/alertmanager/cavra-hook.secret", At("secret"), StringComparison.Ordinal)
+        File.WriteAllText(GetTempFilePath("alertmanager.yml"), File.ReadAllText(sample)
+            .Replace("https://cavra.example.com/hooks/HOOK", hookUrl.AbsoluteUri, StringComparison.Ordinal)
+            .Replace("/etc/alertmanager/cavra-hook.secret", GetTempFilePath("secret"), StringComparison.Ordinal)
             .Replace("group_wait: 10s", "group_wait: 0s", StringComparison.Ordinal)
             .Replace("group_interval: 1m", "group_interval: 1s", StringComparison.Ordinal));
         var program = File.Exists("/usr/bin/prometheus-alertmanager") ? "/usr/bin/prometheus-alertmanager" : "alertmanager";
         _process = Process.Start(new ProcessStartInfo(program,
         [
-            "--config.file=" + At("alertmanager.yml"), "--storage.path=" + At("data"),
+            "--config.file=" + GetTempFilePath("alertmanager.yml"), "--storage.path=" + GetTempFilePath("data"),
             $"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address=",
         ])
         { RedirectStandardError = true, UseShellExecute = false })!;
     }
 
-    public static async Task<AlertmanagerServer> Start(Uri hook, string secret)
+    public static async Task<AlertmanagerServer> StartAsync(Uri hook, string secret)
     {
         var server = new AlertmanagerServer(hook, secret);
-        await Poller.UntilAsync(server.IsReady);
+        await Poller.UntilAsync(server.IsReadyAsync);
         return server;
     }
 
     /// <summary>Posts an alert as Prometheus would. An alert with a past end time is resolved.</summary>
-    public async Task Tell(string name, DateTimeOffset startsAt, DateTimeOffset? endsAt = null)
+    public async Task PostAlertAsync(string name, DateTimeOffset startsAt, DateTimeOffset? endsAt = null)
     {
         var alert = new { labels = new { alertname = name }, annotations = new { summary = name + " fired" }, startsAt, endsAt };
-        using var answer = await _client.PostAsJsonAsync(new Uri("/api/v2/alerts", UriKind.Relative), new[] { alert });
-        answer.StatusCode.ShouldBe(HttpStatusCode.OK, await answer.Content.ReadAsStringAsync());
+        using var response = await _client.PostAsJsonAsync(new Uri("/api/v2/alerts", UriKind.Relative), new[] { alert });
+        response.StatusCode.ShouldBe(HttpStatusCode.OK, await response.Content.ReadAsStringAsync());
     }
 
     public async ValueTask DisposeAsync()
@@ -63,15 +63,15 @@ internal sealed class AlertmanagerServer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private string At(string name) => Path.Combine(_folder, name);
+    private string GetTempFilePath(string name) => Path.Combine(_folder, name);
 
-    private async Task<bool> IsReady()
+    private async Task<bool> IsReadyAsync()
     {
         if (_process.HasExited) throw new InvalidOperationException("alertmanager ended: " + await _process.StandardError.ReadToEndAsync());
         try
         {
-            using var answer = await _client.GetAsync(new Uri("/-/ready", UriKind.Relative));
-            return answer.IsSuccessStatusCode;
+            using var response = await _client.GetAsync(new Uri("/-/ready", UriKind.Relative));
+            return response.IsSuccessStatusCode;
         }
         catch (HttpRequestException)
         {
@@ -79,7 +79,7 @@ internal sealed class AlertmanagerServer : IAsyncDisposable
         }
     }
 
-    private static int FreePort()
+    private static int FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

@@ -8,22 +8,22 @@ namespace Cavra.Actors.ApiHost.Tests.Hooks;
 public sealed class AlertmanagerTests(ApiFixture fixture)
 {
     [Fact]
-    public async Task AlertOfARealAlertmanager_StartsARun_AndIsResolved()
+    public async Task Alertmanager_AlertFiresThenResolves_StartsAndCancelsSession()
     {
-        var tenant = fixture.NewTenant();
-        var hook = await HookSource.Add(tenant, await tenant.HarmlessRunbook(), ticket: "INC-{{/labels/alertname}}", onResolved: "cancel");
-        await using var alertmanager = await AlertmanagerServer.Start(new(fixture.Host.Address, hook.Path), hook.Secret);
+        var tenant = fixture.CreateTenant();
+        var hook = await HookTestSender.CreateHookAsync(tenant, await tenant.SaveHarmlessRunbookAsync(), ticket: "INC-{{/labels/alertname}}", onResolved: "cancel");
+        await using var alertmanager = await AlertmanagerServer.StartAsync(new(fixture.Host.Address, hook.Path), hook.Secret);
         var start = DateTimeOffset.UtcNow.AddMinutes(-1);
 
-        await alertmanager.Tell("DiskFull", start);
+        await alertmanager.PostAlertAsync("DiskFull", start);
 
-        await AlertmanagerServer.Poller.UntilAsync(async () => (await Outcomes(hook)).Contains("started"));
-        var run = (await tenant.Viewer.Get("/api/v1/executions?ticket_id=INC-DiskFull"))["items"][0];
-        run.GetProperty("origin").GetProperty("reason").GetString().ShouldBe("DiskFull fired");
-        await alertmanager.Tell("DiskFull", start, DateTimeOffset.UtcNow);
-        await AlertmanagerServer.Poller.UntilAsync(async () => (await Outcomes(hook)).Contains("cancelled"));
+        await AlertmanagerServer.Poller.UntilAsync(async () => (await GetAlertOutcomesAsync(hook)).Contains("started"));
+        var session = (await tenant.Viewer.GetAsync("/api/v1/executions?ticket_id=INC-DiskFull"))["items"][0];
+        session.GetProperty("origin").GetProperty("reason").GetString().ShouldBe("DiskFull fired");
+        await alertmanager.PostAlertAsync("DiskFull", start, DateTimeOffset.UtcNow);
+        await AlertmanagerServer.Poller.UntilAsync(async () => (await GetAlertOutcomesAsync(hook)).Contains("cancelled"));
     }
 
-    private static async Task<List<string?>> Outcomes(HookSource hook) =>
-        [.. (await hook.Deliveries()).SelectMany(d => d.GetProperty("alerts").EnumerateArray()).Select(a => a.GetProperty("outcome").GetString())];
+    private static async Task<List<string?>> GetAlertOutcomesAsync(HookTestSender hook) =>
+        [.. (await hook.ListDeliveriesAsync()).SelectMany(d => d.GetProperty("alerts").EnumerateArray()).Select(a => a.GetProperty("outcome").GetString())];
 }

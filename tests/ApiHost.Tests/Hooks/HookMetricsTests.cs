@@ -7,20 +7,20 @@ namespace Cavra.Actors.ApiHost.Tests.Hooks;
 public sealed class HookMetricsTests(ApiFixture fixture)
 {
     [Fact]
-    public async Task Deliveries_AreCountedByResult_AndTheirAlertsByOutcome()
+    public async Task Metrics_AfterDeliveries_CountDeliveriesByResultAndAlertsByOutcome()
     {
-        var tenant = fixture.NewTenant();
+        var tenant = fixture.CreateTenant();
         var rules = new[]
         {
             new
             {
                 name = "all",
                 ticket = "INC-{{/fingerprint}}",
-                runbook = await tenant.HarmlessRunbook(),
+                runbook = await tenant.SaveHarmlessRunbookAsync(),
                 environment_profile = "dev-flex",
             },
         };
-        var saved = await tenant.Admin.Put(
+        var saved = await tenant.Admin.PutAsync(
             "/api/v1/hooks/counted",
             new
             {
@@ -30,13 +30,13 @@ public sealed class HookMetricsTests(ApiFixture fixture)
             }
         );
         saved.Status.ShouldBe(201, saved.Text);
-        var hook = new HookSource(tenant, "counted", saved["hook"].GetProperty("path").GetString()!, saved["secret"].GetString()!);
+        var hook = new HookTestSender(tenant, "counted", saved["hook"].GetProperty("path").GetString()!, saved["secret"].GetString()!);
 
-        (await hook.Deliver(HookSource.Alerts("firing", "a1", "a2", "a3"))).Status.ShouldBe(202);
-        (await hook.Send("{}", ("Authorization", "Bearer wrong"))).Status.ShouldBe(401);
-        (await hook.Deliver("""{"alerts": 1}""")).Status.ShouldBe(400);
+        (await hook.DeliverWithBearerTokenAsync(HookTestSender.BuildAlertmanagerPayload("firing", "a1", "a2", "a3"))).Status.ShouldBe(202);
+        (await hook.DeliverWithHeadersAsync("{}", ("Authorization", "Bearer wrong"))).Status.ShouldBe(401);
+        (await hook.DeliverWithBearerTokenAsync("""{"alerts": 1}""")).Status.ShouldBe(400);
 
-        var metrics = (await fixture.Host.Client(null).Get("/metrics")).Text;
+        var metrics = (await fixture.Host.CreateClient(null).GetAsync("/metrics")).Text;
         foreach (var (series, count) in new[]
         {
             ("hook_alerts_total{hook=\"counted\",outcome=\"started\"}", 1),

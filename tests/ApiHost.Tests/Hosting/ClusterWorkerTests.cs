@@ -12,24 +12,24 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 [Trait("Tier", "Slow")]
 public sealed class ClusterWorkerTests
 {
-    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
-    private static readonly Poller Poller = new(Bound, TimeSpan.FromMilliseconds(50));
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
+    private static readonly Poller Poller = new(WaitTimeout, TimeSpan.FromMilliseconds(50));
 
     [Fact]
-    public async Task WorkerHost_RunsSessionsLikeAnyWorker_HasNoApi_AndNobodyElseTakesItsName()
+    public async Task WorkerRole_JoinsCluster_RunsSessionsUnderUniqueNameWithoutApi()
     {
-        await using var host = await TestHost.Start(new() { ["CLUSTER:MEMBERSHIP"] = "postgres" });
-        var tenant = new Tenant(host, "demo");
-        await using var worker = await Start(host, "engine-a");
-        var own = new ApiClient(new HttpClient { BaseAddress = new Uri(worker.DevFile.Api) });
-        await Poller.UntilAsync(async () => (await own.Get("/readyz")).Status == 200);
-        (await tenant.Viewer.Get("/api/v1/workers/engine-a")).Json.GetProperty("transport").GetString().ShouldBe("grain");
+        await using var host = await TestApiServer.StartAsync(new() { ["CLUSTER:MEMBERSHIP"] = "postgres" });
+        var tenant = new TestTenant(host, "demo");
+        await using var worker = await StartWorkerServerAsync(host, "engine-a");
+        var workerClient = new TestApiClient(new HttpClient { BaseAddress = new Uri(worker.DevFile.Api) });
+        await Poller.UntilAsync(async () => (await workerClient.GetAsync("/readyz")).Status == 200);
+        (await tenant.Viewer.GetAsync("/api/v1/workers/engine-a")).Json.GetProperty("transport").GetString().ShouldBe("grain");
 
         // The credential is stored on the other server and decrypted on the worker server.
         var value = new ByteArrayContent("planted-value-0815"u8.ToArray()) { Headers = { ContentType = new("application/octet-stream") } };
-        (await tenant.Admin.Send(HttpMethod.Put, "/api/v1/credentials/cred-inside?scope=dev", value)).Status.ShouldBe(201);
-        var session = await tenant.Start(
-            await tenant.Runbook("rb-inside", """
+        (await tenant.Admin.SendAsync(HttpMethod.Put, "/api/v1/credentials/cred-inside?scope=dev", value)).Status.ShouldBe(201);
+        var session = await tenant.StartSessionAsync(
+            await tenant.SaveRunbookAsync("rb-inside", """
               - name: One
                 shell: true
                 command: "[ $(printenv SECRET | wc -c) = 19 ]"
@@ -38,43 +38,43 @@ public sealed class ClusterWorkerTests
 
             """)
         );
-        (await tenant.Viewer.Until(session, "completed")).GetProperty("worker_id").GetString().ShouldBe("engine-a");
+        (await tenant.Viewer.WaitForStateAsync(session, "completed")).GetProperty("worker_id").GetString().ShouldBe("engine-a");
 
-        (await own.Get("/readyz")).Json.GetProperty("checks").GetProperty("worker").GetString().ShouldBe("ok");
-        (await own.Get("/api/v1/workers")).Status.ShouldBe(404);
+        (await workerClient.GetAsync("/readyz")).Json.GetProperty("checks").GetProperty("worker").GetString().ShouldBe("ok");
+        (await workerClient.GetAsync("/api/v1/workers")).Status.ShouldBe(404);
         worker.DevFile.Agent.ShouldBeEmpty();
         worker.DevFile.Tokens.ShouldBeEmpty();
         File.Exists(worker.Settings.Data.EvidencePublicKeysFile).ShouldBeFalse();
 
-        await using (var other = await Start(host, "engine-a"))
+        await using (var other = await StartWorkerServerAsync(host, "engine-a"))
         {
-            var refusal = await Should.ThrowAsync<OrchestratorClientException>(() => other.WaitForShutdownAsync().WaitAsync(Bound));
+            var refusal = await Should.ThrowAsync<OrchestratorClientException>(() => other.WaitForShutdownAsync().WaitAsync(WaitTimeout));
             refusal.Code.ShouldBe("worker_mismatch");
             ApiStartupErrorFormatter.FormatKnownError(refusal, other.Settings)!.ShouldContain("CAVRA_HOST");
         }
 
-        var access = await Should.ThrowAsync<WorkerStartupException>(() => Start(host, "engine-b", new() { ["WORKER:HOST_ACCESS"] = "read" }));
-        access.Message.ShouldContain("CAVRA_WORKER__HOST_ACCESS");
-        var environment = await Should.ThrowAsync<WorkerStartupException>(() => Start(host, "engine-b", new() { ["WORKER:ENVIRONMENTS"] = "moon" }));
-        environment.Message.ShouldContain("CAVRA_WORKER__ENVIRONMENTS");
+        var accessError = await Should.ThrowAsync<WorkerStartupException>(() => StartWorkerServerAsync(host, "engine-b", new() { ["WORKER:HOST_ACCESS"] = "read" }));
+        accessError.Message.ShouldContain("CAVRA_WORKER__HOST_ACCESS");
+        var environmentError = await Should.ThrowAsync<WorkerStartupException>(() => StartWorkerServerAsync(host, "engine-b", new() { ["WORKER:ENVIRONMENTS"] = "moon" }));
+        environmentError.Message.ShouldContain("CAVRA_WORKER__ENVIRONMENTS");
     }
 
-    private static Task<ApiServer> Start(TestHost host, string name, Dictionary<string, string?>? more = null)
+    private static Task<ApiServer> StartWorkerServerAsync(TestApiServer host, string name, Dictionary<string, string?>? extraSettings = null)
     {
         var folder = Path.Combine(Path.GetDirectoryName(host.Data.Root)!, Path.GetRandomFileName());
         var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
         {
             ["DATA"] = folder,
-            ["DATABASE"] = host.Database,
+            ["DATABASE"] = host.OwnerConnectionString,
             ["CLUSTER:MEMBERSHIP"] = "postgres",
             ["CLUSTER:ROLE"] = "worker",
             ["HOST"] = name,
             ["API_PORT"] = "0",
             ["LOG_STDOUT"] = "off",
             ["WORKER:CAPABILITIES"] = "shell",
-            ["SECRETS:KEY_FILE"] = TestInstallationKey.Shared,
+            ["SECRETS:KEY_FILE"] = TestInstallationKey.SharedPath,
         };
-        foreach (var (key, value) in more ?? []) values[key] = value;
+        foreach (var (key, value) in extraSettings ?? []) values[key] = value;
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         return ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration);
     }

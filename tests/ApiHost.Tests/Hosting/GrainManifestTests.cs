@@ -13,7 +13,7 @@ public sealed class GrainManifestTests(ApiFixture api)
     [InlineData("agentworker", "Cavra.Actors.Workers.AgentWorkerGrain")]
     [InlineData("approvaltask", "Cavra.Actors.Approvals.ApprovalTaskGrain")]
     [InlineData("source", "Cavra.Actors.Sources.SourceFollowerGrain")]
-    public void ReleasedGrain_IsPublishedUnderItsReleasedClassName(string grainType, string className) =>
+    public void GrainManifest_ReleasedGrain_KeepsReleasedClassName(string grainType, string className) =>
         api.Host.Api.Services.GetRequiredService<IClusterManifestProvider>().LocalGrainManifest.Grains[GrainType.Create(grainType)]
             .Properties[WellKnownGrainTypeProperties.FullTypeName].ShouldBe(className);
 }

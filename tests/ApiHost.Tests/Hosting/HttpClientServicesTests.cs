@@ -18,7 +18,7 @@ public sealed class HttpClientServicesTests(ApiFixture fixture)
     [InlineData("AssuranceNotificationSender", false, false)]
     [InlineData("ChangeRecordReader", false, false)]
     [InlineData("a library's client", true, true)]
-    public void NamedClient_HasItsTransportSettings_AndNoLoggingHandler(string name, bool followsRedirects, bool usesProxy)
+    public void CreateHandler_NamedClient_HasTransportSettingsAndNoLoggingHandler(string name, bool followsRedirects, bool usesProxy)
     {
         var outermost = fixture.Host.Api.Services.GetRequiredService<IHttpMessageHandlerFactory>().CreateHandler(name);
 
@@ -32,14 +32,14 @@ public sealed class HttpClientServicesTests(ApiFixture fixture)
     [InlineData("NotificationSender")]
     [InlineData("AssuranceNotificationSender")]
     [InlineData("ChangeRecordReader")]
-    public async Task GuardedClient_RefusesAPrivateAddressThatIsNotAllowed(string name)
+    public async Task GuardedClient_UnlistedPrivateAddress_IsRefused(string name)
     {
-        await using var receiver = await StandInReceiver.Start();
+        await using var receiver = await NotificationProviderStandIn.StartAsync();
         using var client = fixture.Host.Api.Services.CreateHttpClient(name);
 
         var error = await Should.ThrowAsync<HttpRequestException>(() => client.GetAsync(new Uri(receiver.Address)));
 
         error.InnerException.ShouldBeOfType<EgressRefusedException>();
-        receiver.All.ShouldBeEmpty();
+        receiver.Requests.ShouldBeEmpty();
     }
 }

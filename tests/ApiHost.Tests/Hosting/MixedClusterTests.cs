@@ -10,72 +10,74 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 [Trait("Tier", "Slow")]
 public sealed class MixedClusterTests
 {
-    private const string Told = """
+    private const string NewFormatRunbook = """
         runbook_id: rb-told
         title: Told
         steps: [{name: Look, description: What only new hosts can read, command: [uptime]}]
         """;
 
     [Fact]
-    public async Task F04_NewFields_AreStoredOnceTheLastHostAndWorkerAreUpgraded()
+    public async Task F04_NewFields_MixedCluster_AreStoredOnlyAfterAllMembersUpgrade()
     {
-        await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(2));
+        await using var database = await StoredFormats.RestoreDatabaseAsync(StoredFormats.GetFolder(2));
         // All database connections of that release use this application name.
-        var former = new NpgsqlConnectionStringBuilder(database.OwnerConnectionString) { ApplicationName = "cavra", Pooling = false }.ConnectionString;
-        var old = new NpgsqlConnection(former);
-        await old.OpenAsync();
-        await using var host = await TestHost.Start(
+        var oldConnectionString = new NpgsqlConnectionStringBuilder(
+            database.OwnerConnectionString)
+        { ApplicationName = "cavra", Pooling = false }.ConnectionString;
+        var oldServerConnection = new NpgsqlConnection(oldConnectionString);
+        await oldServerConnection.OpenAsync();
+        await using var host = await TestApiServer.StartAsync(
             new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["CLUSTER:DEAD_AFTER"] = "3s", ["HOST"] = "new-1" },
             _ => database.OwnerConnectionString);
-        var admin = host.Client(host.Api.DevFile.Tokens["admin"]);
+        var admin = host.CreateClient(host.Api.DevFile.Tokens["admin"]);
 
-        await using var worker = await TestWorker.Connect(host, "w-old", "demo");
+        await using var worker = await TestWorker.ConnectAsync(host, "w-old", "demo");
 
-        var cluster = await admin.Get("/api/v1/cluster");
+        var cluster = await admin.GetAsync("/api/v1/cluster");
         cluster["format"].GetInt32().ShouldBe(2, cluster.Text);
-        Older(cluster).ShouldContain("host", cluster.Text);
-        Older(cluster).ShouldContain("worker local-1", cluster.Text);
-        Older(cluster).ShouldContain("worker w-old", cluster.Text);
+        GetOutdatedMembers(cluster).ShouldContain("host", cluster.Text);
+        GetOutdatedMembers(cluster).ShouldContain("worker local-1", cluster.Text);
+        GetOutdatedMembers(cluster).ShouldContain("worker w-old", cluster.Text);
         cluster["members"].EnumerateArray().ShouldContain(m => m.GetProperty("name").GetString() == "new-1", cluster.Text);
-        (await Store(admin)).ShouldBeProblem(409, "cluster_upgrading");
-        (await Start(host, "INC-501")).TryGetProperty("facts", out _).ShouldBeFalse("that release does not know them");
+        (await PutNewFormatRunbookAsync(admin)).ShouldBeProblem(409, "cluster_upgrading");
+        (await StartUnassignableSessionAsync(host, "INC-501")).TryGetProperty("facts", out _).ShouldBeFalse("that release does not know them");
 
-        await old.DisposeAsync();
+        await oldServerConnection.DisposeAsync();
         var poller = new Poller(TimeSpan.FromSeconds(150), TimeSpan.FromMilliseconds(500));
         // The workers in the stored data send no heartbeats. Mark them offline instead of waiting for their timeout.
         await database.ExecuteAsync("UPDATE agent_workers SET state = 'offline' WHERE worker_id <> 'w-old'");
-        await poller.UntilAsync(async () => Older(await admin.Get("/api/v1/cluster")).SequenceEqual(["worker w-old"]));
-        (await Store(admin)).ShouldBeProblem(409, "cluster_upgrading");
+        await poller.UntilAsync(async () => GetOutdatedMembers(await admin.GetAsync("/api/v1/cluster")).SequenceEqual(["worker w-old"]));
+        (await PutNewFormatRunbookAsync(admin)).ShouldBeProblem(409, "cluster_upgrading");
 
-        (await admin.Post("/api/v1/workers/w-old/unregister", new { reason = "replaced" })).Status.ShouldBeLessThan(300);
-        await poller.UntilAsync(async () => (await Store(admin)).Status == 201);
-        (await Start(host, "INC-502")).GetProperty("facts").GetProperty("requester").GetString().ShouldBe("person");
+        (await admin.PostAsync("/api/v1/workers/w-old/unregister", new { reason = "replaced" })).Status.ShouldBeLessThan(300);
+        await poller.UntilAsync(async () => (await PutNewFormatRunbookAsync(admin)).Status == 201);
+        (await StartUnassignableSessionAsync(host, "INC-502")).GetProperty("facts").GetProperty("requester").GetString().ShouldBe("person");
 
-        await using var back = new NpgsqlConnection(former);
-        await back.OpenAsync();
-        (await admin.Get("/api/v1/cluster"))["format"].GetInt32().ShouldBe(FormatLevel.Newest, "what is stored by now needs it");
+        await using var returningOldServer = new NpgsqlConnection(oldConnectionString);
+        await returningOldServer.OpenAsync();
+        (await admin.GetAsync("/api/v1/cluster"))["format"].GetInt32().ShouldBe(FormatLevel.Newest, "what is stored by now needs it");
     }
 
-    private static async Task<JsonElement> Start(TestHost host, string ticket)
+    private static async Task<JsonElement> StartUnassignableSessionAsync(TestApiServer host, string ticket)
     {
-        var admin = host.Client(host.Api.DevFile.Tokens["admin"]);
+        var admin = host.CreateClient(host.Api.DevFile.Tokens["admin"]);
         // Require a capability that no worker has, because a worker with a session cannot be unregistered.
-        const string Plain = """
+        const string PlainRunbook = """
             runbook_id: rb-plain
             title: Plain
             worker_requirements: {capabilities: [mars]}
             steps: [{name: Look, command: [df], confidence_score: 0.99}]
             """;
-        (await admin.Put("/api/v1/runbooks/rb-plain", Plain, "application/yaml")).Status.ShouldBeOneOf(200, 201);
-        var started = await host.Client(host.Api.DevFile.Tokens["operator"]).Post(
+        (await admin.PutAsync("/api/v1/runbooks/rb-plain", PlainRunbook, "application/yaml")).Status.ShouldBeOneOf(200, 201);
+        var started = await host.CreateClient(host.Api.DevFile.Tokens["operator"]).PostAsync(
             "/api/v1/executions", new { ticket_id = ticket, runbook_id = "rb-plain", environment_profile = "dev-flex" });
         started.Status.ShouldBe(201, started.Text);
         return started.Json;
     }
 
-    private static Task<ApiAnswer> Store(ApiClient admin) => admin.Put("/api/v1/runbooks/rb-told", Told, "application/yaml");
+    private static Task<TestApiResponse> PutNewFormatRunbookAsync(TestApiClient admin) => admin.PutAsync("/api/v1/runbooks/rb-told", NewFormatRunbook, "application/yaml");
 
-    private static IEnumerable<string> Older(ApiAnswer cluster) =>
+    private static IEnumerable<string> GetOutdatedMembers(TestApiResponse cluster) =>
         from member in cluster["members"].EnumerateArray()
         where member.GetProperty("format").GetInt32() < cluster["newest"].GetInt32()
         let kind = member.GetProperty("kind").GetString()

@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 public sealed partial class OptionsPageTests
 {
     [Fact]
-    public void OptionsPage_SaysWhatTheCodeReads()
+    public void OptionsPage_GeneratedContent_MatchesCode()
     {
         var page = new StringBuilder("""
             # Options
@@ -32,7 +32,7 @@ public sealed partial class OptionsPageTests
             """);
         foreach (var setting in HostSettings.All.Concat(SiloSettingTable.All))
             page.Append(
-                $"| `{setting.VariableName}` | {(setting.Default.Length > 0 ? $"`{setting.Default}`" : "")} | {Short(setting.Bounds)} | {setting.Meaning} |\n"
+                $"| `{setting.VariableName}` | {(setting.Default.Length > 0 ? $"`{setting.Default}`" : "")} | {ShortenBounds(setting.Bounds)} | {setting.Meaning} |\n"
             );
         page.Append(
             """
@@ -63,7 +63,7 @@ public sealed partial class OptionsPageTests
             """);
         foreach (var option in WorkerOptionCatalog.All)
             page.Append(
-                $"| `{option.Variable}` | {(option.Argument.Length > 0 ? $"`{option.Argument}`" : "")} | {(option.Default.Length > 0 ? $"`{option.Default}`" : "")} | {Short(option.AllowedValues)} | {option.Description} |\n"
+                $"| `{option.Variable}` | {(option.Argument.Length > 0 ? $"`{option.Argument}`" : "")} | {(option.Default.Length > 0 ? $"`{option.Default}`" : "")} | {ShortenBounds(option.AllowedValues)} | {option.Description} |\n"
             );
         page.Append("""
 
@@ -79,39 +79,39 @@ public sealed partial class OptionsPageTests
 
             """);
         foreach (var field in NotificationConfigSchema.All) page.Append($"| `{field.Name}` | {(field.Types.Length > 0 ? field.Types : "all")} | {field.Description} |\n");
-        GeneratedDocument.Difference("docs/reference/options.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
+        GeneratedDocument.CompareOrWrite("docs/reference/options.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
     [Fact]
-    public void Options_AreNamedOnce() => Variables.ShouldBeUnique();
+    public void Options_VariableNames_AreUnique() => DocumentedVariables.ShouldBeUnique();
 
     [Fact]
-    public void WhatTheCodeReads_IsOnThePage()
+    public void OptionsPage_EverySettingReadInSource_IsListed()
     {
         // The benchmark switch is not a documented option: only development installations accept it.
-        var read = Directory
+        var usedVariables = Directory
             .EnumerateFiles(Path.Combine(GeneratedDocument.Root, "src"), "*.cs", SearchOption.AllDirectories)
             .SelectMany(file =>
-                Key()
+                ConfigurationKeyRegex()
                     .Matches(File.ReadAllText(file))
                     .Select(m => "CAVRA_" + m.Groups["key"].Value.ToUpperInvariant().Replace(":", "__", StringComparison.Ordinal))
             )
             .Distinct(StringComparer.Ordinal)
             .Except(["CAVRA_BENCH_NOOP_EXECUTOR"], StringComparer.Ordinal)
             .ToList();
-        read.Count.ShouldBeGreaterThan(20);
-        read.Except(Variables, StringComparer.Ordinal).ShouldBeEmpty();
+        usedVariables.Count.ShouldBeGreaterThan(20);
+        usedVariables.Except(DocumentedVariables, StringComparer.Ordinal).ShouldBeEmpty();
     }
 
     // Shortens "a duration from 1s to 30d" to "1s to 30d" for the table, and omits obvious bounds such as "a path".
-    private static string Short(string bounds) => bounds is "a path" or "text" or "true or false" ? "" : Article().Replace(bounds, "");
+    private static string ShortenBounds(string bounds) => bounds is "a path" or "text" or "true or false" ? "" : BoundsPrefixRegex().Replace(bounds, "");
 
-    private static IEnumerable<string> Variables =>
+    private static IEnumerable<string> DocumentedVariables =>
         HostSettings.All.Concat(SiloSettingTable.All).Select(s => s.VariableName).Concat(WorkerOptionCatalog.All.Select(o => o.Variable));
 
     [GeneratedRegex("""(?:configuration|settings)\["(?<key>[A-Za-z_:]+)"\]""", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Key();
+    private static partial Regex ConfigurationKeyRegex();
 
     [GeneratedRegex("^(a (duration|number) from |an? )", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Article();
+    private static partial Regex BoundsPrefixRegex();
 }

@@ -14,10 +14,10 @@ namespace Cavra.Actors.ApiHost.Tests.Http;
 [Collection(ApiCollection.Name)]
 public sealed class HttpApiPageTests(ApiFixture fixture)
 {
-    private const int Everybody = 5;
+    private const int TotalRoleCount = 5;
 
     [Fact]
-    public void HttpApiPage_SaysWhatTheRoutesSay()
+    public void HttpApiPage_GeneratedContent_MatchesRoutes()
     {
         var page = new StringBuilder("""
             # HTTP API
@@ -62,8 +62,8 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             |---|---|---|
 
             """);
-        foreach (var (route, access, doc) in Routes())
-            page.Append($"| `{route}` | {Beginning(doc.Summary)} | {Who(access)} |\n");
+        foreach (var (route, access, doc) in GetAuthenticatedRoutes())
+            page.Append($"| `{route}` | {ShortenSummary(doc.Summary)} | {FormatAllowedRoles(access)} |\n");
         page.Append("""
 
             ## Live events
@@ -80,7 +80,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             |---|---|
 
             """);
-        foreach (var end in EventSocketCloseReason.SentToClients) page.Append($"| {end.Code} | {end.Reason} |\n");
+        foreach (var closeReason in EventSocketCloseReason.SentToClients) page.Append($"| {closeReason.Code} | {closeReason.Reason} |\n");
         page.Append("""
 
             ## Change notifications
@@ -116,20 +116,20 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             foreach (var code in status.OrderBy(c => c.Value, StringComparer.Ordinal)) page.Append($"| `{code}` | {code.Title} |\n");
         }
 
-        GeneratedDocument.Difference("docs/reference/http-api.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
+        GeneratedDocument.CompareOrWrite("docs/reference/http-api.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
     /// <summary>Returns the first sentence or clause. The full summary appears only in the OpenAPI document.</summary>
-    private static string Beginning(string summary) => summary.Split(". ")[0].Split("; ")[0];
+    private static string ShortenSummary(string summary) => summary.Split(". ")[0].Split("; ")[0];
 
-    private static string Who(EndpointAuthorizationSummary access)
+    private static string FormatAllowedRoles(EndpointAuthorizationSummary access)
     {
-        var roles = access.Roles.Length == Everybody ? "any" : string.Join(", ", access.Roles);
+        var roles = access.Roles.Length == TotalRoleCount ? "any" : string.Join(", ", access.Roles);
         if (access.BreakGlassRole is { } role) roles += $"; {role} during break-glass";
         return access.RequiresPerson ? $"{roles}; people only" : roles;
     }
 
-    private IEnumerable<(string Route, EndpointAuthorizationSummary Access, RouteDoc Doc)> Routes() =>
+    private IEnumerable<(string Route, EndpointAuthorizationSummary Access, RouteDoc Doc)> GetAuthenticatedRoutes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         let access = EndpointAuthorizationSummary.FromEndpoint(endpoint)!
         where access is { IsAnonymous: false, IsWorker: false }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.ApiHost.Tests.Http;
 public sealed class IfMatchTests(ApiFixture fixture)
 {
     /// <summary>For each versioned resource: its collection, a valid body, a value in that body and a replacement for the value.</summary>
-    public static TheoryData<string, string, string, string> Kinds => new()
+    public static TheoryData<string, string, string, string> VersionedResources => new()
     {
         { "hosts", """{"address":"192.0.2.1","user":"deploy","environment":"dev"}""", "deploy", "root" },
         { "schedules", """{"runbook_id":"rb-harmless","environment_profile":"dev-flex","cron":"0 3 * * *"}""", "0 3", "0 4" },
@@ -17,59 +17,62 @@ public sealed class IfMatchTests(ApiFixture fixture)
     };
 
     [Theory]
-    [MemberData(nameof(Kinds))]
-    public async Task OutdatedVersion_ChangesNothing_AndTheCurrentOneDoes(string kind, string body, string word, string changed)
+    [MemberData(nameof(VersionedResources))]
+    public async Task IfMatch_PutOrDelete_SucceedsOnlyForCurrentVersion(string kind, string body, string oldValue, string newValue)
     {
-        var client = await Client();
+        var client = await CreateAdminClientAsync();
         var path = $"/api/v1/{kind}/x1";
-        Task<ApiAnswer> Send(HttpMethod method, string? tag) => IfMatchTests.Send(client, method, path, body, tag);
+        Task<TestApiResponse> SendWithETagAsync(HttpMethod method, string? etag) =>
+            IfMatchTests.SendWithIfMatchAsync(client, method, path, body, etag);
 
-        (await Send(HttpMethod.Put, "\"7\"")).ShouldBeProblem(412, "version_conflict");
-        (await Send(HttpMethod.Put, "*")).ShouldBeProblem(412, "version_conflict");
-        var made = await Send(HttpMethod.Put, "\"0\"");
-        made.Status.ShouldBe(201, made.Text);
-        var first = (await Send(HttpMethod.Get, null)).Headers["ETag"];
-        made.Headers["ETag"].ShouldBe(first);
+        (await SendWithETagAsync(HttpMethod.Put, "\"7\"")).ShouldBeProblem(412, "version_conflict");
+        (await SendWithETagAsync(HttpMethod.Put, "*")).ShouldBeProblem(412, "version_conflict");
+        var created = await SendWithETagAsync(HttpMethod.Put, "\"0\"");
+        created.Status.ShouldBe(201, created.Text);
+        var first = (await SendWithETagAsync(HttpMethod.Get, null)).Headers["ETag"];
+        created.Headers["ETag"].ShouldBe(first);
 
-        (await Send(HttpMethod.Put, "\"0\"")).ShouldBeProblem(412, "version_conflict");
-        body = body.Replace(word, changed, StringComparison.Ordinal);
-        var second = (await Send(HttpMethod.Put, $"\"1\", W/{first}")).Headers["ETag"];
+        (await SendWithETagAsync(HttpMethod.Put, "\"0\"")).ShouldBeProblem(412, "version_conflict");
+        body = body.Replace(oldValue, newValue, StringComparison.Ordinal);
+        var second = (await SendWithETagAsync(HttpMethod.Put, $"\"1\", W/{first}")).Headers["ETag"];
         second.ShouldNotBe(first);
-        (await Send(HttpMethod.Delete, first)).ShouldBeProblem(412, "version_conflict");
-        (await Send(HttpMethod.Put, null)).Status.ShouldBe(200);
-        (await Send(HttpMethod.Delete, "*")).Status.ShouldBe(200);
-        (await Send(HttpMethod.Delete, first)).ShouldBeProblem(404, "not_found");
+        (await SendWithETagAsync(HttpMethod.Delete, first)).ShouldBeProblem(412, "version_conflict");
+        (await SendWithETagAsync(HttpMethod.Put, null)).Status.ShouldBe(200);
+        (await SendWithETagAsync(HttpMethod.Delete, "*")).Status.ShouldBe(200);
+        (await SendWithETagAsync(HttpMethod.Delete, first)).ShouldBeProblem(404, "not_found");
     }
 
     /// <summary>The version is checked atomically with the write, so a delete never discards a change that the caller has not seen.</summary>
     [Theory]
-    [MemberData(nameof(Kinds))]
-    public async Task ChangesOfOneVersionAtOnce_OneIsMade(string kind, string body, string word, string changed)
+    [MemberData(nameof(VersionedResources))]
+    public async Task IfMatch_ConcurrentChangesToSameVersion_ExactlyOneSucceeds(string kind, string body, string oldValue, string newValue)
     {
-        var client = await Client();
+        var client = await CreateAdminClientAsync();
         var path = $"/api/v1/{kind}/x1";
-        var other = body.Replace(word, changed, StringComparison.Ordinal);
+        var changedBody = body.Replace(oldValue, newValue, StringComparison.Ordinal);
         for (var round = 0; round < 5; round++)
         {
-            var tag = (await Send(client, HttpMethod.Put, path, body, null)).Headers["ETag"];
+            var etag = (await SendWithIfMatchAsync(client, HttpMethod.Put, path, body, null)).Headers["ETag"];
 
-            var answers = await Task.WhenAll(
-                Enumerable.Range(0, 8).Select(n => Send(client, n % 2 == 0 ? HttpMethod.Put : HttpMethod.Delete, path, other, tag)));
+            var responses = await Task.WhenAll(
+                Enumerable.Range(0, 8)
+                    .Select(n => SendWithIfMatchAsync(client, n % 2 == 0 ? HttpMethod.Put : HttpMethod.Delete, path, changedBody, etag)));
 
-            answers.Count(a => a.Status < 300).ShouldBe(1, string.Join('\n', answers.Select(a => a.Text)));
+            responses.Count(a => a.Status < 300).ShouldBe(1, string.Join('\n', responses.Select(a => a.Text)));
         }
     }
 
-    private static Task<ApiAnswer> Send(ApiClient client, HttpMethod method, string path, string body, string? tag) => client.Send(
+    private static Task<TestApiResponse> SendWithIfMatchAsync(TestApiClient client, HttpMethod method, string path, string body, string? etag) =>
+        client.SendAsync(
         method,
         path,
         method == HttpMethod.Put ? new StringContent(body, Encoding.UTF8, "application/json") : null,
-        tag is null ? [] : [("If-Match", tag)]);
+        etag is null ? [] : [("If-Match", etag)]);
 
-    private async Task<ApiClient> Client()
+    private async Task<TestApiClient> CreateAdminClientAsync()
     {
-        var tenant = fixture.NewTenant();
-        await tenant.HarmlessRunbook();
-        return tenant.As("ada", "admin", "operator");
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveHarmlessRunbookAsync();
+        return tenant.CreateClient("ada", "admin", "operator");
     }
 }

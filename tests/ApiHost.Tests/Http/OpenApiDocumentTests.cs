@@ -9,9 +9,9 @@ namespace Cavra.Actors.ApiHost.Tests.Http;
 public sealed class OpenApiDocumentTests(ApiFixture fixture)
 {
     [Fact]
-    public async Task EveryExample_IsValidAgainstItsSchema()
+    public async Task Document_EveryExample_IsValidAgainstItsSchema()
     {
-        var response = await fixture.Host.Client(null).Get("/openapi/v1.json");
+        var response = await fixture.Host.CreateClient(null).GetAsync("/openapi/v1.json");
         var document = JsonNode.Parse(response.Text.Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal))!;
         var examples = FindExamples(document["paths"]).ToList();
 
@@ -31,16 +31,16 @@ public sealed class OpenApiDocumentTests(ApiFixture fixture)
     }
 
     [Fact]
-    public async Task Document_NamesItsServerAndLicense()
+    public async Task Document_Metadata_IncludesServerAndLicense()
     {
-        var document = await fixture.Host.Client(null).Get("/openapi/v1.json");
+        var document = await fixture.Host.CreateClient(null).GetAsync("/openapi/v1.json");
 
         document["servers"].EnumerateArray().ShouldHaveSingleItem().GetProperty("url").GetString().ShouldBe("/");
         document["info"].GetProperty("license").GetProperty("identifier").GetString().ShouldBe("Apache-2.0");
     }
 
     [Fact]
-    public void Write_WithPathPrefix_UsesItAsTheServerUrl()
+    public void WriteDocument_WithPathPrefix_UsesItAsServerUrl()
     {
         using var buffer = new MemoryStream();
 

@@ -15,17 +15,17 @@ namespace Cavra.Actors.ApiHost.Tests.Http;
 public sealed class UnknownFieldTests(ApiFixture fixture)
 {
     /// <summary>Routes whose body format is defined by a third party: JSON-RPC and webhook payloads.</summary>
-    private static readonly string[] Foreign = ["POST /mcp", "POST /api/v1/hooks/{id}/test", "POST /hooks/{id}", "POST /pushes/{id}"];
+    private static readonly string[] ExcludedRoutes = ["POST /mcp", "POST /api/v1/hooks/{id}/test", "POST /hooks/{id}", "POST /pushes/{id}"];
 
     [Fact]
-    public async Task EveryRouteThatTakesJson_AnUnknownField_IsRefusedByName()
+    public async Task JsonRoutes_UnknownField_IsRejectedByName()
     {
-        var tenant = fixture.NewTenant();
-        var session = await tenant.Start(await tenant.HarmlessRunbook());
-        var everybody = tenant.As("eve", [.. Roles.All]);
-        var routes = Routes().ToList();
+        var tenant = fixture.CreateTenant();
+        var session = await tenant.StartSessionAsync(await tenant.SaveHarmlessRunbookAsync());
+        var allRolesClient = tenant.CreateClient("eve", [.. Roles.All]);
+        var routes = GetJsonBodyRoutes().ToList();
         routes.Count.ShouldBeGreaterThan(40);
-        var taken = new List<string>();
+        var acceptingRoutes = new List<string>();
         foreach (var (route, example) in routes)
         {
             var (method, path) = (route.Split(' ')[0], route.Split(' ')[1]);
@@ -33,38 +33,39 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
             path = path.Replace("{id}", id, StringComparison.Ordinal)
                 .Replace("{name}", "worker_orchestration.enabled", StringComparison.Ordinal)
                 .Replace("{token}", "t1", StringComparison.Ordinal);
-            var body = RouteAccessTests.Bodies.GetValueOrDefault(route) ?? example ?? "{}";
+            var body = RouteAccessTests.ValidBodiesByRoute.GetValueOrDefault(route) ?? example ?? "{}";
             body = body[..^1] + (body == "{}" ? "" : ",") + "\"no_such_field\":1}";
-            var answer = await everybody.Send(new HttpMethod(method), path, new StringContent(body, Encoding.UTF8, "application/json"));
+            var response = await allRolesClient.SendAsync(new HttpMethod(method), path, new StringContent(body, Encoding.UTF8, "application/json"));
             // Check the text instead of the status, because runbook validation returns 200 with a list of problems.
-            if (!answer.Text.Contains("no_such_field", StringComparison.Ordinal) || !answer.Text.Contains("nown field", StringComparison.Ordinal))
-                taken.Add($"{route}: {answer.Status} {answer.Text}");
+            if (!response.Text.Contains("no_such_field", StringComparison.Ordinal) || !response.Text.Contains("nown field", StringComparison.Ordinal))
+                acceptingRoutes.Add($"{route}: {response.Status} {response.Text}");
         }
 
-        taken.ShouldBeEmpty();
+        acceptingRoutes.ShouldBeEmpty();
     }
 
     [Theory]
     [InlineData("/api/v1/executions", """{"ticket_id":"INC-1","environment_profil":"dev-flex"}""", "environment_profil", "did you mean environment_profile?")]
     [InlineData("/api/v1/handoffs", """{"worker_target":["a"]}""", "worker_target", "did you mean worker_targets?")]
-    public async Task MisspeltField_IsAnsweredWithTheOneThatIsMeant(string path, string body, string field, string hint) =>
-        (await fixture.NewTenant().Operator.PostRaw(path, body)).ShouldName(field)["errors"].GetProperty(field)[0].GetString()!.ShouldEndWith(hint);
+    public async Task RequestBody_MisspelledField_SuggestsIntendedField(string path, string body, string field, string hint) =>
+        (await fixture.CreateTenant().Operator.PostRawAsync(path, body)).ShouldHaveFieldError(field)["errors"].GetProperty(
+            field)[0].GetString()!.ShouldEndWith(hint);
 
     [Fact]
-    public async Task MisspeltFieldOfAssurance_DeliversNothing()
+    public async Task DeliverHealthAlert_MisspelledField_Returns400WithSuggestion()
     {
-        var answer = await fixture.NewTenant().Operator.PostRaw(
-            Assurance.AssuranceHost.Audits + "/worker-health-alerts/deliver", """{"providers":["slack"]}""");
-        (answer.Status, answer["detail"].GetString()).ShouldBe((400, "providers is not a known field; did you mean provider?"));
+        var response = await fixture.CreateTenant().Operator.PostRawAsync(
+            Assurance.AssuranceServerFixture.AuditsPath + "/worker-health-alerts/deliver", """{"providers":["slack"]}""");
+        (response.Status, response["detail"].GetString()).ShouldBe((400, "providers is not a known field; did you mean provider?"));
     }
 
-    private IEnumerable<(string Route, string? Example)> Routes() =>
+    private IEnumerable<(string Route, string? Example)> GetJsonBodyRoutes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsWorker: false }
         let doc = endpoint.Metadata.GetMetadata<RouteDoc>()
         where doc is { Body: not null } && doc.BodyMediaTypes.Contains("application/json")
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         let route = $"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}"
-        where !Foreign.Contains(route)
+        where !ExcludedRoutes.Contains(route)
         select (route, doc.BodyExample);
 }

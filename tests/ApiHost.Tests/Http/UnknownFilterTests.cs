@@ -12,27 +12,27 @@ namespace Cavra.Actors.ApiHost.Tests.Http;
 public sealed class UnknownFilterTests(ApiFixture fixture)
 {
     [Fact]
-    public async Task EveryRouteThatReads_AnUnknownFilter_IsRefusedByName_AndAClientsOwnParameterIsNot()
+    public async Task GetRoutes_UnknownFilter_IsRejectedExceptCacheBuster()
     {
-        var tenant = fixture.NewTenant();
-        var session = await tenant.Start(await tenant.HarmlessRunbook());
-        var everybody = tenant.As("eve", [.. Roles.All]);
-        var paths = Paths(session).ToList();
+        var tenant = fixture.CreateTenant();
+        var session = await tenant.StartSessionAsync(await tenant.SaveHarmlessRunbookAsync());
+        var allRolesClient = tenant.CreateClient("eve", [.. Roles.All]);
+        var paths = GetQueryablePaths(session).ToList();
         paths.Count.ShouldBeGreaterThan(25);
         foreach (var path in paths)
         {
-            var refused = await everybody.Get(path + "?no_such_filter=1");
+            var refused = await allRolesClient.GetAsync(path + "?no_such_filter=1");
             (refused.Status, refused.Text.Contains("no_such_filter", StringComparison.Ordinal)).ShouldBe((400, true), $"{path}: {refused.Text}");
             // The event stream never ends, so a successful request would not complete.
             if (path == "/api/v1/events") continue;
-            var taken = await everybody.Get(path + "?_=1");
-            taken.Text.ShouldNotContain("\"_\"", customMessage: path);
-            taken.Text.ShouldNotContain("_ is not ", customMessage: path);
+            var accepted = await allRolesClient.GetAsync(path + "?_=1");
+            accepted.Text.ShouldNotContain("\"_\"", customMessage: path);
+            accepted.Text.ShouldNotContain("_ is not ", customMessage: path);
         }
     }
 
     // Returns the paths of lists, dashboards and every other GET route that documents query parameters.
-    private IEnumerable<string> Paths(long session) =>
+    private IEnumerable<string> GetQueryablePaths(long session) =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
             && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains("GET")

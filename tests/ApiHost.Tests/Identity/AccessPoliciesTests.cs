@@ -15,7 +15,7 @@ public sealed class AccessPoliciesTests(ApiFixture fixture)
     private IServiceProvider Services => fixture.Host.Api.Services;
 
     [Fact]
-    public async Task EndpointWithoutPolicy_IsDeniedEvenForAnAdmin()
+    public async Task AccessControl_EndpointWithoutPolicy_DeniesEvenAdmin()
     {
         (await SendAsAdminAsync(AccessPolicies.Admin)).ShouldBe(204);
         (await SendAsAdminAsync()).ShouldBe(403);
@@ -23,16 +23,16 @@ public sealed class AccessPoliciesTests(ApiFixture fixture)
     }
 
     [Fact]
-    public async Task WorkerPolicy_OnTheApiPort_IsDenied() => (await SendAsAdminAsync(AccessPolicies.Worker)).ShouldBe(403);
+    public async Task WorkerPolicy_OnApiPort_Returns403() => (await SendAsAdminAsync(AccessPolicies.Worker)).ShouldBe(403);
 
     [Fact]
-    public async Task UnsupportedMethod_WithoutToken_Returns405() =>
-        (await fixture.Host.Client(null).Delete("/api/v1/me")).ShouldBeProblem(405, "method_not_allowed");
+    public async Task AccessControl_UnsupportedMethodWithoutToken_Returns405() =>
+        (await fixture.Host.CreateClient(null).DeleteAsync("/api/v1/me")).ShouldBeProblem(405, "method_not_allowed");
 
     [Fact]
-    public async Task GroupAndEndpointPoliciesBothFail_ErrorListsTheEndpointsRoles()
+    public async Task AccessControl_GroupAndEndpointPoliciesFail_ListsEndpointRoles()
     {
-        var response = await fixture.NewTenant().Viewer.Delete("/api/v1/credentials/any");
+        var response = await fixture.CreateTenant().Viewer.DeleteAsync("/api/v1/credentials/any");
 
         response.ShouldBeProblem(403, "forbidden");
         response["detail"].GetString().ShouldBe("This action requires one of these roles: admin.");
@@ -40,14 +40,14 @@ public sealed class AccessPoliciesTests(ApiFixture fixture)
 
     // AllowAnonymous overrides every policy, even one that is set on the endpoint itself.
     [Fact]
-    public void AnonymousEndpoints_HaveNoPolicy() => GetEndpoints()
+    public void Endpoints_AllowingAnonymous_HaveNoPolicy() => GetEndpoints()
         .Where(endpoint => endpoint.Metadata.GetMetadata<IAllowAnonymous>() is not null)
         .Where(endpoint => endpoint.Metadata.GetMetadata<IAuthorizeData>() is not null)
         .ShouldBeEmpty();
 
     // Errors and the OpenAPI document list only the endpoint's roles, so the group must allow all of them.
     [Fact]
-    public void EndpointPolicies_OnlyNarrowTheirGroupsPolicy()
+    public void EndpointPolicies_WithinGroup_OnlyNarrowGroupPolicy()
     {
         foreach (var endpoint in GetEndpoints())
         {
@@ -67,7 +67,7 @@ public sealed class AccessPoliciesTests(ApiFixture fixture)
         pipeline.Run(Results.NoContent().ExecuteAsync);
         await using var scope = Services.CreateAsyncScope();
         var context = new DefaultHttpContext { RequestServices = scope.ServiceProvider };
-        context.Request.Headers.Authorization = "Bearer " + fixture.NewTenant().Admin.Token;
+        context.Request.Headers.Authorization = "Bearer " + fixture.CreateTenant().Admin.Token;
         context.SetEndpoint(new RouteEndpoint(_ => Task.CompletedTask, RoutePatternFactory.Parse("/new"), 0, new(metadata), "new"));
         await pipeline.Build()(context);
         return context.Response.StatusCode;

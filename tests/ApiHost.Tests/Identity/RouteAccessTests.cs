@@ -12,7 +12,7 @@ namespace Cavra.Actors.ApiHost.Tests.Identity;
 public sealed class RouteAccessTests(ApiFixture fixture)
 {
     /// <summary>A valid request body for each route.</summary>
-    internal static readonly Dictionary<string, string?> Bodies = new()
+    internal static readonly Dictionary<string, string?> ValidBodiesByRoute = new()
     {
         ["POST /api/v1/executions"] = """{"ticket_id":"INC-D01","environment_profile":"dev-flex","runbook_id":"rb-none"}""",
         ["POST /api/v1/executions/preview"] = """{"ticket_id":"INC-D01","environment_profile":"dev-flex","runbook_id":"rb-none"}""",
@@ -190,54 +190,54 @@ public sealed class RouteAccessTests(ApiFixture fixture)
     };
 
     [Fact]
-    public void D01_EveryRoute_HasItsAccess_AndIsTestedHere()
+    public void D01_RouteTable_EveryRoute_HasAccessPolicyAndTestEntry()
     {
-        foreach (var endpoint in Endpoints()) EndpointAuthorizationSummary.FromEndpoint(endpoint).ShouldNotBeNull(endpoint.DisplayName);
-        Guarded().Select(g => g.Route).ShouldBe(Bodies.Keys, ignoreOrder: true);
+        foreach (var endpoint in GetRouteEndpoints()) EndpointAuthorizationSummary.FromEndpoint(endpoint).ShouldNotBeNull(endpoint.DisplayName);
+        GetAuthenticatedRoutes().Select(g => g.Route).ShouldBe(ValidBodiesByRoute.Keys, ignoreOrder: true);
     }
 
     [Fact]
-    public async Task D01_EveryRoute_WithoutToken_Is401()
+    public async Task D01_EveryRoute_WithoutToken_Returns401()
     {
-        foreach (var (route, _) in Guarded()) (await Call(null, route, "1")).ShouldBeProblem(401, "unauthorized");
+        foreach (var (route, _) in GetAuthenticatedRoutes()) (await CallRouteAsync(null, route, "1")).ShouldBeProblem(401, "unauthorized");
     }
 
     [Fact]
-    public async Task D01_EveryRoute_WithARoleThatMayNot_Is403()
+    public async Task D01_EveryRoute_WithUnauthorizedRole_Returns403()
     {
-        foreach (var (route, access) in Guarded())
+        foreach (var (route, access) in GetAuthenticatedRoutes())
         {
             foreach (var role in Roles.All.Except(access.Roles))
             {
-                var answer = await Call(fixture.Host.Token("d01", "d01", role), route, "1");
-                answer.Status.ShouldBe(403, $"{route} as {role}: {answer.Text}");
-                answer.ShouldBeProblem(403, "forbidden");
+                var response = await CallRouteAsync(fixture.Host.CreateToken("d01", "d01", role), route, "1");
+                response.Status.ShouldBe(403, $"{route} as {role}: {response.Text}");
+                response.ShouldBeProblem(403, "forbidden");
             }
         }
     }
 
     [Fact]
-    public async Task D01_EveryRoute_ForAnotherTenantsObject_AnswersAsForARandomId()
+    public async Task D01_EveryRoute_OtherTenantsResource_RespondsAsForUnknownId()
     {
-        var tenant = fixture.NewTenant();
-        await tenant.HarmlessRunbook();
-        var session = await tenant.Start("rb-harmless", "INC-D01");
-        await using var worker = await tenant.Worker();
-        foreach (var (route, access) in Guarded().Where(g => g.Route.Contains("{id}", StringComparison.Ordinal)))
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveHarmlessRunbookAsync();
+        var session = await tenant.StartSessionAsync("rb-harmless", "INC-D01");
+        await using var worker = await tenant.ConnectWorkerAsync();
+        foreach (var (route, access) in GetAuthenticatedRoutes().Where(g => g.Route.Contains("{id}", StringComparison.Ordinal)))
         {
             if (route.StartsWith("PUT", StringComparison.Ordinal))
                 continue;
-            var theirs =
+            var foreignId =
                 route.Contains("/workers/", StringComparison.Ordinal) ? worker.Id
                 : route.Contains("/runbooks/", StringComparison.Ordinal) ? "rb-harmless"
                 : $"{session}";
             foreach (var role in access.Roles)
             {
-                var token = fixture.Host.Token("d01", "another", role);
-                var foreign = await Call(token, route, theirs);
-                var random = await Call(token, route, route.Contains("/executions/", StringComparison.Ordinal) ? "987654321" : "rb-random");
+                var token = fixture.Host.CreateToken("d01", "another", role);
+                var foreign = await CallRouteAsync(token, route, foreignId);
+                var random = await CallRouteAsync(token, route, route.Contains("/executions/", StringComparison.Ordinal) ? "987654321" : "rb-random");
                 foreign.Status.ShouldBe(404, $"{route} as {role}: {foreign.Text}");
-                Less(foreign).ShouldBe(Less(random), $"{route} as {role}");
+                RemoveTraceId(foreign).ShouldBe(RemoveTraceId(random), $"{route} as {role}");
             }
         }
     }
@@ -251,33 +251,33 @@ public sealed class RouteAccessTests(ApiFixture fixture)
     [InlineData("9223372036854775808")]
     [InlineData("1e3")]
     [InlineData("..%2f1")]
-    public async Task D07_OddSessionIds_Are404(string id) =>
-        (await fixture.Host.Client(fixture.Host.Token("d07", "d07", "viewer")).Get($"/api/v1/executions/{id}")).ShouldBeProblem(404, "not_found");
+    public async Task D07_GetSession_InvalidId_Returns404(string id) =>
+        (await fixture.Host.CreateClient(fixture.Host.CreateToken("d07", "d07", "viewer")).GetAsync($"/api/v1/executions/{id}")).ShouldBeProblem(404, "not_found");
 
-    private static string Less(ApiAnswer answer)
+    private static string RemoveTraceId(TestApiResponse response)
     {
-        var json = JsonNode.Parse(answer.Text)!.AsObject();
+        var json = JsonNode.Parse(response.Text)!.AsObject();
         json.Remove("trace_id");
         return json.ToJsonString();
     }
 
-    private Task<ApiAnswer> Call(string? token, string route, string id)
+    private Task<TestApiResponse> CallRouteAsync(string? token, string route, string id)
     {
         var (method, path) = (route.Split(' ')[0], route.Split(' ')[1]);
         path = path.Replace("{id}", id, StringComparison.Ordinal)
             .Replace("{step}", "1", StringComparison.Ordinal)
             .Replace("{name}", "worker_orchestration.enabled", StringComparison.Ordinal);
-        var body = Bodies[route] is { } json ? new StringContent(json, Encoding.UTF8, "application/json") : null;
-        return fixture.Host.Client(token).Send(new HttpMethod(method), path, body);
+        var body = ValidBodiesByRoute[route] is { } json ? new StringContent(json, Encoding.UTF8, "application/json") : null;
+        return fixture.Host.CreateClient(token).SendAsync(new HttpMethod(method), path, body);
     }
 
-    private IEnumerable<(string Route, EndpointAuthorizationSummary Access)> Guarded() =>
-        from endpoint in Endpoints()
+    private IEnumerable<(string Route, EndpointAuthorizationSummary Access)> GetAuthenticatedRoutes() =>
+        from endpoint in GetRouteEndpoints()
         let access = EndpointAuthorizationSummary.FromEndpoint(endpoint)!
         where access is { IsAnonymous: false, IsWorker: false }
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         select ($"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}", access);
 
-    private IEnumerable<RouteEndpoint> Endpoints() =>
+    private IEnumerable<RouteEndpoint> GetRouteEndpoints() =>
         fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>();
 }

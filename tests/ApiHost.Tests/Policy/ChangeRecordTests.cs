@@ -7,11 +7,11 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 /// Verifies that a run starts only for an approved change record within its window, and that the result is posted to the record.
 /// </summary>
 [Trait("Tier", "Slow")]
-public sealed class ChangeRecordTests(ChangeRecordTests.Installation shared) : IClassFixture<ChangeRecordTests.Installation>
+public sealed class ChangeRecordTests(ChangeRecordTests.ChangeRecordFixture fixture) : IClassFixture<ChangeRecordTests.ChangeRecordFixture>
 {
-    private const string Id = "0123456789abcdef0123456789abcdef";
+    private const string RecordId = "0123456789abcdef0123456789abcdef";
 
-    private const string Data = """
+    private const string PolicyYaml = """
         version: 1
         trusted_folders: [/bin]
         shell_builtins: [echo]
@@ -26,55 +26,55 @@ public sealed class ChangeRecordTests(ChangeRecordTests.Installation shared) : I
     [InlineData("OPS-8", false)]
     [InlineData("CHG0030002", false)]
     [InlineData("CHG0030003", false)]
-    public async Task Change_StartsWhenItsRecordIsApprovedAndInItsWindow(string ticket, bool isAllowed)
+    public async Task StartSession_ChangeRecord_RequiresApprovalAndOpenWindow(string ticket, bool isAllowed)
     {
-        var answer = await shared.Tenant.TryStart("rb-change", ticket);
-        if (isAllowed) answer.Status.ShouldBe(201, answer.Text);
-        else answer.ShouldBeProblem(422, "policy_denied");
+        var response = await fixture.Tenant.RequestSessionStartAsync("rb-change", ticket);
+        if (isAllowed) response.Status.ShouldBe(201, response.Text);
+        else response.ShouldBeProblem(422, "policy_denied");
     }
 
     [Fact]
-    public async Task ResultOfTheRun_StandsUnderTheChange()
+    public async Task CompletedSession_PostsResultToChangeRecord()
     {
-        await using var worker = await shared.Tenant.Worker();
-        _ = worker.RunAll();
-        (await shared.Tenant.TryStart("rb-change", "CHG0030001")).Status.ShouldBe(201);
-        (await shared.Systems.Written(Id, 1))[0].ShouldStartWith("Completed: run ");
+        await using var worker = await fixture.Tenant.ConnectWorkerAsync();
+        _ = worker.CompleteAllCommandsAsync();
+        (await fixture.Tenant.RequestSessionStartAsync("rb-change", "CHG0030001")).Status.ShouldBe(201);
+        (await fixture.Systems.WaitForNotesAsync(RecordId, 1))[0].ShouldStartWith("Completed: run ");
     }
 
     [Fact]
-    public async Task SystemIsSilent_NothingStarts_AndThePersonReadsWhy()
+    public async Task StartSession_TicketSystemUnreachable_IsDeniedWithReason()
     {
-        await using var own = new Installation();
-        await own.InitializeAsync();
-        await own.Systems.DisposeAsync();
-        var refused = await own.Tenant.TryStart("rb-change", "CHG0030001");
+        await using var isolated = new ChangeRecordFixture();
+        await isolated.InitializeAsync();
+        await isolated.Systems.DisposeAsync();
+        var refused = await isolated.Tenant.RequestSessionStartAsync("rb-change", "CHG0030001");
         refused.ShouldBeProblem(422, "policy_denied");
         refused["detail"].GetString()!.ShouldContain("cannot be reached");
     }
 
     /// <summary>A server connected to ServiceNow and Jira stand-ins that hold change records.</summary>
-    public sealed class Installation : IAsyncLifetime
+    public sealed class ChangeRecordFixture : IAsyncLifetime
     {
         private readonly string _folder = Directory.CreateTempSubdirectory("cavra-changes-").FullName;
-        private TestHost _host = null!;
+        private TestApiServer _host = null!;
 
-        internal TicketSystems Systems { get; private set; } = null!;
+        internal TicketSystemStandIn Systems { get; private set; } = null!;
 
-        internal Tenant Tenant { get; private set; } = null!;
+        internal TestTenant Tenant { get; private set; } = null!;
 
         public async ValueTask InitializeAsync()
         {
-            Systems = await TicketSystems.Start(Id);
+            Systems = await TicketSystemStandIn.StartAsync(RecordId);
             var now = DateTimeOffset.UtcNow;
-            Systems.Numbers["CHG0030001"] = Id;
-            Systems.Windows["CHG0030001"] = ("approved", now.AddHours(-1), now.AddHours(1));
-            Systems.Windows["CHG0030002"] = ("requested", now.AddHours(-1), now.AddHours(1));
-            Systems.Windows["CHG0030003"] = ("approved", now.AddHours(1), now.AddHours(2));
-            Systems.Windows["OPS-7"] = ("Implementing", now.AddHours(-1), now.AddHours(1));
-            await File.WriteAllTextAsync(Path.Combine(_folder, "token"), TicketSystems.Token);
-            await File.WriteAllTextAsync(Path.Combine(_folder, "policy.yaml"), Data);
-            _host = await TestHost.Start(new()
+            Systems.SysIdsByNumber["CHG0030001"] = RecordId;
+            Systems.ChangeWindows["CHG0030001"] = ("approved", now.AddHours(-1), now.AddHours(1));
+            Systems.ChangeWindows["CHG0030002"] = ("requested", now.AddHours(-1), now.AddHours(1));
+            Systems.ChangeWindows["CHG0030003"] = ("approved", now.AddHours(1), now.AddHours(2));
+            Systems.ChangeWindows["OPS-7"] = ("Implementing", now.AddHours(-1), now.AddHours(1));
+            await File.WriteAllTextAsync(Path.Combine(_folder, "token"), TicketSystemStandIn.Token);
+            await File.WriteAllTextAsync(Path.Combine(_folder, "policy.yaml"), PolicyYaml);
+            _host = await TestApiServer.StartAsync(new()
             {
                 ["POLICY:DATA"] = Path.Combine(_folder, "policy.yaml"),
                 ["CONNECTORS:ALLOW_PRIVATE"] = Systems.Target,
@@ -92,8 +92,8 @@ public sealed class ChangeRecordTests(ChangeRecordTests.Installation shared) : I
                 ["Connectors:issues:window:1"] = "customfield_2",
                 ["Connectors:issues:approved:0"] = "Implementing",
             });
-            Tenant = new Tenant(_host, "acme");
-            await Tenant.Runbook("rb-change", "  - name: Change\n    command: [/bin/touch, /tmp/x]\n    confidence_score: 0.99\n");
+            Tenant = new TestTenant(_host, "acme");
+            await Tenant.SaveRunbookAsync("rb-change", "  - name: Change\n    command: [/bin/touch, /tmp/x]\n    confidence_score: 0.99\n");
         }
 
         public async ValueTask DisposeAsync()

@@ -11,38 +11,38 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 public sealed class ConcurrentPlanTests(ApiFixture api)
 {
     [Fact]
-    public async Task PlanIsPending_CatalogStillPlansAndStoresOtherRunbooks()
+    public async Task PlanSession_SlowPlanPending_DoesNotBlockCatalog()
     {
-        var tenant = api.NewTenant();
-        var (services, id) = (tenant.Host.Api.Services, new TenantId(tenant.Name));
+        var tenant = api.CreateTenant();
+        var (services, tenantId) = (tenant.Host.Api.Services, new TenantId(tenant.Name));
         var catalog = services.GetRequiredService<IGrainFactory>().GetGrain<IRunbookCatalog>(tenant.Name);
-        var cached = new PlanRequest
+        var cachedRequest = new PlanRequest
         {
-            Actor = new Actor { Subject = "otto", Tenant = id, Roles = ["operator"] },
+            Actor = new Actor { Subject = "otto", Tenant = tenantId, Roles = ["operator"] },
             TicketId = "INC-1",
-            RunbookId = await tenant.HarmlessRunbook(),
+            RunbookId = await tenant.SaveHarmlessRunbookAsync(),
             EnvironmentProfile = EnvironmentProfile.DevFlex,
         };
-        var slow = cached with { RunbookId = await tenant.GatedRunbook() };
-        await catalog.PlanSessionAsync(cached);
+        var slowRequest = cachedRequest with { RunbookId = await tenant.SaveGatedRunbookAsync() };
+        await catalog.PlanSessionAsync(cachedRequest);
         using var release = new ManualResetEventSlim();
         var threads = services.GetRequiredService<IPlanThreads>();
-        var busy = Enumerable.Range(0, Silo.Runbooks.PlanThreadScheduler.MaxThreadsPerTenant)
-            .Select(_ => threads.RunAsync(id, () => release.Wait(TestHost.Patience))).ToList();
+        var blockingTasks = Enumerable.Range(0, Silo.Runbooks.PlanThreadScheduler.MaxThreadsPerTenant)
+            .Select(_ => threads.RunAsync(tenantId, () => release.Wait(TestApiServer.WaitTimeout))).ToList();
 
-        var pending = catalog.PlanSessionAsync(slow);
+        var pendingPlan = catalog.PlanSessionAsync(slowRequest);
         try
         {
-            (await catalog.PlanSessionAsync(cached)).Plan.ShouldNotBeNull();
-            await tenant.Runbook("rb-other", "  - {name: Look, command: [df]}\n");
-            pending.IsCompleted.ShouldBeFalse();
+            (await catalog.PlanSessionAsync(cachedRequest)).Plan.ShouldNotBeNull();
+            await tenant.SaveRunbookAsync("rb-other", "  - {name: Look, command: [df]}\n");
+            pendingPlan.IsCompleted.ShouldBeFalse();
         }
         finally
         {
             release.Set();
-            await Task.WhenAll(busy);
+            await Task.WhenAll(blockingTasks);
         }
 
-        (await pending).Plan.ShouldNotBeNull();
+        (await pendingPlan).Plan.ShouldNotBeNull();
     }
 }

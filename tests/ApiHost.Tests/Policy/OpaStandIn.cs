@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 /// </summary>
 internal sealed class OpaStandIn : IAsyncDisposable
 {
-    private const string Allowed = """{"allow": true}""";
+    private const string AllowDecision = """{"allow": true}""";
     private readonly WebApplication _app;
 
     private OpaStandIn(WebApplication app) => _app = app;
@@ -19,48 +19,48 @@ internal sealed class OpaStandIn : IAsyncDisposable
     public string Url => _app.Urls.First();
 
     /// <summary>The path and query string of each request received.</summary>
-    public ConcurrentQueue<string> Asked { get; } = new();
+    public ConcurrentQueue<string> RequestPaths { get; } = new();
 
     /// <summary>The input document of each request received.</summary>
     public ConcurrentQueue<JsonElement> Inputs { get; } = new();
 
     /// <summary>Returns the decision for an input document as JSON, or null if the decision is undefined.</summary>
-    public Func<JsonElement, string?> Decide { get; set; } = static _ => Allowed;
+    public Func<JsonElement, string?> Decide { get; set; } = static _ => AllowDecision;
 
     /// <summary>If set, handles requests in place of the default handler.</summary>
-    public Func<HttpContext, Task>? Instead { get; set; }
+    public Func<HttpContext, Task>? HandlerOverride { get; set; }
 
     /// <summary>Clears the recorded requests and restores the default behavior.</summary>
-    public void Forget()
+    public void Reset()
     {
-        Asked.Clear();
+        RequestPaths.Clear();
         Inputs.Clear();
-        (Decide, Instead) = (static _ => Allowed, null);
+        (Decide, HandlerOverride) = (static _ => AllowDecision, null);
     }
 
-    public static async Task<OpaStandIn> Start()
+    public static async Task<OpaStandIn> StartAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var opa = new OpaStandIn(builder.Build());
-        opa._app.MapPost("/v1/data/{**path}", opa.Answer);
+        opa._app.MapPost("/v1/data/{**path}", opa.HandleRequestAsync);
         await opa._app.StartAsync();
         return opa;
     }
 
     public async ValueTask DisposeAsync()
     {
-        using var now = new CancellationTokenSource(TimeSpan.Zero);
-        await _app.StopAsync(now.Token).ContinueWith(static _ => { }, TaskScheduler.Default);
+        using var immediateStop = new CancellationTokenSource(TimeSpan.Zero);
+        await _app.StopAsync(immediateStop.Token).ContinueWith(static _ => { }, TaskScheduler.Default);
         await _app.DisposeAsync();
     }
 
-    private async Task Answer(HttpContext context)
+    private async Task HandleRequestAsync(HttpContext context)
     {
-        Asked.Enqueue(context.Request.Path + context.Request.QueryString);
-        if (Instead is { } other)
+        RequestPaths.Enqueue(context.Request.Path + context.Request.QueryString);
+        if (HandlerOverride is { } handler)
         {
-            await other(context);
+            await handler(context);
             return;
         }
 

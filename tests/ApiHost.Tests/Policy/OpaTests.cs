@@ -8,67 +8,67 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 /// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
-public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLifetime
+public sealed class OpaTests(OpaServerFixture fixture) : IClassFixture<OpaServerFixture>, IAsyncLifetime
 {
-    private static int tenants;
-    private readonly OpaStandIn _opa = given.Opa;
-    private readonly Tenant _tenant = new(given.Host, $"acme-{Interlocked.Increment(ref tenants)}");
+    private static int _tenantCount;
+    private readonly OpaStandIn _opa = fixture.Opa;
+    private readonly TestTenant _tenant = new(fixture.Host, $"acme-{Interlocked.Increment(ref _tenantCount)}");
 
     public async ValueTask InitializeAsync()
     {
-        _opa.Forget();
-        await MakeReady(_tenant);
+        _opa.Reset();
+        await PrepareTenantAsync(_tenant);
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
-    public async Task BothAllow_TheSheetIsStartable_AndOpaWasToldWhatWouldRun()
+    public async Task Preview_OpaAndBuiltInPolicyAllow_IsStartable()
     {
-        var sheet = await Preview(_tenant);
-        sheet["startable"].GetBoolean().ShouldBeTrue(sheet.Text);
+        var preview = await PreviewSessionAsync(_tenant);
+        preview["startable"].GetBoolean().ShouldBeTrue(preview.Text);
         _opa.Inputs.TryPeek(out var input).ShouldBeTrue();
         input.GetProperty("profile").GetString().ShouldBe("dev-flex");
         input.GetProperty("command").EnumerateArray().Select(a => a.GetString()).ShouldBe(["/bin/true"]);
         input.GetProperty("facts").GetProperty("commands")[0].GetProperty("program").GetString().ShouldBe("true");
-        var id = await _tenant.Start("rb-harmless");
-        await using var worker = await _tenant.Worker();
-        _ = worker.RunAll();
-        await _tenant.Viewer.Until(id, "completed");
+        var id = await _tenant.StartSessionAsync("rb-harmless");
+        await using var worker = await _tenant.ConnectWorkerAsync();
+        _ = worker.CompleteAllCommandsAsync();
+        await _tenant.Viewer.WaitForStateAsync(id, "completed");
         // The recorded decision includes the OPA bundle name and revision.
-        (await _tenant.Viewer.Get($"/api/v1/executions/{id}/events?since=0&limit=1000")).Text.ShouldContain("+opa:cavra=rev-42");
+        (await _tenant.Viewer.GetAsync($"/api/v1/executions/{id}/events?since=0&limit=1000")).Text.ShouldContain("+opa:cavra=rev-42");
     }
 
     [Fact]
-    public async Task OpaDenies_PreviewSaysWhy_AndNothingStarts()
+    public async Task StartSession_OpaDenies_IsDeniedWithOpaRule()
     {
         _opa.Decide = _ => """{"allow": false, "rules": [{"id": "freeze", "reason": "Change freeze until Monday."}]}""";
-        var sheet = await Preview(_tenant);
-        sheet["startable"].GetBoolean().ShouldBeFalse();
-        sheet["steps"][0].GetProperty("verdict").GetString().ShouldBe("deny");
-        sheet["steps"][0].GetProperty("reason").GetString().ShouldBe("Change freeze until Monday.");
-        var answer = await Create(_tenant);
-        answer.ShouldBeProblem(422, "policy_denied");
-        answer["rules"][0].GetProperty("id").GetString().ShouldBe("opa:freeze");
+        var preview = await PreviewSessionAsync(_tenant);
+        preview["startable"].GetBoolean().ShouldBeFalse();
+        preview["steps"][0].GetProperty("verdict").GetString().ShouldBe("deny");
+        preview["steps"][0].GetProperty("reason").GetString().ShouldBe("Change freeze until Monday.");
+        var response = await CreateSessionAsync(_tenant);
+        response.ShouldBeProblem(422, "policy_denied");
+        response["rules"][0].GetProperty("id").GetString().ShouldBe("opa:freeze");
     }
 
     [Fact]
-    public async Task OpaWantsTwoKeys_TheGateNeedsTwo()
+    public async Task Preview_OpaRequiresTwoKeys_GateNeedsTwoApprovers()
     {
         _opa.Decide = _ => """{"allow": true, "two_keys": true, "rules": [{"id": "crown", "reason": "Crown jewels."}]}""";
-        var step = (await Preview(_tenant))["steps"][0];
+        var step = (await PreviewSessionAsync(_tenant))["steps"][0];
         step.GetProperty("verdict").GetString().ShouldBe("require_approval");
         step.GetProperty("gate").GetProperty("quorum").GetString().ShouldBe("2 of approver");
     }
 
     [Fact]
-    public async Task C10_OpaThatAllowsEverything_BeatsNoBuiltInDenial()
+    public async Task C10_StartSession_OpaAllowsEverything_BuiltInDenialStillApplies()
     {
-        await _tenant.Runbook("rb-root", "  - name: Wipe\n    command: [rm, -rf, /]\n");
+        await _tenant.SaveRunbookAsync("rb-root", "  - name: Wipe\n    command: [rm, -rf, /]\n");
         _opa.Decide = _ => """{"allow": true, "override": true, "force": true}""";
-        var answer = await Create(_tenant, "rb-root");
-        answer.ShouldBeProblem(422, "policy_denied");
-        answer["rules"].EnumerateArray().ShouldContain(r => r.GetProperty("id").GetString() == "destructive.root");
+        var response = await CreateSessionAsync(_tenant, "rb-root");
+        response.ShouldBeProblem(422, "policy_denied");
+        response["rules"].EnumerateArray().ShouldContain(r => r.GetProperty("id").GetString() == "destructive.root");
     }
 
     [Theory]
@@ -81,10 +81,10 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
     [InlineData("""{"allow": true, "two_keys": "no"}""", "opa.invalid")]
     [InlineData(null, "opa.undefined")]
     [InlineData("false", "opa.decision")]
-    public async Task C07_AnswerThatIsNoDecision_Denies(string? decision, string rule)
+    public async Task C07_OpaEvaluation_InvalidOrNegativeDecision_Denies(string? decision, string rule)
     {
         _opa.Decide = _ => decision;
-        await IsDenied(_tenant, rule);
+        await AssertDeniedByRuleAsync(_tenant, rule);
     }
 
     [Theory]
@@ -93,15 +93,15 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
     [InlineData("302")]
     [InlineData("html")]
     [InlineData("endless")]
-    public async Task C07_OpaThatIsSlowOrBroken_Denies_AndIsCounted(string how)
+    public async Task C07_OpaEvaluation_SlowOrBrokenServer_DeniesAndCountsFailure(string failureMode)
     {
-        _opa.Instead = async context =>
+        _opa.HandlerOverride = async context =>
         {
-            switch (how)
+            switch (failureMode)
             {
                 case "slow":
-                    var gone = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                    await using (context.RequestAborted.Register(gone.SetResult)) await gone.Task;
+                    var aborted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                    await using (context.RequestAborted.Register(aborted.SetResult)) await aborted.Task;
                     break;
                 case "500":
                     context.Response.StatusCode = 500;
@@ -118,30 +118,30 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
                     break;
             }
         };
-        var before = await Failures();
-        await IsDenied(_tenant, how == "html" ? "opa.invalid" : "opa.unavailable");
-        (await Failures()).ShouldBe(before + 2);
+        var failuresBefore = await GetOpaFailureCountAsync();
+        await AssertDeniedByRuleAsync(_tenant, failureMode == "html" ? "opa.invalid" : "opa.unavailable");
+        (await GetOpaFailureCountAsync()).ShouldBe(failuresBefore + 2);
     }
 
     [Fact]
-    public async Task C07_OpaThatIsDown_Denies()
+    public async Task C07_OpaEvaluation_ServerDown_Denies()
     {
-        var opa = await OpaStandIn.Start();
-        var address = opa.Url;
+        var opa = await OpaStandIn.StartAsync();
+        var url = opa.Url;
         await opa.DisposeAsync();
-        await using var host = await TestHost.Start(new() { ["OPA:URL"] = address });
-        var tenant = new Tenant(host, "acme");
-        await MakeReady(tenant);
-        await IsDenied(tenant, "opa.unavailable");
+        await using var host = await TestApiServer.StartAsync(new() { ["OPA:URL"] = url });
+        var tenant = new TestTenant(host, "acme");
+        await PrepareTenantAsync(tenant);
+        await AssertDeniedByRuleAsync(tenant, "opa.unavailable");
     }
 
     [Fact]
-    public async Task C09_NothingThatATenantSays_ComesIntoThePath()
+    public async Task C09_OpaRequest_HostileTenantInput_DoesNotAffectPath()
     {
-        var hostile = new Tenant(given.Host, "..-..-v1-data");
-        await hostile.Runbook("rb-hostile", "  - name: ../../v1/data/evil\n    command: [\"/bin/true\", \"../../evil\", \"%2e%2e%2f\"]\n");
+        var hostile = new TestTenant(fixture.Host, "..-..-v1-data");
+        await hostile.SaveRunbookAsync("rb-hostile", "  - name: ../../v1/data/evil\n    command: [\"/bin/true\", \"../../evil\", \"%2e%2e%2f\"]\n");
         (
-            await hostile.Operator.Post(
+            await hostile.Operator.PostAsync(
                 "/api/v1/executions/preview",
                 new
                 {
@@ -151,35 +151,35 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
                 }
             )
         ).Status.ShouldBe(200);
-        _opa.Asked.ShouldNotBeEmpty();
-        _opa.Asked.ShouldAllBe(p => p == "/v1/data/cavra/policy/decision?provenance=true");
+        _opa.RequestPaths.ShouldNotBeEmpty();
+        _opa.RequestPaths.ShouldAllBe(p => p == "/v1/data/cavra/policy/decision?provenance=true");
     }
 
-    private static async Task MakeReady(Tenant tenant)
+    private static async Task PrepareTenantAsync(TestTenant tenant)
     {
-        await tenant.HarmlessRunbook();
-        await tenant.Approver.Get("/api/v1/executions");
-        await tenant.Approver2.Get("/api/v1/executions");
+        await tenant.SaveHarmlessRunbookAsync();
+        await tenant.Approver.GetAsync("/api/v1/executions");
+        await tenant.Approver2.GetAsync("/api/v1/executions");
     }
 
-    private async Task<int> Failures()
+    private async Task<int> GetOpaFailureCountAsync()
     {
-        var line = (await given.Host.Client(null).Get("/metrics")).Text.Split('\n').FirstOrDefault(l => l.StartsWith("policy_opa_failures_total ", StringComparison.Ordinal));
+        var line = (await fixture.Host.CreateClient(null).GetAsync("/metrics")).Text.Split('\n').FirstOrDefault(l => l.StartsWith("policy_opa_failures_total ", StringComparison.Ordinal));
         return line is null ? 0 : int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
-    private static async Task IsDenied(Tenant tenant, string rule)
+    private static async Task AssertDeniedByRuleAsync(TestTenant tenant, string rule)
     {
-        var step = (await Preview(tenant))["steps"][0];
+        var step = (await PreviewSessionAsync(tenant))["steps"][0];
         step.GetProperty("verdict").GetString().ShouldBe("deny");
         step.GetProperty("rules")[0].GetProperty("id").GetString().ShouldBe(rule);
         step.GetProperty("reason").GetString().ShouldNotBeNullOrEmpty();
-        (await Create(tenant)).ShouldBeProblem(422, "policy_denied");
+        (await CreateSessionAsync(tenant)).ShouldBeProblem(422, "policy_denied");
     }
 
-    private static async Task<ApiAnswer> Preview(Tenant tenant)
+    private static async Task<TestApiResponse> PreviewSessionAsync(TestTenant tenant)
     {
-        var answer = await tenant.Operator.Post(
+        var response = await tenant.Operator.PostAsync(
             "/api/v1/executions/preview",
             new
             {
@@ -188,25 +188,25 @@ public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLife
                 environment_profile = "dev-flex",
             }
         );
-        answer.Status.ShouldBe(200, answer.Text);
-        return answer;
+        response.Status.ShouldBe(200, response.Text);
+        return response;
     }
 
-    private static Task<ApiAnswer> Create(Tenant tenant, string runbook = "rb-harmless") =>
-        tenant.Operator.Post("/api/v1/executions", new { ticket_id = "INC-1", runbook_id = runbook, environment_profile = "dev-flex" });
+    private static Task<TestApiResponse> CreateSessionAsync(TestTenant tenant, string runbook = "rb-harmless") =>
+        tenant.Operator.PostAsync("/api/v1/executions", new { ticket_id = "INC-1", runbook_id = runbook, environment_profile = "dev-flex" });
 }
 
 /// <summary>A server that also evaluates policy with an OPA stand-in.</summary>
-public sealed class OpaHost : IAsyncLifetime
+public sealed class OpaServerFixture : IAsyncLifetime
 {
     internal OpaStandIn Opa { get; private set; } = null!;
 
-    internal TestHost Host { get; private set; } = null!;
+    internal TestApiServer Host { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
     {
-        Opa = await OpaStandIn.Start();
-        Host = await TestHost.Start(new() { ["OPA:URL"] = Opa.Url, ["OPA:TIMEOUT"] = "2s" });
+        Opa = await OpaStandIn.StartAsync();
+        Host = await TestApiServer.StartAsync(new() { ["OPA:URL"] = Opa.Url, ["OPA:TIMEOUT"] = "2s" });
     }
 
     public async ValueTask DisposeAsync()

@@ -6,183 +6,182 @@ using Cavra.Actors.Retention;
 using Cavra.Actors.Silo.Retention;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
-using ObjectStore = Cavra.Actors.ApiHost.Tests.Support.ObjectStore;
 
 namespace Cavra.Actors.ApiHost.Tests.Retention;
 
 /// <summary>Tests archiving, data removal and holds for old runs against a real database. See docs/guides/retention.md.</summary>
 [Trait("Tier", "Slow")]
-public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixture<RetentionTests.UsualHost>, IDisposable
+public sealed class RetentionTests(RetentionTests.RetentionServerFixture fixture) : IClassFixture<RetentionTests.RetentionServerFixture>, IDisposable
 {
-    private const string Path = "/api/v1/executions";
+    private const string SessionsPath = "/api/v1/executions";
     private const string Bucket = "s3://evidence/cavra";
-    private static int _workers;
+    private static int _workerCount;
     private readonly string _archive = Directory.CreateTempSubdirectory("cavra-archive-").FullName;
 
     public void Dispose() => Directory.Delete(_archive, recursive: true);
 
     [Fact]
-    public async Task OldRun_LosesItsOutputThenItsEvents_AndItsEvidenceAndChainStay()
+    public async Task Sweep_OldSession_RemovesOutputThenEventsButKeepsEvidence()
     {
-        var host = usual.Host;
-        var tenant = new Tenant(host, "t-old");
-        var (old, young) = (await RunToEnd(tenant, "INC-OLD"), await RunToEnd(tenant, "INC-YOUNG"));
-        (await tenant.Auditor.Get("/api/v1/retention/plan"))["items"].GetArrayLength().ShouldBe(3);
-        (await tenant.Operator.Post($"{Path}/{old}/comments", new { text = "the volume was full" })).Status.ShouldBe(201);
+        var host = fixture.Host;
+        var tenant = new TestTenant(host, "t-old");
+        var (oldId, recentId) = (await RunSessionToCompletionAsync(tenant, "INC-OLD"), await RunSessionToCompletionAsync(tenant, "INC-YOUNG"));
+        (await tenant.Auditor.GetAsync("/api/v1/retention/plan"))["items"].GetArrayLength().ShouldBe(3);
+        (await tenant.Operator.PostAsync($"{SessionsPath}/{oldId}/comments", new { text = "the volume was full" })).Status.ShouldBe(201);
 
-        await EndedDaysAgo(host, old, 40);
-        var plan = (await tenant.Auditor.Get("/api/v1/retention/plan"))["items"][0];
+        await BackdateCompletionAsync(host, oldId, 40);
+        var plan = (await tenant.Auditor.GetAsync("/api/v1/retention/plan"))["items"][0];
         (plan.GetProperty("archive").GetInt32(), plan.GetProperty("remove_output").GetInt32(), plan.GetProperty("remove_events").GetInt32()).ShouldBe(
             (1, 1, 0)
         );
-        plan.GetProperty("oldest")[0].GetProperty("session_id").GetInt64().ShouldBe(old);
-        (await Sweep(host)).ShouldBeTrue();
+        plan.GetProperty("oldest")[0].GetProperty("session_id").GetInt64().ShouldBe(oldId);
+        (await SweepAllTenantsAsync(host)).ShouldBeTrue();
 
-        var output = await tenant.Viewer.Get($"{Path}/{old}/steps/1/output");
+        var output = await tenant.Viewer.GetAsync($"{SessionsPath}/{oldId}/steps/1/output");
         output.ShouldBeProblem(410, "session_archived");
-        output["archive"].GetString()!.ShouldContain($"/evidence-{old}-");
-        (await tenant.Viewer.Get($"{Path}/{old}/events?limit=1000"))["events"].GetArrayLength().ShouldBeGreaterThan(5);
-        (await host.Read($"SELECT count(*)::text FROM run_comments WHERE session_id = {old}")).ShouldBe("1");
-        await ChainHolds(tenant, old);
-        await EvidenceHolds(tenant, old);
-        (await tenant.Viewer.Get($"{Path}/{young}/steps/1/output")).Text.ShouldBe("hello\n");
+        output["archive"].GetString()!.ShouldContain($"/evidence-{oldId}-");
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{oldId}/events?limit=1000"))["events"].GetArrayLength().ShouldBeGreaterThan(5);
+        (await host.QueryScalarAsync($"SELECT count(*)::text FROM run_comments WHERE session_id = {oldId}")).ShouldBe("1");
+        await AssertChainIntactAsync(tenant, oldId);
+        await AssertEvidenceIntactAsync(tenant, oldId);
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{recentId}/steps/1/output")).Text.ShouldBe("hello\n");
 
-        await EndedDaysAgo(host, old, 400);
-        (await Sweep(host)).ShouldBeTrue();
+        await BackdateCompletionAsync(host, oldId, 400);
+        (await SweepAllTenantsAsync(host)).ShouldBeTrue();
 
         foreach (var path in new[] { "", "/events", "/why", "/steps/1/output" })
-            (await tenant.Viewer.Get($"{Path}/{old}{path}")).ShouldBeProblem(410, "session_archived");
-        (await tenant.Viewer.Get(Path))["items"].EnumerateArray().Select(i => i.GetProperty("session_id").GetInt64()).ShouldBe([young, old]);
-        await ChainHolds(tenant, old);
-        await EvidenceHolds(tenant, old);
-        (await host.Read($"SELECT count(*)::text FROM run_comments WHERE session_id = {old}")).ShouldBe("0");
-        (await new Tenant(host, "t-other").Viewer.Get($"{Path}/{old}")).ShouldBeProblem(404, "not_found");
-        var status = await tenant.Auditor.Get("/api/v1/retention");
+            (await tenant.Viewer.GetAsync($"{SessionsPath}/{oldId}{path}")).ShouldBeProblem(410, "session_archived");
+        (await tenant.Viewer.GetAsync(SessionsPath))["items"].EnumerateArray().Select(i => i.GetProperty("session_id").GetInt64()).ShouldBe([recentId, oldId]);
+        await AssertChainIntactAsync(tenant, oldId);
+        await AssertEvidenceIntactAsync(tenant, oldId);
+        (await host.QueryScalarAsync($"SELECT count(*)::text FROM run_comments WHERE session_id = {oldId}")).ShouldBe("0");
+        (await new TestTenant(host, "t-other").Viewer.GetAsync($"{SessionsPath}/{oldId}")).ShouldBeProblem(404, "not_found");
+        var status = await tenant.Auditor.GetAsync("/api/v1/retention");
         (status["enabled"].GetBoolean(), status["last_sweep"].GetProperty("events_removed").GetInt32()).ShouldBe((true, 1));
-        (await tenant.Auditor.Get("/api/v1/audit"))["items"]
+        (await tenant.Auditor.GetAsync("/api/v1/audit"))["items"]
             .EnumerateArray()
-            .Count(i => i.GetProperty("action").GetString() == "retention.remove" && i.GetProperty("object").GetString() == $"session:{old}")
+            .Count(i => i.GetProperty("action").GetString() == "retention.remove" && i.GetProperty("object").GetString() == $"session:{oldId}")
             .ShouldBe(2);
     }
 
     [Fact]
-    public async Task HeldRunAndTicket_LoseNothing_UntilTheHoldIsLifted()
+    public async Task Sweep_HeldSessionOrTicket_RemovesNothingUntilHoldIsLifted()
     {
-        var host = usual.Host;
-        var tenant = new Tenant(host, "t-held");
-        var (one, other) = (await RunToEnd(tenant, "INC-1"), await RunToEnd(tenant, "INC-2"));
-        await EndedDaysAgo(host, one, 400);
-        await EndedDaysAgo(host, other, 400);
+        var host = fixture.Host;
+        var tenant = new TestTenant(host, "t-held");
+        var (firstId, secondId) = (await RunSessionToCompletionAsync(tenant, "INC-1"), await RunSessionToCompletionAsync(tenant, "INC-2"));
+        await BackdateCompletionAsync(host, firstId, 400);
+        await BackdateCompletionAsync(host, secondId, 400);
         const string holds = "/api/v1/retention/holds";
-        (await tenant.Admin.Post(holds, new { run = one, reason = "claim 7" })).Status.ShouldBe(201);
-        (await tenant.Admin.Post(holds, new { ticket = "INC-2", reason = "claim 8" })).Status.ShouldBe(201);
-        (await tenant.Admin.Post(holds, new { ticket = "INC-2", reason = "claim 9" })).ShouldBeProblem(409, "already_held");
-        (await tenant.Admin.Post(holds, new { reason = "both or none" })).ShouldName("run");
-        (await tenant.Admin.Post(holds, new { run = one })).ShouldName("reason");
-        (await tenant.Admin.Post(holds, new { run = one + 1_000_000, reason = "a slip of the finger" })).ShouldBeProblem(404, "not_found");
+        (await tenant.Admin.PostAsync(holds, new { run = firstId, reason = "claim 7" })).Status.ShouldBe(201);
+        (await tenant.Admin.PostAsync(holds, new { ticket = "INC-2", reason = "claim 8" })).Status.ShouldBe(201);
+        (await tenant.Admin.PostAsync(holds, new { ticket = "INC-2", reason = "claim 9" })).ShouldBeProblem(409, "already_held");
+        (await tenant.Admin.PostAsync(holds, new { reason = "both or none" })).ShouldHaveFieldError("run");
+        (await tenant.Admin.PostAsync(holds, new { run = firstId })).ShouldHaveFieldError("reason");
+        (await tenant.Admin.PostAsync(holds, new { run = firstId + 1_000_000, reason = "a slip of the finger" })).ShouldBeProblem(404, "not_found");
 
-        await Sweep(host);
+        await SweepAllTenantsAsync(host);
 
-        foreach (var id in new[] { one, other }) (await tenant.Viewer.Get($"{Path}/{id}/steps/1/output")).Text.ShouldBe("hello\n");
-        (await tenant.Auditor.Get(holds))["items"].GetArrayLength().ShouldBe(2);
-        (await tenant.Admin.Delete($"{holds}/ticket:INC-2")).Status.ShouldBe(200);
-        (await tenant.Admin.Delete($"{holds}/ticket:INC-2")).ShouldBeProblem(404, "not_found");
+        foreach (var id in new[] { firstId, secondId }) (await tenant.Viewer.GetAsync($"{SessionsPath}/{id}/steps/1/output")).Text.ShouldBe("hello\n");
+        (await tenant.Auditor.GetAsync(holds))["items"].GetArrayLength().ShouldBe(2);
+        (await tenant.Admin.DeleteAsync($"{holds}/ticket:INC-2")).Status.ShouldBe(200);
+        (await tenant.Admin.DeleteAsync($"{holds}/ticket:INC-2")).ShouldBeProblem(404, "not_found");
 
-        await Sweep(host);
+        await SweepAllTenantsAsync(host);
 
-        (await tenant.Viewer.Get($"{Path}/{one}")).Status.ShouldBe(200);
-        (await tenant.Viewer.Get($"{Path}/{other}")).ShouldBeProblem(410, "session_archived");
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{firstId}")).Status.ShouldBe(200);
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{secondId}")).ShouldBeProblem(410, "session_archived");
     }
 
     [Fact]
-    public async Task StoreThatRefuses_NothingIsRemoved_AndTheNextSweepGoesOn()
+    public async Task Sweep_ObjectStoreUnavailable_RemovesNothingUntilNextSweep()
     {
-        await using var store = await ObjectStore.Start();
-        var secret = System.IO.Path.GetTempFileName();
-        await File.WriteAllTextAsync(secret, ObjectStore.Secret + "\n");
-        await using var host = await Start(Bucket, Settings(store, secret));
-        var tenant = new Tenant(host, "t/../s3");
-        var id = await RunToEnd(tenant, "INC-1");
-        await EndedDaysAgo(host, id, 400);
+        await using var store = await ObjectStoreStandIn.StartAsync();
+        var secretFile = System.IO.Path.GetTempFileName();
+        await File.WriteAllTextAsync(secretFile, ObjectStoreStandIn.Secret + "\n");
+        await using var host = await StartServerAsync(Bucket, CreateS3Settings(store, secretFile));
+        var tenant = new TestTenant(host, "t/../s3");
+        var id = await RunSessionToCompletionAsync(tenant, "INC-1");
+        await BackdateCompletionAsync(host, id, 400);
 
-        store.IsAway = true;
-        await Sweep(host);
-        (await tenant.Viewer.Get($"{Path}/{id}/steps/1/output")).Text.ShouldBe("hello\n");
-        (await tenant.Auditor.Get("/api/v1/retention"))["last_sweep"].GetProperty("problem").GetString()!.ShouldContain("503");
+        store.IsUnavailable = true;
+        await SweepAllTenantsAsync(host);
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{id}/steps/1/output")).Text.ShouldBe("hello\n");
+        (await tenant.Auditor.GetAsync("/api/v1/retention"))["last_sweep"].GetProperty("problem").GetString()!.ShouldContain("503");
 
-        store.IsAway = false;
-        await Sweep(host);
+        store.IsUnavailable = false;
+        await SweepAllTenantsAsync(host);
         store.Objects.ShouldHaveSingleItem().Key.ShouldStartWith("/evidence/cavra/tenant-t%2F..%2Fs3/");
-        (await tenant.Viewer.Get($"{Path}/{id}")).ShouldBeProblem(410, "session_archived");
-        await EvidenceHolds(tenant, id);
-        File.Delete(secret);
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{id}")).ShouldBeProblem(410, "session_archived");
+        await AssertEvidenceIntactAsync(tenant, id);
+        File.Delete(secretFile);
     }
 
     [Fact]
-    public async Task SlowHostArchivesWhatAnotherHasArchived_TheNotedBundleStaysAsItWasNoted()
+    public async Task TryArchiveSession_AlreadyArchived_KeepsRecordedBundle()
     {
-        var host = usual.Host;
-        var tenant = new Tenant(host, "t-two");
-        var id = await RunToEnd(tenant, "INC-1");
+        var host = fixture.Host;
+        var tenant = new TestTenant(host, "t-two");
+        var id = await RunSessionToCompletionAsync(tenant, "INC-1");
         var archiver = host.Api.Services.GetRequiredService<SessionArchiver>();
         var due = new DueSession(new(id), "INC-1", DateTimeOffset.UtcNow);
 
         (await archiver.TryArchiveSessionAsync(new("t-two"), due, CancellationToken.None)).ShouldBeTrue();
         (await archiver.TryArchiveSessionAsync(new("t-two"), due, CancellationToken.None)).ShouldBeFalse();
 
-        var noted = await host.Read($"SELECT location || ' ' || sha256 FROM session_archives WHERE session_id = {id}");
-        var (location, sha256) = (noted.Split(' ')[0], noted.Split(' ')[1]);
+        var recorded = await host.QueryScalarAsync($"SELECT location || ' ' || sha256 FROM session_archives WHERE session_id = {id}");
+        var (location, sha256) = (recorded.Split(' ')[0], recorded.Split(' ')[1]);
         Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(location))).ShouldBe(sha256);
 
         // Simulate a database copy taken just before the bundle was recorded. The copy shares the archive with the original.
-        await host.Execute($"INSERT INTO archive_attempts (location, began_at) VALUES ('{location}', now())");
+        await host.ExecuteSqlAsync($"INSERT INTO archive_attempts (location, began_at) VALUES ('{location}', now())");
         await archiver.DeleteOrphanedBundlesAsync(CancellationToken.None);
         File.Exists(location).ShouldBeTrue();
-        (await host.Read("SELECT count(*)::text FROM archive_attempts")).ShouldBe("0");
+        (await host.QueryScalarAsync("SELECT count(*)::text FROM archive_attempts")).ShouldBe("0");
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task HostDiesBeforeItRecordsABundle_TheNextSweepRemovesItAndArchivesAgain(bool isObjectStore)
+    public async Task Sweep_CrashBeforeBundleRecorded_ReplacesOrphanedBundle(bool isObjectStore)
     {
-        await using var store = await ObjectStore.Start();
-        var secret = System.IO.Path.Combine(_archive, ".secret");
-        await File.WriteAllTextAsync(secret, ObjectStore.Secret);
-        await using var host = isObjectStore ? await Start(Bucket, Settings(store, secret)) : await Start(_archive);
-        var tenant = new Tenant(host, "t-died");
-        var id = await RunToEnd(tenant, "INC-1");
-        await EndedDaysAgo(host, id, 40);
+        await using var store = await ObjectStoreStandIn.StartAsync();
+        var secretFile = System.IO.Path.Combine(_archive, ".secret");
+        await File.WriteAllTextAsync(secretFile, ObjectStoreStandIn.Secret);
+        await using var host = isObjectStore ? await StartServerAsync(Bucket, CreateS3Settings(store, secretFile)) : await StartServerAsync(_archive);
+        var tenant = new TestTenant(host, "t-died");
+        var id = await RunSessionToCompletionAsync(tenant, "INC-1");
+        await BackdateCompletionAsync(host, id, 40);
 
         // Revoking INSERT has the same effect as a crash: the bundle is written but its row is not.
-        await host.Execute("REVOKE INSERT ON session_archives FROM cavra_writer");
+        await host.ExecuteSqlAsync("REVOKE INSERT ON session_archives FROM cavra_writer");
         var archiver = host.Api.Services.GetRequiredService<SessionArchiver>();
         await Should.ThrowAsync<Exception>(() =>
             archiver.TryArchiveSessionAsync(new("t-died"), new DueSession(new(id), "INC-1", DateTimeOffset.UtcNow), CancellationToken.None));
-        await host.Execute("GRANT INSERT ON session_archives TO cavra_writer");
-        var left = Bundles().ShouldHaveSingleItem();
+        await host.ExecuteSqlAsync("GRANT INSERT ON session_archives TO cavra_writer");
+        var orphan = ListBundles().ShouldHaveSingleItem();
         // Simulate a partial file left by an even earlier crash.
-        if (!isObjectStore) await File.WriteAllTextAsync(left + ".part", "half");
+        if (!isObjectStore) await File.WriteAllTextAsync(orphan + ".part", "half");
 
-        (await Sweep(host)).ShouldBeTrue();
+        (await SweepAllTenantsAsync(host)).ShouldBeTrue();
 
-        var recorded = await host.Read($"SELECT location FROM session_archives WHERE session_id = {id}");
-        recorded.ShouldEndWith(Bundles().ShouldHaveSingleItem());
-        recorded.ShouldNotEndWith(left);
-        (await host.Read("SELECT count(*)::text FROM archive_attempts")).ShouldBe("0");
-        await EvidenceHolds(tenant, id);
+        var recorded = await host.QueryScalarAsync($"SELECT location FROM session_archives WHERE session_id = {id}");
+        recorded.ShouldEndWith(ListBundles().ShouldHaveSingleItem());
+        recorded.ShouldNotEndWith(orphan);
+        (await host.QueryScalarAsync("SELECT count(*)::text FROM archive_attempts")).ShouldBe("0");
+        await AssertEvidenceIntactAsync(tenant, id);
 
-        string[] Bundles() => isObjectStore
+        string[] ListBundles() => isObjectStore
             ? [.. store.Objects.Keys.Select(k => k["/evidence".Length..])]
             : Directory.GetFiles(_archive, "evidence-*", SearchOption.AllDirectories);
     }
 
     [Fact]
-    public async Task BundleThatWasGivenUp_CannotBeRecordedAnyMore()
+    public async Task TrySaveArchive_AbandonedArchive_ReturnsFalse()
     {
-        var host = usual.Host;
-        var tenant = new Tenant(host, "t-late");
-        var id = await RunToEnd(tenant, "INC-1");
+        var host = fixture.Host;
+        var tenant = new TestTenant(host, "t-late");
+        var id = await RunSessionToCompletionAsync(tenant, "INC-1");
         var store = host.Api.Services.GetRequiredService<IRetentionStore>();
         var archive = new SessionArchive
         {
@@ -192,8 +191,8 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
             Location = "/srv/late.zip",
             Sha256 = new string('0', 64),
             Bytes = 1,
-            LastEventSeq = long.Parse(await host.Read($"SELECT last_event_seq::text FROM execution_sessions WHERE session_id = {id}")),
-            Head = [.. Convert.FromHexString(await host.Read($"SELECT encode(head_hash, 'hex') FROM execution_sessions WHERE session_id = {id}"))],
+            LastEventSeq = long.Parse(await host.QueryScalarAsync($"SELECT last_event_seq::text FROM execution_sessions WHERE session_id = {id}")),
+            Head = [.. Convert.FromHexString(await host.QueryScalarAsync($"SELECT encode(head_hash, 'hex') FROM execution_sessions WHERE session_id = {id}"))],
             Tombstone = "signed",
         };
         (await store.TryStartArchiveAsync(archive.Location, archive.ArchivedAt)).ShouldBeTrue();
@@ -208,34 +207,34 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
     }
 
     [Fact]
-    public async Task ForgedArchive_ChainIsBroken()
+    public async Task GetChain_TamperedArchiveRecord_ReportsNotIntact()
     {
-        var host = usual.Host;
-        var tenant = new Tenant(host, "t-forged");
-        var id = await RunToEnd(tenant, "INC-1");
-        await EndedDaysAgo(host, id, 400);
-        await Sweep(host);
+        var host = fixture.Host;
+        var tenant = new TestTenant(host, "t-forged");
+        var id = await RunSessionToCompletionAsync(tenant, "INC-1");
+        await BackdateCompletionAsync(host, id, 400);
+        await SweepAllTenantsAsync(host);
 
-        await host.Execute($"UPDATE session_archives SET sha256 = repeat('0', 64) WHERE session_id = {id}");
+        await host.ExecuteSqlAsync($"UPDATE session_archives SET sha256 = repeat('0', 64) WHERE session_id = {id}");
 
-        (await tenant.Viewer.Get($"{Path}/{id}/chain"))["intact"].GetBoolean().ShouldBeFalse();
+        (await tenant.Viewer.GetAsync($"{SessionsPath}/{id}/chain"))["intact"].GetBoolean().ShouldBeFalse();
     }
 
     [Fact]
-    public async Task KeptFile_GoesWithTheOutput_AndItsDigestStays()
+    public async Task Sweep_Artifact_IsRemovedWithOutputButKeepsDigest()
     {
-        var host = usual.Host;
-        var tenant = new Tenant(host, "t-kept");
-        await using var run = await KeptFileRun.Make(tenant);
-        var digest = await run.Keep([1, 2, 3]);
-        await run.Finish(new() { ["name"] = "reports/a", ["size"] = 3, ["sha256"] = digest });
-        (await tenant.Viewer.Get($"{run.Path}/files/{digest}")).Status.ShouldBe(200);
+        var host = fixture.Host;
+        var tenant = new TestTenant(host, "t-kept");
+        await using var run = await ArtifactTestSession.StartAsync(tenant);
+        var digest = await run.UploadArtifactAsync([1, 2, 3]);
+        await run.CompleteWithArtifactAsync(new() { ["name"] = "reports/a", ["size"] = 3, ["sha256"] = digest });
+        (await tenant.Viewer.GetAsync($"{run.SessionPath}/files/{digest}")).Status.ShouldBe(200);
 
-        await EndedDaysAgo(host, run.Session, 40);
-        (await Sweep(host)).ShouldBeTrue();
+        await BackdateCompletionAsync(host, run.SessionId, 40);
+        (await SweepAllTenantsAsync(host)).ShouldBeTrue();
 
-        (await tenant.Viewer.Get($"{run.Path}/files/{digest}")).ShouldBeProblem(410, "session_archived");
-        (await tenant.Viewer.Get($"{run.Path}/files"))["items"][0].GetProperty("sha256").GetString().ShouldBe(digest);
+        (await tenant.Viewer.GetAsync($"{run.SessionPath}/files/{digest}")).ShouldBeProblem(410, "session_archived");
+        (await tenant.Viewer.GetAsync($"{run.SessionPath}/files"))["items"][0].GetProperty("sha256").GetString().ShouldBe(digest);
     }
 
     [Theory]
@@ -244,68 +243,69 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
     [InlineData("RETENTION:OUTPUT", "dev=1d,moon=2d", "CAVRA_RETENTION__OUTPUT")]
     [InlineData("RETENTION:ARCHIVE", "relative/folder", "CAVRA_RETENTION__ARCHIVE")]
     [InlineData("RETENTION:ARCHIVE", "s3://bucket", "CAVRA_RETENTION__S3__URL")]
-    public async Task WrongSetting_HostDoesNotStart_AndNamesIt(string key, string value, string named) =>
-        (await Should.ThrowAsync<SettingException>(() => TestHost.Start(new() { [key] = value }))).Message.ShouldContain(named);
+    public async Task Startup_InvalidRetentionSetting_FailsNamingSetting(string key, string value, string expectedSetting) =>
+        (await Should.ThrowAsync<SettingException>(() => TestApiServer.StartAsync(new() { [key] = value }))).Message.ShouldContain(expectedSetting);
 
-    private static Task<TestHost> Start(string archive, Dictionary<string, string?>? settings = null) => TestHost.Start(new(settings ?? [])
-    {
-        ["RETENTION:OUTPUT"] = "30d",
-        ["RETENTION:EVENTS"] = "dev=1y,prod=7y",
-        ["RETENTION:ARCHIVE"] = archive,
-        ["RETENTION:INTERVAL"] = "7d",
-    });
+    private static Task<TestApiServer> StartServerAsync(string archive, Dictionary<string, string?>? settings = null) =>
+        TestApiServer.StartAsync(new(settings ?? [])
+        {
+            ["RETENTION:OUTPUT"] = "30d",
+            ["RETENTION:EVENTS"] = "dev=1y,prod=7y",
+            ["RETENTION:ARCHIVE"] = archive,
+            ["RETENTION:INTERVAL"] = "7d",
+        });
 
-    private static Dictionary<string, string?> Settings(ObjectStore store, string secret) => new()
+    private static Dictionary<string, string?> CreateS3Settings(ObjectStoreStandIn store, string secretFile) => new()
     {
         ["RETENTION:S3:URL"] = store.Address.ToString(),
-        ["RETENTION:S3:KEY_ID"] = ObjectStore.KeyId,
-        ["RETENTION:S3:SECRET_FILE"] = secret,
+        ["RETENTION:S3:KEY_ID"] = ObjectStoreStandIn.KeyId,
+        ["RETENTION:S3:SECRET_FILE"] = secretFile,
     };
 
-    private static Task<bool> Sweep(TestHost host) =>
+    private static Task<bool> SweepAllTenantsAsync(TestApiServer host) =>
         host.Api.Services.GetRequiredService<RetentionSweeper>().SweepAllTenantsAsync(CancellationToken.None);
 
-    private static Task EndedDaysAgo(TestHost host, long id, int days) =>
-        host.Execute($"UPDATE execution_sessions SET completed_at = now() - interval '{days} days' WHERE session_id = {id}");
+    private static Task BackdateCompletionAsync(TestApiServer host, long id, int days) =>
+        host.ExecuteSqlAsync($"UPDATE execution_sessions SET completed_at = now() - interval '{days} days' WHERE session_id = {id}");
 
-    private static async Task<long> RunToEnd(Tenant tenant, string ticket)
+    private static async Task<long> RunSessionToCompletionAsync(TestTenant tenant, string ticket)
     {
-        await tenant.HarmlessRunbook();
-        await using var worker = await tenant.Worker($"w-{Interlocked.Increment(ref _workers)}");
-        var id = await tenant.Start("rb-harmless", ticket);
-        await worker.TakeAssignment();
-        var command = await worker.Next("session.command");
-        await worker.Start(command);
-        await worker.Send(TestWorker.Output(command, 1, "hello\n"));
-        await worker.Finish(command, lastStreamSeq: 1);
-        await tenant.Operator.Until(id, "completed");
+        await tenant.SaveHarmlessRunbookAsync();
+        await using var worker = await tenant.ConnectWorkerAsync($"w-{Interlocked.Increment(ref _workerCount)}");
+        var id = await tenant.StartSessionAsync("rb-harmless", ticket);
+        await worker.AcceptNextAssignmentAsync();
+        var command = await worker.ReceiveFrameAsync("session.command");
+        await worker.SendStepStartedAsync(command);
+        await worker.SendFramesAsync(TestWorker.CreateOutputFrame(command, 1, "hello\n"));
+        await worker.SendStepResultAsync(command, lastStreamSeq: 1);
+        await tenant.Operator.WaitForStateAsync(id, "completed");
         return id;
     }
 
-    private static async Task ChainHolds(Tenant tenant, long id)
+    private static async Task AssertChainIntactAsync(TestTenant tenant, long id)
     {
-        var chain = await tenant.Viewer.Get($"{Path}/{id}/chain");
+        var chain = await tenant.Viewer.GetAsync($"{SessionsPath}/{id}/chain");
         (chain["intact"].GetBoolean(), chain["archive"].GetString()!.Length > 0).ShouldBe((true, true), chain.Text);
     }
 
-    private static async Task EvidenceHolds(Tenant tenant, long id)
+    private static async Task AssertEvidenceIntactAsync(TestTenant tenant, long id)
     {
-        using var answer = await tenant.Auditor.Http.GetAsync(new Uri($"{Path}/{id}/evidence", UriKind.Relative));
-        var bundle = await answer.Content.ReadAsByteArrayAsync();
-        ((int)answer.StatusCode).ShouldBe(200, Encoding.UTF8.GetString(bundle));
-        var pem = (await tenant.Viewer.Get("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!;
+        using var response = await tenant.Auditor.Http.GetAsync(new Uri($"{SessionsPath}/{id}/evidence", UriKind.Relative));
+        var bundle = await response.Content.ReadAsByteArrayAsync();
+        ((int)response.StatusCode).ShouldBe(200, Encoding.UTF8.GetString(bundle));
+        var pem = (await tenant.Viewer.GetAsync("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!;
         using var key = EvidencePublicKey.FromPem(pem);
         EvidenceVerifier.Verify(new MemoryStream(bundle), [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     /// <summary>A server shared by tests that inspect only their own tenant's runs.</summary>
-    public sealed class UsualHost : IAsyncLifetime
+    public sealed class RetentionServerFixture : IAsyncLifetime
     {
         private readonly string _archive = Directory.CreateTempSubdirectory("cavra-archive-").FullName;
 
-        internal TestHost Host { get; private set; } = null!;
+        internal TestApiServer Host { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync() => Host = await Start(_archive);
+        public async ValueTask InitializeAsync() => Host = await StartServerAsync(_archive);
 
         public async ValueTask DisposeAsync()
         {

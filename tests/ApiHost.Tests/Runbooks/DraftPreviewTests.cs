@@ -6,7 +6,7 @@ namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 [Collection(ApiCollection.Name)]
 public sealed class DraftPreviewTests(ApiFixture fixture)
 {
-    private const string Path = "/api/v1/executions/preview";
+    private const string PreviewPath = "/api/v1/executions/preview";
 
     private const string Draft = """
         runbook_id: rb-draft
@@ -18,35 +18,35 @@ public sealed class DraftPreviewTests(ApiFixture fixture)
         """;
 
     [Fact]
-    public async Task Draft_IsPlannedWithTheNamesOfItsInputs_AndNothingIsStored()
+    public async Task Preview_Draft_UsesInputPlaceholdersWithoutSavingRunbook()
     {
-        var tenant = fixture.NewTenant();
-        await tenant.Approver.Get("/api/v1/executions");
+        var tenant = fixture.CreateTenant();
+        await tenant.Approver.GetAsync("/api/v1/executions");
 
-        var plan = await Ask(tenant, Draft);
+        var plan = await PreviewDraftAsync(tenant, Draft);
 
         plan.Status.ShouldBe(200, plan.Text);
         plan["steps"][0].GetProperty("command").GetRawText().ShouldBe("""["/bin/echo","<path>"]""");
         plan["steps"][1].GetProperty("gate").GetProperty("automatic").GetBoolean().ShouldBeFalse();
-        (await tenant.Viewer.Get("/api/v1/runbooks/rb-draft")).ShouldBeProblem(404, "runbook_not_found");
+        (await tenant.Viewer.GetAsync("/api/v1/runbooks/rb-draft")).ShouldBeProblem(404, "runbook_not_found");
     }
 
     [Fact]
-    public async Task DraftThatIsNoRunbook_IsRefusedWithItsProblem() =>
-        (await Ask(fixture.NewTenant(), "runbook_id: rb-draft\ntitle: Draft\n"))
+    public async Task Preview_InvalidDraft_Returns400() =>
+        (await PreviewDraftAsync(fixture.CreateTenant(), "runbook_id: rb-draft\ntitle: Draft\n"))
             .ShouldBeProblem(400, "validation_failed")
             .Text.ShouldContain("steps");
 
     [Fact]
-    public async Task Start_TakesNoDraft()
+    public async Task StartSession_WithDraft_IsRejected()
     {
-        var tenant = fixture.NewTenant();
+        var tenant = fixture.CreateTenant();
 
-        var answer = await tenant.Operator.Post("/api/v1/executions", new { ticket_id = "INC-1", environment_profile = "dev-flex", draft = Draft });
+        var response = await tenant.Operator.PostAsync("/api/v1/executions", new { ticket_id = "INC-1", environment_profile = "dev-flex", draft = Draft });
 
-        answer.ShouldName("draft");
+        response.ShouldHaveFieldError("draft");
     }
 
-    private static Task<ApiAnswer> Ask(Tenant tenant, string draft) =>
-        tenant.Operator.Post(Path, new { ticket_id = "INC-1", environment_profile = "dev-flex", draft });
+    private static Task<TestApiResponse> PreviewDraftAsync(TestTenant tenant, string draft) =>
+        tenant.Operator.PostAsync(PreviewPath, new { ticket_id = "INC-1", environment_profile = "dev-flex", draft });
 }

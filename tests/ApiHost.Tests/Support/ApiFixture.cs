@@ -14,17 +14,17 @@ namespace Cavra.Actors.ApiHost.Tests.Support;
 /// </summary>
 public sealed class ApiFixture : IAsyncLifetime
 {
-    private static int _tenants;
-    private TestHost? _host;
+    private static int _tenantCount;
+    private TestApiServer? _host;
 
-    internal TestHost Host => _host!;
+    internal TestApiServer Host => _host!;
 
-    public async ValueTask InitializeAsync() => _host = await TestHost.Start();
+    public async ValueTask InitializeAsync() => _host = await TestApiServer.StartAsync();
 
     public async ValueTask DisposeAsync() => await _host!.DisposeAsync();
 
     /// <summary>Creates a tenant that no other test uses.</summary>
-    internal Tenant NewTenant() => new(_host!, $"t{Interlocked.Increment(ref _tenants)}");
+    internal TestTenant CreateTenant() => new(_host!, $"t{Interlocked.Increment(ref _tenantCount)}");
 }
 
 [CollectionDefinition(Name)]
@@ -34,17 +34,17 @@ public sealed class ApiCollection : ICollectionFixture<ApiFixture>
 }
 
 /// <summary>A running API server with its own database.</summary>
-internal sealed class TestHost : IAsyncDisposable
+internal sealed class TestApiServer : IAsyncDisposable
 {
     /// <summary>The maximum time that tests wait for an event. It is long enough for a busy machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     private readonly TestDatabase _database;
     private readonly DevelopmentTokenIssuer _issuer;
 
     private readonly string _folder;
 
-    private TestHost(ApiServer api, TestDatabase database, string folder)
+    private TestApiServer(ApiServer api, TestDatabase database, string folder)
     {
         (Api, _database, _folder) = (api, database, folder);
         _issuer = DevelopmentTokenIssuer.LoadOrCreate(api.Settings.Data);
@@ -55,26 +55,26 @@ internal sealed class TestHost : IAsyncDisposable
     public DataDirectory Data => Api.Settings.Data;
 
     /// <summary>The connection string for the server's database, using the owner role.</summary>
-    public string Database => _database.OwnerConnectionString;
+    public string OwnerConnectionString => _database.OwnerConnectionString;
 
     public Uri Address => new(Api.DevFile.Api);
 
-    public Uri AgentAddress => new(Api.DevFile.Agent);
+    public Uri WorkerAddress => new(Api.DevFile.Agent);
 
     public DevelopmentTokenIssuer Issuer => _issuer;
 
     public WorkerCertificateAuthority Authority => Api.Services.GetRequiredService<WorkerCertificateAuthorityStore>().SigningAuthority;
 
     /// <summary>Starts a server. The given settings override the test defaults.</summary>
-    public static async Task<TestHost> Start(
-        Dictionary<string, string?>? settings = null, Func<string, string>? database = null, TimeProvider? clock = null)
+    public static async Task<TestApiServer> StartAsync(
+        Dictionary<string, string?>? settings = null, Func<string, string>? mapConnectionString = null, TimeProvider? clock = null)
     {
-        var made = await TestDatabase.CreateAsync();
+        var testDatabase = await TestDatabase.CreateAsync();
         var folder = System.IO.Directory.CreateTempSubdirectory("cavra-api-").FullName;
         var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
         {
             ["DATA"] = Path.Combine(folder, "data"),
-            ["DATABASE"] = database?.Invoke(made.OwnerConnectionString) ?? made.OwnerConnectionString,
+            ["DATABASE"] = mapConnectionString?.Invoke(testDatabase.OwnerConnectionString) ?? testDatabase.OwnerConnectionString,
             ["API_PORT"] = "0",
             ["AGENT_PORT"] = "0",
             ["RUNBOOKS"] = Path.Combine(folder, "none"),
@@ -83,23 +83,23 @@ internal sealed class TestHost : IAsyncDisposable
             ["API:BURST"] = "100000",
             ["API:ALLOWED_ORIGINS"] = "https://console.example",
             ["BENCH_NOOP_EXECUTOR"] = "true",
-            ["SECRETS:KEY_FILE"] = TestInstallationKey.Shared,
+            ["SECRETS:KEY_FILE"] = TestInstallationKey.SharedPath,
         };
         foreach (var (key, value) in settings ?? []) values[key] = value;
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         try
         {
-            return new TestHost(await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock), made, folder);
+            return new TestApiServer(await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock), testDatabase, folder);
         }
         catch
         {
-            await made.DisposeAsync();
+            await testDatabase.DisposeAsync();
             System.IO.Directory.Delete(folder, recursive: true);
             throw;
         }
     }
 
-    public string Token(string subject, string tenant, params string[] roles) =>
+    public string CreateToken(string subject, string tenant, params string[] roles) =>
         _issuer.CreateToken(
             new DevelopmentTokenRequest
             {
@@ -116,7 +116,7 @@ internal sealed class TestHost : IAsyncDisposable
             new DevelopmentTokenRequest { Subject = subject, Owner = owner, Tenant = tenant, Roles = [.. roles] }, TimeProvider.System);
 
     /// <summary>Executes SQL directly against the database, bypassing the server.</summary>
-    public async Task Execute(string sql)
+    public async Task ExecuteSqlAsync(string sql)
     {
         await using var connection = new Npgsql.NpgsqlConnection(_database.OwnerConnectionString);
         await connection.OpenAsync();
@@ -125,7 +125,7 @@ internal sealed class TestHost : IAsyncDisposable
     }
 
     /// <summary>Executes a query directly against the database and returns its single string value.</summary>
-    public async Task<string> Read(string sql)
+    public async Task<string> QueryScalarAsync(string sql)
     {
         await using var connection = new Npgsql.NpgsqlConnection(_database.OwnerConnectionString);
         await connection.OpenAsync();
@@ -133,7 +133,7 @@ internal sealed class TestHost : IAsyncDisposable
         return (string)(await command.ExecuteScalarAsync())!;
     }
 
-    public ApiClient Client(string? token)
+    public TestApiClient CreateClient(string? token)
     {
         var http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 256 })
         {
@@ -142,7 +142,7 @@ internal sealed class TestHost : IAsyncDisposable
         };
         if (token is not null)
             http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
-        return new ApiClient(http);
+        return new TestApiClient(http);
     }
 
     public async ValueTask DisposeAsync()
@@ -156,59 +156,59 @@ internal sealed class TestHost : IAsyncDisposable
 }
 
 /// <summary>A tenant on a test server, with API clients for its users and helpers that create runbooks, sessions and workers.</summary>
-internal sealed class Tenant(TestHost host, string name)
+internal sealed class TestTenant(TestApiServer host, string name)
 {
     public string Name => name;
 
-    public TestHost Host => host;
+    public TestApiServer Host => host;
 
-    public ApiClient Viewer => As("vera", "viewer");
+    public TestApiClient Viewer => CreateClient("vera", "viewer");
 
-    public ApiClient Operator => As("otto", "operator");
+    public TestApiClient Operator => CreateClient("otto", "operator");
 
-    public ApiClient Approver => As("anna", "approver", "sre");
+    public TestApiClient Approver => CreateClient("anna", "approver", "sre");
 
-    public ApiClient Approver2 => As("abel", "approver", "sre", "dba");
+    public TestApiClient Approver2 => CreateClient("abel", "approver", "sre", "dba");
 
-    public ApiClient Admin => As("ada", "admin");
+    public TestApiClient Admin => CreateClient("ada", "admin");
 
-    public ApiClient Auditor => As("audrey", "auditor");
+    public TestApiClient Auditor => CreateClient("audrey", "auditor");
 
     /// <summary>Creates an API client for a user of this tenant.</summary>
-    public ApiClient As(string subject, params string[] roles) => host.Client(host.Token(subject, name, roles));
+    public TestApiClient CreateClient(string subject, params string[] roles) => host.CreateClient(host.CreateToken(subject, name, roles));
 
-    /// <summary>Saves a runbook with the given steps. <paramref name="head"/> is additional YAML to insert before the steps.</summary>
-    public async Task<string> Runbook(string id, string steps, string head = "")
+    /// <summary>Saves a runbook with the given steps. <paramref name="header"/> is additional YAML to insert before the steps.</summary>
+    public async Task<string> SaveRunbookAsync(string id, string steps, string header = "")
     {
-        var answer = await Admin.Put($"/api/v1/runbooks/{id}", $"runbook_id: {id}\ntitle: Test {id}\n{head}steps:\n{steps}", "application/yaml");
-        answer.Status.ShouldBeOneOf(200, 201);
+        var response = await Admin.PutAsync($"/api/v1/runbooks/{id}", $"runbook_id: {id}\ntitle: Test {id}\n{header}steps:\n{steps}", "application/yaml");
+        response.Status.ShouldBeOneOf(200, 201);
         return id;
     }
 
     /// <summary>Saves a runbook whose steps do nothing and need no approval.</summary>
-    public Task<string> HarmlessRunbook(int steps = 1) =>
-        Runbook(
+    public Task<string> SaveHarmlessRunbookAsync(int steps = 1) =>
+        SaveRunbookAsync(
             "rb-harmless",
             string.Concat(Enumerable.Range(1, steps).Select(n => $"  - name: Step {n}\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n"))
         );
 
     /// <summary>Saves a runbook with one critical step that needs one approval.</summary>
-    public Task<string> GatedRunbook() => Runbook("rb-gated", "  - name: Gated\n    command: [\"/bin/true\"]\n    critical: true\n");
+    public Task<string> SaveGatedRunbookAsync() => SaveRunbookAsync("rb-gated", "  - name: Gated\n    command: [\"/bin/true\"]\n    critical: true\n");
 
-    public async Task<long> Start(string runbook, string ticket = "INC-1", string profile = "dev-flex")
+    public async Task<long> StartSessionAsync(string runbook, string ticket = "INC-1", string profile = "dev-flex")
     {
         // The user directory lists only users whose token it has seen, and a quorum needs known approvers.
-        await Approver.Get("/api/v1/executions");
-        await Approver2.Get("/api/v1/executions");
-        var answer = await TryStart(runbook, ticket, profile);
-        answer.Status.ShouldBe(201, answer.Text);
-        return answer["session_id"].GetInt64();
+        await Approver.GetAsync("/api/v1/executions");
+        await Approver2.GetAsync("/api/v1/executions");
+        var response = await RequestSessionStartAsync(runbook, ticket, profile);
+        response.Status.ShouldBe(201, response.Text);
+        return response["session_id"].GetInt64();
     }
 
     /// <summary>Requests a session and returns the response without checking its status.</summary>
-    public Task<ApiAnswer> TryStart(string runbook, string ticket = "INC-1", string profile = "dev-flex") =>
-        Operator.Post("/api/v1/executions", new { ticket_id = ticket, runbook_id = runbook, environment_profile = profile });
+    public Task<TestApiResponse> RequestSessionStartAsync(string runbook, string ticket = "INC-1", string profile = "dev-flex") =>
+        Operator.PostAsync("/api/v1/executions", new { ticket_id = ticket, runbook_id = runbook, environment_profile = profile });
 
     /// <summary>Registers and connects a worker for this tenant.</summary>
-    public Task<TestWorker> Worker(string? id = null) => TestWorker.Connect(host, id ?? $"w-{name}", name);
+    public Task<TestWorker> ConnectWorkerAsync(string? id = null) => TestWorker.ConnectAsync(host, id ?? $"w-{name}", name);
 }

@@ -9,46 +9,46 @@ internal sealed class PollingWorker : IDisposable
 {
     private readonly Queue<JsonObject> _received = new();
 
-    private PollingWorker(string id, HttpClient http) => (Id, Http) = (id, new ApiClient(http));
+    private PollingWorker(string id, HttpClient http) => (Id, Http) = (id, new TestApiClient(http));
 
     public string Id { get; }
 
-    public ApiClient Http { get; }
+    public TestApiClient Http { get; }
 
     public string Channel { get; private set; } = "";
 
     public long Since { get; private set; }
 
-    public static async Task<PollingWorker> Connect(TestHost host, string id, string tenant)
+    public static async Task<PollingWorker> ConnectAsync(TestApiServer host, string id, string tenant)
     {
-        var worker = new PollingWorker(id, TestWorker.Client(host, id, tenant));
-        var registered = await worker.Http.Post("/api/v1/agent/register", TestWorker.Registration());
+        var worker = new PollingWorker(id, TestWorker.CreateHttpClient(host, id, tenant));
+        var registered = await worker.Http.PostAsync("/api/v1/agent/register", TestWorker.CreateRegistration());
         registered.Status.ShouldBe(200, registered.Text);
-        await worker.Open();
+        await worker.OpenChannelAsync();
         return worker;
     }
 
     /// <summary>Opens a channel, replacing the previous one.</summary>
-    public async Task Open(params JsonObject[] frames)
+    public async Task OpenChannelAsync(params JsonObject[] frames)
     {
         (Channel, Since) = ("", 0);
-        Take(await Poll("", frames));
+        ApplyResponse(await PostFramesAsync("", frames));
     }
 
     /// <summary>Sends one poll request on the channel and returns the raw response.</summary>
-    public Task<ApiAnswer> Ask(long since, int wait, params JsonObject[] frames) => Poll($"?channel={Channel}&since={since}&wait={wait}", frames);
+    public Task<TestApiResponse> PollChannelAsync(long since, int wait, params JsonObject[] frames) => PostFramesAsync($"?channel={Channel}&since={since}&wait={wait}", frames);
 
     /// <summary>Sends frames and queues the frames received in the response.</summary>
-    public async Task Send(params JsonObject[] frames) => Take(await Ask(Since, 0, frames));
+    public async Task SendFramesAsync(params JsonObject[] frames) => ApplyResponse(await PollChannelAsync(Since, 0, frames));
 
     /// <summary>Returns the next frame of the given type, discarding other frames.</summary>
-    public async Task<JsonObject> Next(string type)
+    public async Task<JsonObject> ReceiveFrameAsync(string type)
     {
         for (var round = 0; round < 40; round++)
         {
             while (_received.TryDequeue(out var frame))
                 if (frame["type"]!.GetValue<string>() == type) return frame;
-            Take(await Ask(Since, 5));
+            ApplyResponse(await PollChannelAsync(Since, 5));
         }
 
         throw new TimeoutException($"no {type} came");
@@ -56,13 +56,13 @@ internal sealed class PollingWorker : IDisposable
 
     public void Dispose() => Http.Http.Dispose();
 
-    private Task<ApiAnswer> Poll(string query, JsonObject[] frames) =>
-        Http.PostRaw($"/api/v1/agent/{Id}/frames{query}", $"[{string.Join(',', frames.Select(f => f.ToJsonString()))}]");
+    private Task<TestApiResponse> PostFramesAsync(string query, JsonObject[] frames) =>
+        Http.PostRawAsync($"/api/v1/agent/{Id}/frames{query}", $"[{string.Join(',', frames.Select(f => f.ToJsonString()))}]");
 
-    private void Take(ApiAnswer answer)
+    private void ApplyResponse(TestApiResponse response)
     {
-        answer.Status.ShouldBe(200, answer.Text);
-        (Channel, Since) = (answer["channel"].GetString()!, answer["next"].GetInt64());
-        foreach (var frame in answer["frames"].EnumerateArray()) _received.Enqueue(JsonSerializer.Deserialize<JsonObject>(frame)!);
+        response.Status.ShouldBe(200, response.Text);
+        (Channel, Since) = (response["channel"].GetString()!, response["next"].GetInt64());
+        foreach (var frame in response["frames"].EnumerateArray()) _received.Enqueue(JsonSerializer.Deserialize<JsonObject>(frame)!);
     }
 }

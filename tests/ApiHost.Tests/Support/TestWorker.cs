@@ -15,39 +15,40 @@ internal sealed class TestWorker : IAsyncDisposable
 {
     private readonly Channel<JsonObject> _received = Channel.CreateUnbounded<JsonObject>();
     private readonly ClientWebSocket _socket = new();
-    private readonly SemaphoreSlim _sending = new(1, 1);
-    private readonly HashSet<long> _taken = [];
-    private Task _reading = Task.CompletedTask;
-    private int _messages;
+    private readonly SemaphoreSlim _sendLock = new(1, 1);
+    private readonly HashSet<long> _acceptedSessions = [];
+    private Task _receiveLoop = Task.CompletedTask;
+    private int _sentCount;
 
-    private TestWorker(string id, HttpClient http, SslClientAuthenticationOptions tls) => (Id, Http, Tls) = (id, new ApiClient(http), tls);
+    private TestWorker(string id, HttpClient http, SslClientAuthenticationOptions tls) => (Id, Http, Tls) = (id, new TestApiClient(http), tls);
 
     public string Id { get; }
 
-    public ApiClient Http { get; }
+    public TestApiClient Http { get; }
 
     public SslClientAuthenticationOptions Tls { get; }
 
     public ClientWebSocket Socket => _socket;
 
     /// <summary>Creates a client for the worker port with a worker certificate, without registering the worker.</summary>
-    public static HttpClient Client(TestHost host, string id, string tenant)
+    public static HttpClient CreateHttpClient(TestApiServer host, string id, string tenant)
     {
 #pragma warning disable CA2000 // The client owns its handler.
         return new HttpClient(
-            new SocketsHttpHandler { SslOptions = TlsOf(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow)) })
+            new SocketsHttpHandler { SslOptions = CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow)) })
         {
-            BaseAddress = host.AgentAddress,
-            Timeout = TestHost.Patience,
+            BaseAddress = host.WorkerAddress,
+            Timeout = TestApiServer.WaitTimeout,
         };
 #pragma warning restore CA2000
     }
 
     /// <summary>Creates TLS options that trust the server's CA and present the given certificate.</summary>
-    public static SslClientAuthenticationOptions TlsOf(TestHost host, IssuedCertificate? issued) => TlsOf(host.Authority, issued);
+    public static SslClientAuthenticationOptions CreateTlsOptions(TestApiServer host, IssuedCertificate? certificate) =>
+        CreateTlsOptions(host.Authority, certificate);
 
     /// <summary>Creates TLS options that trust the given CA and present the given certificate.</summary>
-    public static SslClientAuthenticationOptions TlsOf(WorkerCertificateAuthority authority, IssuedCertificate? issued)
+    public static SslClientAuthenticationOptions CreateTlsOptions(WorkerCertificateAuthority authority, IssuedCertificate? certificate)
     {
         var root = X509Certificate2.CreateFromPem(authority.CertificatePem);
         var options = new SslClientAuthenticationOptions
@@ -60,17 +61,17 @@ internal sealed class TestWorker : IAsyncDisposable
             },
         };
         options.CertificateChainPolicy.CustomTrustStore.Add(root);
-        if (issued is not null)
+        if (certificate is not null)
         {
-            using var pem = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
+            using var pem = X509Certificate2.CreateFromPem(certificate.CertificatePem, certificate.KeyPem);
             options.ClientCertificates = [X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null)];
         }
 
         return options;
     }
 
-    public static async Task<TestWorker> Connect(
-        TestHost host,
+    public static async Task<TestWorker> ConnectAsync(
+        TestApiServer host,
         string id,
         string tenant,
         string? protocol = "cavra.agent.batch.v1",
@@ -80,38 +81,39 @@ internal sealed class TestWorker : IAsyncDisposable
     )
     {
         // Use one certificate for both HTTP and the WebSocket, because a worker's key is its identity.
-        var tls = TlsOf(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow));
-        return await Open(host, id, tls, protocol, Registration(concurrency, hasSsh, capabilities));
+        var tls = CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow));
+        return await RegisterAndConnectAsync(host, id, tls, protocol, CreateRegistration(concurrency, hasSsh, capabilities));
     }
 
     /// <summary>Connects a worker again with the same ID and certificate.</summary>
-    public static Task<TestWorker> Reconnect(TestHost host, TestWorker before) =>
-        Open(host, before.Id, before.Tls, "cavra.agent.batch.v1", Registration());
+    public static Task<TestWorker> ReconnectAsync(TestApiServer host, TestWorker previous) =>
+        RegisterAndConnectAsync(host, previous.Id, previous.Tls, "cavra.agent.batch.v1", CreateRegistration());
 
-    private static async Task<TestWorker> Open(TestHost host, string id, SslClientAuthenticationOptions tls, string? protocol, object registration)
+    private static async Task<TestWorker> RegisterAndConnectAsync(
+        TestApiServer host, string id, SslClientAuthenticationOptions tls, string? protocol, object registration)
     {
 #pragma warning disable CA2000 // The client owns its handler.
         var http = new HttpClient(new SocketsHttpHandler { SslOptions = tls })
         {
-            BaseAddress = host.AgentAddress,
-            Timeout = TestHost.Patience,
+            BaseAddress = host.WorkerAddress,
+            Timeout = TestApiServer.WaitTimeout,
         };
 #pragma warning restore CA2000
         var worker = new TestWorker(id, http, tls);
-        var registered = await worker.Http.Post("/api/v1/agent/register", registration);
+        var registered = await worker.Http.PostAsync("/api/v1/agent/register", registration);
         registered.Status.ShouldBe(200, registered.Text);
         if (protocol is not null) worker._socket.Options.AddSubProtocol(protocol);
         using var invoker = new HttpMessageInvoker(new SocketsHttpHandler { SslOptions = tls });
         await worker._socket.ConnectAsync(
-            new UriBuilder(new Uri(host.AgentAddress, $"/ws/agents/{id}")) { Scheme = "wss" }.Uri,
+            new UriBuilder(new Uri(host.WorkerAddress, $"/ws/agents/{id}")) { Scheme = "wss" }.Uri,
             invoker,
             CancellationToken.None
         );
-        worker._reading = worker.Read();
+        worker._receiveLoop = worker.RunReceiveLoopAsync();
         return worker;
     }
 
-    public static object Registration(int concurrency = 8, bool hasSsh = false, string[]? capabilities = null) => new
+    public static object CreateRegistration(int concurrency = 8, bool hasSsh = false, string[]? capabilities = null) => new
     {
         capabilities = (string[])["shell", "input-files", "kept-files", .. hasSsh ? ["ssh-client"] : Array.Empty<string>(), .. capabilities ?? []],
         network_segment = "local",
@@ -122,62 +124,62 @@ internal sealed class TestWorker : IAsyncDisposable
     };
 
     /// <summary>Returns the next frame of the given type, discarding other frames.</summary>
-    public async Task<JsonObject> Next(string type)
+    public async Task<JsonObject> ReceiveFrameAsync(string type)
     {
-        using var bound = new CancellationTokenSource(TestHost.Patience);
+        using var timeout = new CancellationTokenSource(TestApiServer.WaitTimeout);
         while (true)
         {
-            var frame = await _received.Reader.ReadAsync(bound.Token);
+            var frame = await _received.Reader.ReadAsync(timeout.Token);
             if (frame["type"]!.GetValue<string>() == type) return frame;
             // On a slow machine the acknowledgement can arrive too late, and the session is reassigned. No command is sent until the new
             // assignment is accepted.
-            if (frame["type"]!.GetValue<string>() == "session.assign" && _taken.Contains(Session(frame))) await Accept(frame);
+            if (frame["type"]!.GetValue<string>() == "session.assign" && _acceptedSessions.Contains(GetSessionId(frame))) await AcknowledgeAssignmentAsync(frame);
         }
     }
 
     /// <summary>Receives the next assignment, acknowledges it and reports a successful preflight.</summary>
-    /// <param name="after">A callback to await before acknowledging.</param>
-    public async Task<JsonObject> TakeAssignment(Func<Task>? after = null)
+    /// <param name="beforeAck">A callback to await before acknowledging.</param>
+    public async Task<JsonObject> AcceptNextAssignmentAsync(Func<Task>? beforeAck = null)
     {
-        var assignment = await Next("session.assign");
-        if (after is not null) await after();
-        _taken.Add(Session(assignment));
-        await Accept(assignment);
+        var assignment = await ReceiveFrameAsync("session.assign");
+        if (beforeAck is not null) await beforeAck();
+        _acceptedSessions.Add(GetSessionId(assignment));
+        await AcknowledgeAssignmentAsync(assignment);
         return assignment;
     }
 
     /// <summary>Reports that the command's step has started.</summary>
-    public Task Start(JsonObject command) =>
-        Send(
-            About(
+    public Task SendStepStartedAsync(JsonObject command) =>
+        SendFramesAsync(
+            CreateReplyFrame(
                 command,
                 "step.started",
-                ("step_number", Number(command, "step_number")),
-                ("attempt", Number(command, "attempt")),
+                ("step_number", GetInt32(command, "step_number")),
+                ("attempt", GetInt32(command, "attempt")),
                 ("is_rollback", command["is_rollback"]!.GetValue<bool>())
             )
         );
 
     /// <summary>Reports the result of the command's step.</summary>
-    public Task Finish(JsonObject command, string status = "succeeded", int exitCode = 0, long lastStreamSeq = 0) =>
-        Send(Result(command, status, exitCode, lastStreamSeq));
+    public Task SendStepResultAsync(JsonObject command, string status = "succeeded", int exitCode = 0, long lastStreamSeq = 0) =>
+        SendFramesAsync(CreateResultFrame(command, status, exitCode, lastStreamSeq));
 
     /// <summary>Accepts every assignment and reports success for every command until the worker is disposed.</summary>
-    /// <param name="prints">Returns the output for a command. If null, commands produce no output.</param>
-    public async Task RunAll(Func<string, string>? prints = null)
+    /// <param name="getOutput">Returns the output for a command. If null, commands produce no output.</param>
+    public async Task CompleteAllCommandsAsync(Func<string, string>? getOutput = null)
     {
         await foreach (var frame in _received.Reader.ReadAllAsync())
         {
             switch (frame["type"]!.GetValue<string>())
             {
                 case "session.assign":
-                    await Accept(frame);
+                    await AcknowledgeAssignmentAsync(frame);
                     break;
                 case "session.command":
-                    await Start(frame);
-                    var printed = prints?.Invoke(frame.ToJsonString()) ?? "";
-                    if (printed.Length > 0) await Send(Output(frame, 1, printed));
-                    await Finish(frame, lastStreamSeq: printed.Length > 0 ? 1 : 0);
+                    await SendStepStartedAsync(frame);
+                    var output = getOutput?.Invoke(frame.ToJsonString()) ?? "";
+                    if (output.Length > 0) await SendFramesAsync(CreateOutputFrame(frame, 1, output));
+                    await SendStepResultAsync(frame, lastStreamSeq: output.Length > 0 ? 1 : 0);
                     break;
                 default:
                     break;
@@ -185,12 +187,12 @@ internal sealed class TestWorker : IAsyncDisposable
         }
     }
 
-    public static JsonObject Result(JsonObject command, string status = "succeeded", int exitCode = 0, long lastStreamSeq = 0) =>
-        About(
+    public static JsonObject CreateResultFrame(JsonObject command, string status = "succeeded", int exitCode = 0, long lastStreamSeq = 0) =>
+        CreateReplyFrame(
             command,
             "session.result",
-            ("step_number", Number(command, "step_number")),
-            ("attempt", Number(command, "attempt")),
+            ("step_number", GetInt32(command, "step_number")),
+            ("attempt", GetInt32(command, "attempt")),
             ("is_rollback", command["is_rollback"]!.GetValue<bool>()),
             ("status", status),
             ("exit_code", exitCode),
@@ -199,12 +201,12 @@ internal sealed class TestWorker : IAsyncDisposable
             ("reason", status == "succeeded" ? null : "exit_code")
         );
 
-    public static JsonObject Output(JsonObject command, long sequence, string data, string kind = "stdout") =>
-        About(
+    public static JsonObject CreateOutputFrame(JsonObject command, long sequence, string data, string kind = "stdout") =>
+        CreateReplyFrame(
             command,
             "step.output",
-            ("step_number", Number(command, "step_number")),
-            ("attempt", Number(command, "attempt")),
+            ("step_number", GetInt32(command, "step_number")),
+            ("attempt", GetInt32(command, "attempt")),
             ("is_rollback", false),
             ("stream_seq", sequence),
             ("chunk_type", kind),
@@ -212,9 +214,9 @@ internal sealed class TestWorker : IAsyncDisposable
         );
 
     /// <summary>Creates a frame for the same session and assignment as <paramref name="frame"/>.</summary>
-    public static JsonObject About(JsonObject frame, string type, params (string Name, JsonNode? Value)[] members)
+    public static JsonObject CreateReplyFrame(JsonObject frame, string type, params (string Name, JsonNode? Value)[] members)
     {
-        var made = new JsonObject
+        var reply = new JsonObject
         {
             ["type"] = type,
             ["message_id"] = Guid.NewGuid().ToString("N"),
@@ -222,53 +224,53 @@ internal sealed class TestWorker : IAsyncDisposable
             ["assignment_id"] = frame["assignment_id"]!.DeepClone(),
         };
         foreach (var (name, value) in members)
-            made[name] = value;
-        return made;
+            reply[name] = value;
+        return reply;
     }
 
-    public Task Send(params JsonObject[] frames) => SendText(string.Join('\n', frames.Select(f => f.ToJsonString())));
+    public Task SendFramesAsync(params JsonObject[] frames) => SendTextAsync(string.Join('\n', frames.Select(f => f.ToJsonString())));
 
-    public async Task SendText(string text)
+    public async Task SendTextAsync(string text)
     {
-        Interlocked.Increment(ref _messages);
-        await _sending.WaitAsync();
+        Interlocked.Increment(ref _sentCount);
+        await _sendLock.WaitAsync();
         try
         {
             await _socket.SendAsync(Encoding.UTF8.GetBytes(text), WebSocketMessageType.Text, true, CancellationToken.None);
         }
         finally
         {
-            _sending.Release();
+            _sendLock.Release();
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         _socket.Abort();
-        await _reading;
+        await _receiveLoop;
         _socket.Dispose();
         Http.Http.Dispose();
-        _sending.Dispose();
+        _sendLock.Dispose();
     }
 
     /// <summary>Waits for the server to close the WebSocket, and returns the close code and reason.</summary>
-    public async Task<(int? Code, string? Reason)> Closed()
+    public async Task<(int? Code, string? Reason)> WaitForCloseAsync()
     {
-        await _reading.WaitAsync(TestHost.Patience);
+        await _receiveLoop.WaitAsync(TestApiServer.WaitTimeout);
         return ((int?)_socket.CloseStatus, _socket.CloseStatusDescription);
     }
 
-    private Task Accept(JsonObject assignment) =>
-        Send(
-            About(assignment, "session.ack", ("accepted", true)),
-            About(assignment, "session.preflight", ("ok", true), ("checks", new JsonArray()))
+    private Task AcknowledgeAssignmentAsync(JsonObject assignment) =>
+        SendFramesAsync(
+            CreateReplyFrame(assignment, "session.ack", ("accepted", true)),
+            CreateReplyFrame(assignment, "session.preflight", ("ok", true), ("checks", new JsonArray()))
         );
 
-    private static long Session(JsonObject frame) => frame["session_id"]!.GetValue<long>();
+    private static long GetSessionId(JsonObject frame) => frame["session_id"]!.GetValue<long>();
 
-    private static int Number(JsonObject frame, string name) => frame[name]!.GetValue<int>();
+    private static int GetInt32(JsonObject frame, string name) => frame[name]!.GetValue<int>();
 
-    private async Task Read()
+    private async Task RunReceiveLoopAsync()
     {
         try
         {

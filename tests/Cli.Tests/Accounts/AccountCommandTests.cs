@@ -5,7 +5,7 @@ namespace Cavra.Actors.Cli.Tests.Accounts;
 public sealed class AccountCommandTests
 {
     private const string Secret = "cavra_00000000000000000000000000000000000000000000pelFs";
-    private const string Account = """
+    private const string AccountJson = """
         {"name":"triage","kind":"agent","owner":"olga","team":"sre","description":null,"roles":["operator"],"runbooks":["rb-disk-*"],"environments":[],
          "expires_at":null,"enabled":true,"disabled_reason":null,"starts_per_day":20,"starts_per_host_per_day":2,"starts_in_last_day":3,
          "tokens":[{"id":"tok-2","created_at":"2026-01-02T12:00:00.000Z","created_by":"ada","expires_at":"2999-01-01T00:00:00.000Z","revoked_at":null,
@@ -16,12 +16,12 @@ public sealed class AccountCommandTests
         """;
 
     [Fact]
-    public async Task Add_SendsWhatWasGiven_AndReplacesNothing()
+    public async Task AccountAdd_SendsOnlyGivenOptionsWithoutOverwriting()
     {
-        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/accounts/triage", Account, 201);
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/accounts/triage", AccountJson, 201);
+        using var cli = new CliTestHarness(api);
 
-        var code = await cli.RunAsync(
+        var exitCode = await cli.RunAsync(
             "account",
             "add",
             "triage",
@@ -43,8 +43,8 @@ public sealed class AccountCommandTests
             "30d"
         );
 
-        code.ShouldBe(0, cli.Error);
-        var body = JsonDocument.Parse(api.Single("PUT", "/api/v1/accounts/triage").Body).RootElement;
+        exitCode.ShouldBe(0, cli.Error);
+        var body = JsonDocument.Parse(api.GetSingleRequest("PUT", "/api/v1/accounts/triage").Body).RootElement;
         (body.GetProperty("kind").GetString(), body.GetProperty("owner").GetString()).ShouldBe(("agent", "olga"));
         body.GetProperty("runbooks").GetArrayLength().ShouldBe(2);
         body.TryGetProperty("roles", out _).ShouldBeFalse("what is not given is left to the API");
@@ -54,14 +54,14 @@ public sealed class AccountCommandTests
     }
 
     [Fact]
-    public async Task NewToken_StandsAloneOnStandardOutput()
+    public async Task AccountTokenCreate_PrintsOnlyTokenToStdout()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "POST /api/v1/accounts/triage/tokens",
-            $$"""{"secret":"{{Secret}}","id":"tok-2","expires_at":"2999-01-01T00:00:00.000Z","account":{{Account}}}""",
+            $$"""{"secret":"{{Secret}}","id":"tok-2","expires_at":"2999-01-01T00:00:00.000Z","account":{{AccountJson}}}""",
             201
         );
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("account", "token", "create", "triage")).ShouldBe(0, cli.Error);
 
@@ -71,10 +71,10 @@ public sealed class AccountCommandTests
     }
 
     [Fact]
-    public async Task Show_TellsTokensInForceFromRevokedOnes()
+    public async Task AccountShow_DistinguishesActiveAndRevokedTokens()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/accounts/triage", Account);
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/accounts/triage", AccountJson);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("account", "show", "triage")).ShouldBe(0, cli.Error);
 
@@ -84,12 +84,12 @@ public sealed class AccountCommandTests
     }
 
     [Fact]
-    public async Task List_SaysThatAllAgentsAreStopped()
+    public async Task AccountList_AiAgentsStopped_PrintsWarning()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/accounts?limit=200", $$"""{"items":[{{Account}}],"next_cursor":null}""")
-            .On("GET /api/v1/accounts/agents", """{"stopped":true,"reason":"a loop","by":"ada","at":"2026-01-02T12:00:00.000Z"}""");
-        using var cli = new CliRun(api);
+            .AddResponse("GET /api/v1/accounts?limit=200", $$"""{"items":[{{AccountJson}}],"next_cursor":null}""")
+            .AddResponse("GET /api/v1/accounts/agents", """{"stopped":true,"reason":"a loop","by":"ada","at":"2026-01-02T12:00:00.000Z"}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("account", "list")).ShouldBe(0, cli.Error);
 
@@ -99,13 +99,13 @@ public sealed class AccountCommandTests
     }
 
     [Fact]
-    public async Task DisableRevokeStopAndResume_CallTheirAddresses()
+    public async Task AccountSubcommands_CallExpectedEndpoints()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("POST /api/v1/accounts/triage/disable", Account).On("POST /api/v1/accounts/triage/enable", Account)
-            .On("DELETE /api/v1/accounts/triage/tokens/tok-2", Account).On("DELETE /api/v1/accounts/triage", Account)
-            .On("POST /api/v1/accounts/agents/stop", """{"stopped":true}""").On("POST /api/v1/accounts/agents/resume", """{"stopped":false}""");
-        using var cli = new CliRun(api);
+            .AddResponse("POST /api/v1/accounts/triage/disable", AccountJson).AddResponse("POST /api/v1/accounts/triage/enable", AccountJson)
+            .AddResponse("DELETE /api/v1/accounts/triage/tokens/tok-2", AccountJson).AddResponse("DELETE /api/v1/accounts/triage", AccountJson)
+            .AddResponse("POST /api/v1/accounts/agents/stop", """{"stopped":true}""").AddResponse("POST /api/v1/accounts/agents/resume", """{"stopped":false}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("account", "disable", "triage", "--reason", "leaked")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("account", "enable", "triage")).ShouldBe(0, cli.Error);
@@ -114,8 +114,8 @@ public sealed class AccountCommandTests
         (await cli.RunAsync("account", "resume-agents")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("account", "remove", "triage")).ShouldBe(0, cli.Error);
 
-        api.Single("POST", "/api/v1/accounts/triage/disable").Body.ShouldBe("""{"reason":"leaked"}""");
-        api.Single("POST", "/api/v1/accounts/agents/stop").Body.ShouldBe("""{"reason":"a loop"}""");
+        api.GetSingleRequest("POST", "/api/v1/accounts/triage/disable").Body.ShouldBe("""{"reason":"leaked"}""");
+        api.GetSingleRequest("POST", "/api/v1/accounts/agents/stop").Body.ShouldBe("""{"reason":"a loop"}""");
     }
 
     [Theory]
@@ -125,10 +125,10 @@ public sealed class AccountCommandTests
     [InlineData("account", "disable", "ci")]
     [InlineData("account", "stop-agents")]
     [InlineData("account", "token", "create", "ci", "--expires-in", "-1h")]
-    public async Task WhatCannotBe_AsksNothing(params string[] args)
+    public async Task Account_InvalidArguments_SendsNoRequest(params string[] args)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(args)).ShouldBe(2);
 

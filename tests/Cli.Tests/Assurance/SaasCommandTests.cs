@@ -5,10 +5,10 @@ namespace Cavra.Actors.Cli.Tests.Assurance;
 public sealed class SaasCommandTests
 {
     [Fact]
-    public async Task WorkerHandoff_PrintsThePair_AndAsksNobody()
+    public async Task SaasWorkerHandoff_PrintsRequestAndResponseWithoutCallingApi()
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
         (
             await cli.RunAsync(
                 "saas",
@@ -42,11 +42,11 @@ public sealed class SaasCommandTests
     [InlineData(1, "tenant_id must not be empty", "saas", "operating-automation", " ")]
     [InlineData(2, "Required argument", "saas", "worker-handoff")]
     [InlineData(0, "", "saas", "contract")]
-    public async Task ExitCode_SaysWhatWasWrong(int code, string error, params string[] args)
+    public async Task Saas_ReturnsExpectedExitCodeAndError(int exitCode, string error, params string[] args)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
-        (await cli.RunAsync(args)).ShouldBe(code, cli.Error);
+        using var cli = new CliTestHarness(api);
+        (await cli.RunAsync(args)).ShouldBe(exitCode, cli.Error);
         cli.Error.ShouldContain(error);
     }
 }

@@ -4,20 +4,20 @@ namespace Cavra.Actors.Cli.Tests.BreakGlass;
 
 public sealed class BreakGlassCommandTests
 {
-    private const string Item = """
+    private const string BreakGlassJson = """
         {"break_glass_id":"bg-1","state":"active","ticket_id":"INC-1","reason":"nobody is there","requested_by":"admin","confirmed_by":"admin2","expires_at":"2026-01-02T03:04:05.678Z",
          "review_due_at":"2026-01-03T03:04:05.678Z"}
         """;
 
     [Fact]
-    public async Task Verbs_SendWhatTheContractSays()
+    public async Task BreakGlassSubcommands_SendExpectedRequests()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("POST /api/v1/break-glass", Item, 201)
-            .On("POST /api/v1/break-glass/bg-1/confirm", Item)
-            .On("POST /api/v1/break-glass/bg-1/review", Item)
-            .On("GET /api/v1/break-glass", $$"""{"items":[{{Item}}],"next_cursor":null}""");
-        using var cli = new CliRun(api);
+            .AddResponse("POST /api/v1/break-glass", BreakGlassJson, 201)
+            .AddResponse("POST /api/v1/break-glass/bg-1/confirm", BreakGlassJson)
+            .AddResponse("POST /api/v1/break-glass/bg-1/review", BreakGlassJson)
+            .AddResponse("GET /api/v1/break-glass", $$"""{"items":[{{BreakGlassJson}}],"next_cursor":null}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("break-glass", "request", "--ticket", "INC-1", "--reason", "nobody is there", "--hours", "2")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("break-glass", "confirm", "bg-1")).ShouldBe(0, cli.Error);

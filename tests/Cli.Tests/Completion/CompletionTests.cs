@@ -6,7 +6,7 @@ namespace Cavra.Actors.Cli.Tests.Completion;
 /// <summary>Tests shell tab completion.</summary>
 public sealed class CompletionTests
 {
-    private const string Runs = """
+    private const string RunsJson = """
         {"items":[{"session_id":42,"runbook_id":"rb-disk-pressure","ticket_id":"INC-1","state":"completed"},
                   {"session_id":41,"runbook_id":"rb-host-health","ticket_id":"INC-1; reboot","state":"failed"}]}
         """;
@@ -23,11 +23,11 @@ public sealed class CompletionTests
     [InlineData("completion ", "bash fish zsh")]
     [InlineData("do -- cat ", "")]
     [InlineData("nothing like this ", "")]
-    public async Task WordsOfTheCommandLine_AreThoseThatItUnderstands(string typed, string offered)
+    public async Task Completion_OffersMatchingCommandsOptionsAndValues(string typed, string expected)
     {
-        using var cli = new CliRun();
+        using var cli = new CliTestHarness();
 
-        (await Offered(cli, typed)).ShouldBe(offered.Split(' ', StringSplitOptions.RemoveEmptyEntries), ignoreOrder: true);
+        (await GetCompletionsAsync(cli, typed)).ShouldBe(expected.Split(' ', StringSplitOptions.RemoveEmptyEntries), ignoreOrder: true);
     }
 
     [Theory]
@@ -38,37 +38,37 @@ public sealed class CompletionTests
     [InlineData("schedule add nightly --runbook ", "rb-disk-pressure rb-host-health")]
     [InlineData("host show we", "web-1")]
     [InlineData("worker drain ", "local-1")]
-    public async Task Names_ComeFromTheApi_ButForThoseThatAShellWouldReadAsMore(string typed, string offered)
+    public async Task Completion_NamesFromApi_OmitsShellUnsafeValues(string typed, string expected)
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/executions", Runs)
-            .On("GET /api/v1/runbooks", """{"items":[{"runbook_id":"rb-disk-pressure","title":"Free a disk"},{"runbook_id":"rb-host-health"}]}""")
-            .On("GET /api/v1/hosts", """{"items":[{"name":"web-1","environment":"dev","address":"192.0.2.1"},{"name":"db-1"}]}""")
-            .On("GET /api/v1/workers", """{"items":[{"worker_id":"local-1","state":"online","environments":["dev"]}]}""");
-        using var cli = new CliRun(api);
+            .AddResponse("GET /api/v1/executions", RunsJson)
+            .AddResponse("GET /api/v1/runbooks", """{"items":[{"runbook_id":"rb-disk-pressure","title":"Free a disk"},{"runbook_id":"rb-host-health"}]}""")
+            .AddResponse("GET /api/v1/hosts", """{"items":[{"name":"web-1","environment":"dev","address":"192.0.2.1"},{"name":"db-1"}]}""")
+            .AddResponse("GET /api/v1/workers", """{"items":[{"worker_id":"local-1","state":"online","environments":["dev"]}]}""");
+        using var cli = new CliTestHarness(api);
 
-        (await Offered(cli, typed)).ShouldBe(offered.Split(' '));
+        (await GetCompletionsAsync(cli, typed)).ShouldBe(expected.Split(' '));
     }
 
     [Fact]
-    public async Task ApiThatRefusesOrIsNotThere_OffersNothing_AndNobodyIsTold()
+    public async Task Completion_ApiErrorOrUnreachable_SilentlyOffersNothing()
     {
         await using var api = await StandInApi.StartAsync();
-        using var refused = new CliRun(api);
-        using var away = new CliRun().With("CAVRA_API", "http://127.0.0.1:1").With("CAVRA_TOKEN", "x");
+        using var refused = new CliTestHarness(api);
+        using var unreachable = new CliTestHarness().WithVariable("CAVRA_API", "http://127.0.0.1:1").WithVariable("CAVRA_TOKEN", "x");
 
-        (await Offered(refused, "run show ")).ShouldBeEmpty();
-        (await Offered(away, "run show ")).ShouldBeEmpty();
+        (await GetCompletionsAsync(refused, "run show ")).ShouldBeEmpty();
+        (await GetCompletionsAsync(unreachable, "run show ")).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Bash_AsksWithItsWords_AndTellsWhatEachChoiceIs()
+    public async Task BashScript_PassesTypedWordsAndShowsDescriptions()
     {
-        using var cli = new CliRun();
+        using var cli = new CliTestHarness();
         (await cli.RunAsync("completion", "bash")).ShouldBe(0);
-        var script = cli.File("cavra.bash", cli.Out);
-        cli.File("cavra", "printf '%s|' \"$@\" >asked\nprintf '41\\tone\\n42\\ttwo\\n'\n");
-        const string press = """
+        var script = cli.WriteFile("cavra.bash", cli.Out);
+        cli.WriteFile("cavra", "printf '%s|' \"$@\" >asked\nprintf '41\\tone\\n42\\ttwo\\n'\n");
+        const string pressTabScript = """
             set -eu
             source "$1"; complete -p cavra >/dev/null
             chmod +x cavra
@@ -78,7 +78,7 @@ public sealed class CompletionTests
             """;
 
         using var bash = Process.Start(
-            new ProcessStartInfo("bash", ["-c", press, "bash", script])
+            new ProcessStartInfo("bash", ["-c", pressTabScript, "bash", script])
             {
                 WorkingDirectory = cli.Folder,
                 UseShellExecute = false,
@@ -89,7 +89,7 @@ public sealed class CompletionTests
         output.ShouldBe("completion|words|--|run|list|--state||\n41  (one)\n42  (two)\n41\n42");
     }
 
-    private static async Task<IEnumerable<string>> Offered(CliRun cli, string typed)
+    private static async Task<IEnumerable<string>> GetCompletionsAsync(CliTestHarness cli, string typed)
     {
         (await cli.RunAsync(["completion", "words", "--", .. typed.Split(' ')])).ShouldBe(0);
         cli.Error.ShouldBeEmpty();

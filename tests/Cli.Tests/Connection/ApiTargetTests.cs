@@ -6,9 +6,9 @@ namespace Cavra.Actors.Cli.Tests.Connection;
 public sealed class ApiTargetTests
 {
     [Fact]
-    public async Task Nothing_Configured_SaysHowToStart()
+    public async Task ApiTarget_NotConfigured_SuggestsCavraUp()
     {
-        using var cli = new CliRun().With("CAVRA_DATA", "nowhere");
+        using var cli = new CliTestHarness().WithVariable("CAVRA_DATA", "nowhere");
 
         (await cli.RunAsync("run", "list")).ShouldBe(1);
 
@@ -19,12 +19,12 @@ public sealed class ApiTargetTests
     [InlineData(new[] { "run", "list" }, "viewer")]
     [InlineData(new[] { "run", "list", "--as", "auditor" }, "auditor")]
     [InlineData(new[] { "approvals" }, "approver")]
-    public async Task DevFile_OfARunningInstallation_GivesAddressAndIdentity(string[] args, string identity)
+    public async Task ApiTarget_DevFile_SuppliesUrlAndToken(string[] args, string identity)
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/executions", """{"items":[]}""")
-            .On("GET /api/v1/approvals", """{"items":[]}""");
-        using var cli = new CliRun();
+            .AddResponse("GET /api/v1/executions", """{"items":[]}""")
+            .AddResponse("GET /api/v1/approvals", """{"items":[]}""");
+        using var cli = new CliTestHarness();
         WriteDevFile(cli, api.Address);
 
         (await cli.RunAsync(args)).ShouldBe(0, cli.Error);
@@ -36,10 +36,10 @@ public sealed class ApiTargetTests
     [Theory]
     [InlineData("..")]
     [InlineData("%2e%2e")]
-    public async Task NameOfDots_IsNeverSent(string name)
+    public async Task HostRemove_DotSegmentName_SendsNoRequest(string name)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("host", "remove", name)).ShouldBe(2);
 
@@ -48,10 +48,10 @@ public sealed class ApiTargetTests
     }
 
     [Fact]
-    public async Task DevelopmentToken_IsNeverSentToAnotherAddress()
+    public async Task ApiTarget_DifferentUrl_DoesNotSendDevelopmentToken()
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun();
+        using var cli = new CliTestHarness();
         WriteDevFile(cli, "http://127.0.0.1:1");
 
         (await cli.RunAsync("run", "list", "--api", api.Address)).ShouldBe(2);
@@ -62,10 +62,10 @@ public sealed class ApiTargetTests
     }
 
     [Fact]
-    public async Task Cluster_FirstHostIsAway_AnotherIsAsked()
+    public async Task ApiTarget_FirstServerDown_UsesAnotherServer()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions", """{"items":[]}""");
-        using var cli = new CliRun();
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions", """{"items":[]}""");
+        using var cli = new CliTestHarness();
         WriteDevFile(cli, api.Address, "api-2");
 
         (await cli.RunAsync("run", "list")).ShouldBe(0, cli.Error);
@@ -74,10 +74,10 @@ public sealed class ApiTargetTests
     }
 
     [Fact]
-    public async Task Cluster_AnotherHostIsNamed_ItsOwnTokenIsUsed()
+    public async Task ApiTarget_SecondServerSpecified_UsesItsToken()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions", """{"items":[]}""");
-        using var cli = new CliRun().With("CAVRA_API", api.Address);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions", """{"items":[]}""");
+        using var cli = new CliTestHarness().WithVariable("CAVRA_API", api.Address);
         WriteDevFile(cli, "http://127.0.0.1:1");
         WriteDevFile(cli, api.Address, "api-2");
 
@@ -87,9 +87,9 @@ public sealed class ApiTargetTests
     }
 
     [Fact]
-    public async Task UnknownIdentity_NamesThoseThereAre()
+    public async Task ApiTarget_UnknownIdentity_ListsAvailableIdentities()
     {
-        using var cli = new CliRun();
+        using var cli = new CliTestHarness();
         WriteDevFile(cli, "http://127.0.0.1:1");
 
         (await cli.RunAsync("run", "list", "--as", "root")).ShouldBe(2);
@@ -98,9 +98,9 @@ public sealed class ApiTargetTests
     }
 
     [Fact]
-    public async Task Api_NotReachable_SaysSoInOneLine()
+    public async Task ApiRequest_ServerUnreachable_PrintsError()
     {
-        using var cli = new CliRun().With("CAVRA_API", "http://127.0.0.1:1").With("CAVRA_TOKEN", "t");
+        using var cli = new CliTestHarness().WithVariable("CAVRA_API", "http://127.0.0.1:1").WithVariable("CAVRA_TOKEN", "t");
 
         (await cli.RunAsync("run", "list")).ShouldBe(1);
 
@@ -108,17 +108,17 @@ public sealed class ApiTargetTests
     }
 
     [Fact]
-    public async Task Answer_NotJson_IsAskedWhetherItIsTheApi()
+    public async Task ApiRequest_NonJsonResponse_PrintsErrorWithBody()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions", "<html>hello");
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions", "<html>hello");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("run", "list")).ShouldBe(1);
 
         cli.Error.ShouldContain("not JSON: <html>hello");
     }
 
-    private static void WriteDevFile(CliRun cli, string address, string host = DataDirectory.DefaultServerName)
+    private static void WriteDevFile(CliTestHarness cli, string address, string serverName = DataDirectory.DefaultServerName)
     {
         var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
         new DevFile
@@ -133,6 +133,6 @@ public sealed class ApiTargetTests
             Logs = data.LogsDirectory,
             Pids = data.PidsFilePath,
             Tokens = new[] { "viewer", "approver", "auditor" }.ToImmutableSortedDictionary(n => n, n => "token-" + n),
-        }.Write(data.GetDevFilePath(host));
+        }.Write(data.GetDevFilePath(serverName));
     }
 }

@@ -10,33 +10,33 @@ public sealed class ProxyTests
     [Theory]
     [InlineData("http_proxy")]
     [InlineData("all_proxy")]
-    public async Task ACompanysProxyIsSet_AnApiOnLoopback_IsReachedDirectly(string variable)
+    public async Task ApiRequest_LoopbackApi_BypassesProxy(string variable)
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions?limit=1&steps=false", """{"items":[]}""");
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions?limit=1&steps=false", """{"items":[]}""");
         // Nothing listens on the proxy port, so any proxied request would fail.
-        var (code, error) = await Run(api.Address, variable, "http://127.0.0.1:1");
+        var (exitCode, error) = await RunCliWithProxyAsync(api.Address, variable, "http://127.0.0.1:1");
 
-        code.ShouldBe(0, error);
+        exitCode.ShouldBe(0, error);
         api.Requests.Count.ShouldBe(1);
     }
 
-    private static async Task<(int Code, string Error)> Run(string api, string variable, string proxy)
+    private static async Task<(int Code, string Error)> RunCliWithProxyAsync(string api, string variable, string proxy)
     {
-        var dotnet = Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";
+        var dotnet = Environment.ProcessPath is { } processPath && Path.GetFileNameWithoutExtension(processPath) == "dotnet" ? processPath : "dotnet";
         // Run the CLI from its own output directory. The test directory lacks assemblies that the tests get from their shared framework.
-        var client = Path.Combine(RunningCluster.Programs, "Cli", RunningCluster.Configuration, "Cavra.Actors.Cli.dll");
-        var start = new ProcessStartInfo(dotnet, [client, "run", "list", "-n", "1"])
+        var cliPath = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+        var startInfo = new ProcessStartInfo(dotnet, [cliPath, "run", "list", "-n", "1"])
         {
             RedirectStandardError = true,
             RedirectStandardOutput = true,
             UseShellExecute = false,
         };
-        foreach (var name in start.Environment.Keys.Where(k => k.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase)).ToList())
-            start.Environment.Remove(name);
-        start.Environment[variable] = proxy;
-        start.Environment["CAVRA_API"] = api;
-        start.Environment["CAVRA_TOKEN"] = "token-of-the-test";
-        using var process = Process.Start(start)!;
+        foreach (var name in startInfo.Environment.Keys.Where(k => k.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase)).ToList())
+            startInfo.Environment.Remove(name);
+        startInfo.Environment[variable] = proxy;
+        startInfo.Environment["CAVRA_API"] = api;
+        startInfo.Environment["CAVRA_TOKEN"] = "token-of-the-test";
+        using var process = Process.Start(startInfo)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var error = await process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));

@@ -4,26 +4,26 @@ namespace Cavra.Actors.Cli.Tests.Credentials;
 
 public sealed class CredentialCommandTests
 {
-    private const string Key = "-----BEGIN OPENSSH PRIVATE KEY-----\nc2VjcmV0LXZhbHVl\n-----END OPENSSH PRIVATE KEY-----\n";
-    private const string Stored = """{"credential_id":"cred-a","scope":"dev","capability":null,"source":"local","version":1}""";
+    private const string PrivateKey = "-----BEGIN OPENSSH PRIVATE KEY-----\nc2VjcmV0LXZhbHVl\n-----END OPENSSH PRIVATE KEY-----\n";
+    private const string CredentialJson = """{"credential_id":"cred-a","scope":"dev","capability":null,"source":"local","version":1}""";
 
     [Theory]
     [InlineData("secret-value", "secret-value")]
     [InlineData("secret-value\n", "secret-value")]
     [InlineData("secret-value\r\n", "secret-value")]
     [InlineData("secret-value\n\n", "secret-value\n")]
-    [InlineData(Key, Key)]
+    [InlineData(PrivateKey, PrivateKey)]
     [InlineData("-----BEGIN X-----\r\nc2VjcmV0LXZhbHVl\r\n-----END X-----\r\n", "-----BEGIN X-----\r\nc2VjcmV0LXZhbHVl\r\n-----END X-----\r\n")]
     [InlineData("machine a login b\npassword secret-value\n", "machine a login b\npassword secret-value\n")]
     [InlineData("secret-value\0\u0001\n", "secret-value\0\u0001\n")]
-    public async Task Put_APasswordLosesItsLineEnding_AFileIsSentByteForByte(string input, string sent)
+    public async Task CredentialPut_TrimsLineEndingFromPasswordsButNotFiles(string input, string sent)
     {
-        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/credentials/cred-a?scope=dev&capability=db", Stored, 201);
-        using var cli = new CliRun(api) { Input = input };
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/credentials/cred-a?scope=dev&capability=db", CredentialJson, 201);
+        using var cli = new CliTestHarness(api) { Input = input };
 
         (await cli.RunAsync("credential", "put", "cred-a", "--scope", "dev", "--capability", "db")).ShouldBe(0, cli.Error);
 
-        api.Single("PUT", "/api/v1/credentials/cred-a?scope=dev&capability=db")
+        api.GetSingleRequest("PUT", "/api/v1/credentials/cred-a?scope=dev&capability=db")
             .ShouldSatisfyAllConditions(r => r.Body.ShouldBe(sent), r => r.ContentType.ShouldBe("application/octet-stream"));
         (cli.Out + cli.Error).ShouldNotContain("secret-value");
     }
@@ -37,10 +37,10 @@ public sealed class CredentialCommandTests
     [InlineData("", "--scope", "dev", "--vault-kv", "a/b#c", "--vault-database", "database/r")]
     [InlineData("secret-value", "--scope", "dev", "--vault-mount", "team/shop")]
     [InlineData("", "--scope", "dev", "--vault-mount", "team/shop", "--vault-kv", "team/shopping/db#password")]
-    public async Task Put_WhatCannotBe_AsksNothing(string input, params string[] options)
+    public async Task CredentialPut_InvalidInput_SendsNoRequest(string input, params string[] options)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api) { Input = input };
+        using var cli = new CliTestHarness(api) { Input = input };
 
         (await cli.RunAsync(["credential", "put", "cred-a", .. options])).ShouldBe(2);
 
@@ -51,19 +51,19 @@ public sealed class CredentialCommandTests
     [InlineData("kv&vault_mount=team%2Fshop&vault_path=db&vault_field=pw", "--vault-mount", "team/shop/", "--vault-kv", "team/shop/db#pw")]
     [InlineData("database&vault_mount=team%2Fpg&vault_path=rw", "--vault-mount", "team/pg", "--vault-database", "team/pg/rw")]
     [InlineData("database&vault_mount=team%2Fpg&vault_path=rw", "--vault-database", "team/pg/rw")]
-    public async Task Put_AMountWithASlash_IsSentWhole(string source, params string[] options)
+    public async Task CredentialPut_VaultMountWithSlash_SendsWholeMount(string source, params string[] options)
     {
-        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/credentials/cred-a?scope=dev&source=vault_" + source, Stored, 201);
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/credentials/cred-a?scope=dev&source=vault_" + source, CredentialJson, 201);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(["credential", "put", "cred-a", "--scope", "dev", .. options])).ShouldBe(0, cli.Error);
     }
 
     [Fact]
-    public async Task Put_OnATerminal_IsRefused_ForTheValueWouldBeSeen()
+    public async Task CredentialPut_InputFromTerminal_IsRejected()
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api) { Input = "secret-value", CanAsk = true };
+        using var cli = new CliTestHarness(api) { Input = "secret-value", CanPrompt = true };
 
         (await cli.RunAsync("credential", "put", "cred-a", "--scope", "dev")).ShouldBe(2);
 
@@ -74,24 +74,24 @@ public sealed class CredentialCommandTests
     [Theory]
     [InlineData("--vault-kv", "secret/app/db#password", "&source=vault_kv&vault_mount=secret&vault_path=app%2Fdb&vault_field=password")]
     [InlineData("--vault-database", "database/app-rw", "&source=vault_database&vault_mount=database&vault_path=app-rw")]
-    public async Task Put_WithVault_SendsThePlaceAndReadsNothing(string option, string value, string query)
+    public async Task CredentialPut_VaultOption_SendsLocationWithoutValue(string option, string value, string query)
     {
-        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/credentials/cred-a?scope=prod" + query, Stored, 201);
-        using var cli = new CliRun(api) { Input = "not to be read" };
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/credentials/cred-a?scope=prod" + query, CredentialJson, 201);
+        using var cli = new CliTestHarness(api) { Input = "not to be read" };
 
         (await cli.RunAsync("credential", "put", "cred-a", "--scope", "prod", option, value)).ShouldBe(0, cli.Error);
 
-        api.Single("PUT", "/api/v1/credentials/cred-a?scope=prod" + query).Body.ShouldBeEmpty();
+        api.GetSingleRequest("PUT", "/api/v1/credentials/cred-a?scope=prod" + query).Body.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task ListAndRemove()
+    public async Task CredentialListAndRemove_PrintResults()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/credentials?limit=200", $$"""{"items":[{{Stored}}],"next_cursor":null}""")
-            .On("DELETE /api/v1/credentials/cred-a", Stored)
-            .On("DELETE /api/v1/credentials/cred-a?scope=dev", Stored);
-        using var cli = new CliRun(api);
+            .AddResponse("GET /api/v1/credentials?limit=200", $$"""{"items":[{{CredentialJson}}],"next_cursor":null}""")
+            .AddResponse("DELETE /api/v1/credentials/cred-a", CredentialJson)
+            .AddResponse("DELETE /api/v1/credentials/cred-a?scope=dev", CredentialJson);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("credential", "list")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("credential", "remove", "cred-a")).ShouldBe(0, cli.Error);
@@ -103,12 +103,12 @@ public sealed class CredentialCommandTests
     }
 
     [Fact]
-    public async Task List_SaysForWhichEnvironmentsACredentialHasNoValue()
+    public async Task CredentialList_ShowsEnvironmentsWithoutValue()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "GET /api/v1/credentials?limit=200",
             """{"items":[{"credential_id":"cred-a","scope":"dev"},{"credential_id":"cred-a","scope":"prod"},{"credential_id":"cred-b","scope":"dev"}]}""");
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("credential", "list")).ShouldBe(0, cli.Error);
 

@@ -10,36 +10,36 @@ namespace Cavra.Actors.Cli.Tests.Evidence;
 /// </summary>
 public sealed class EvidenceCommandTests : IDisposable
 {
-    private readonly Given _given = new();
-    private readonly CliRun _cli = new();
+    private readonly EvidenceFixture _evidence = new();
+    private readonly CliTestHarness _cli = new();
 
     public void Dispose()
     {
-        _given.Dispose();
+        _evidence.Dispose();
         _cli.Dispose();
     }
 
     [Fact]
-    public async Task Intact_ByTheDataDirectory_IsZero()
+    public async Task EvidenceVerify_IntactWithDataDirectoryKey_ExitsWith0()
     {
-        (await _cli.With("CAVRA_DATA", _given.Data.Root).RunAsync("evidence", "verify", await Bundle())).ShouldBe(0);
-        _cli.Out.ShouldContain("intact, signed with key " + _given.Key.KeyId);
+        (await _cli.WithVariable("CAVRA_DATA", _evidence.Data.Root).RunAsync("evidence", "verify", await WriteBundleFileAsync())).ShouldBe(0);
+        _cli.Out.ShouldContain("intact, signed with key " + _evidence.Key.KeyId);
         _cli.Out.ShouldContain("run 7 of tenant demo");
     }
 
     [Fact]
-    public async Task Intact_ByAKeyAndAnAnchorFile_IsZero()
+    public async Task EvidenceVerify_IntactWithKeyAndAnchor_ExitsWith0()
     {
-        (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", Pem(_given.Key), "--anchor", _given.AnchorPath)).ShouldBe(0);
+        (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", WritePublicKeyFile(_evidence.Key), "--anchor", _evidence.AnchorPath)).ShouldBe(0);
         _cli.Out.ShouldContain("compared 1 chain heads for this run");
     }
 
     [Fact]
-    public async Task Tampered_IsOne_AndSaysWhere()
+    public async Task EvidenceVerify_Tampered_ExitsWith1AndPrintsLocation()
     {
-        var members = Given.Members(await _given.Bundle());
+        var members = EvidenceFixture.ExtractMembers(await _evidence.CreateBundleAsync());
         members["events.ndjson"] = [.. members["events.ndjson"].SkipLast(5)];
-        (await _cli.RunAsync("evidence", "verify", Save(Given.Zip(members)), "--key", Pem(_given.Key))).ShouldBe(1);
+        (await _cli.RunAsync("evidence", "verify", WriteFile(EvidenceFixture.CreateZip(members)), "--key", WritePublicKeyFile(_evidence.Key))).ShouldBe(1);
         _cli.Out.ShouldContain("events.ndjson, line 12");
         _cli.Out.ShouldContain("TAMPERED");
     }
@@ -47,19 +47,19 @@ public sealed class EvidenceCommandTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(-100)]
-    public async Task OtherFileOrHalfADownload_IsOne_AndIsNotCalledTampered(int bytes)
+    public async Task EvidenceVerify_TruncatedFile_ReportsUnreadableNotTampered(int bytes)
     {
-        var whole = await _given.Bundle();
-        (await _cli.RunAsync("evidence", "verify", Save(bytes > 0 ? whole[..bytes] : whole[..^-bytes]), "--key", Pem(_given.Key))).ShouldBe(1);
+        var bundle = await _evidence.CreateBundleAsync();
+        (await _cli.RunAsync("evidence", "verify", WriteFile(bytes > 0 ? bundle[..bytes] : bundle[..^-bytes]), "--key", WritePublicKeyFile(_evidence.Key))).ShouldBe(1);
         _cli.Out.ShouldContain("UNREADABLE");
         _cli.Out.ShouldNotContain("TAMPERED");
     }
 
     [Fact]
-    public async Task Get_IntoAFolderThatIsNotThere_IsAnErrorInASentence()
+    public async Task EvidenceGet_MissingOutputDirectory_PrintsError()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions/7/evidence", "zip");
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions/7/evidence", "zip");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("evidence", "get", "7", "-o", "missing/evidence.zip")).ShouldBe(1);
 
@@ -68,33 +68,33 @@ public sealed class EvidenceCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task OtherKey_IsThree()
+    public async Task EvidenceVerify_UntrustedKey_ExitsWith3()
     {
-        using var other = LocalEvidenceKey.Create();
-        (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", Pem(other))).ShouldBe(3);
+        using var otherKey = LocalEvidenceKey.Create();
+        (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", WritePublicKeyFile(otherKey))).ShouldBe(3);
         _cli.Out.ShouldContain("NOT TRUSTED");
-        _cli.Out.ShouldContain(_given.Key.KeyId);
-        (await _cli.RunAsync("evidence", "verify", Save(await _given.Bundle(key: other), "forged.zip"), "--key", Pem(_given.Key))).ShouldBe(3);
+        _cli.Out.ShouldContain(_evidence.Key.KeyId);
+        (await _cli.RunAsync("evidence", "verify", WriteFile(await _evidence.CreateBundleAsync(key: otherKey), "forged.zip"), "--key", WritePublicKeyFile(_evidence.Key))).ShouldBe(3);
     }
 
     [Fact]
-    public async Task WrongUse_IsTwo()
+    public async Task EvidenceVerify_InvalidArguments_ExitsWith2()
     {
         (await _cli.RunAsync("evidence", "verify")).ShouldBe(2);
-        (await _cli.RunAsync("evidence", "verify", "absent.zip", "--key", Pem(_given.Key))).ShouldBe(2);
-        (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", "absent.pem")).ShouldBe(2);
-        (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", _cli.File("no.pem", "no key"))).ShouldBe(2);
-        (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", Pem(_given.Key), "--anchor", "absent")).ShouldBe(2);
-        (await _cli.With("CAVRA_DATA", Path.Combine(_cli.Folder, "empty")).RunAsync("evidence", "verify", await Bundle())).ShouldBe(2);
+        (await _cli.RunAsync("evidence", "verify", "absent.zip", "--key", WritePublicKeyFile(_evidence.Key))).ShouldBe(2);
+        (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", "absent.pem")).ShouldBe(2);
+        (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", _cli.WriteFile("no.pem", "no key"))).ShouldBe(2);
+        (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", WritePublicKeyFile(_evidence.Key), "--anchor", "absent")).ShouldBe(2);
+        (await _cli.WithVariable("CAVRA_DATA", Path.Combine(_cli.Folder, "empty")).RunAsync("evidence", "verify", await WriteBundleFileAsync())).ShouldBe(2);
         _cli.Error.ShouldContain("Pass --key PEM");
     }
 
     [Fact]
-    public async Task Get_SavesTheFile_AndNeverOverwrites()
+    public async Task EvidenceGet_SavesFileWithoutOverwriting()
     {
-        var bundle = await _given.Bundle();
-        await using var api = (await StandInApi.StartAsync()).OnFile("/api/v1/executions/7/evidence", bundle);
-        using var cli = new CliRun(api);
+        var bundle = await _evidence.CreateBundleAsync();
+        await using var api = (await StandInApi.StartAsync()).AddFile("/api/v1/executions/7/evidence", bundle);
+        using var cli = new CliTestHarness(api);
         (await cli.RunAsync("evidence", "get", "7", "-o", "e.zip")).ShouldBe(0, cli.Error);
         File.ReadAllBytes(Path.Combine(cli.Folder, "e.zip")).ShouldBe(bundle);
         (await cli.RunAsync("evidence", "get", "7", "-o", "e.zip")).ShouldBe(2);
@@ -102,24 +102,24 @@ public sealed class EvidenceCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Get_ThatBreaksOff_LeavesNoFile()
+    public async Task EvidenceGet_InterruptedDownload_LeavesNoFile()
     {
-        await using var api = (await StandInApi.StartAsync()).OnFile("/api/v1/executions/7/evidence", new byte[100_000], breaks: true);
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddFile("/api/v1/executions/7/evidence", new byte[100_000], interrupt: true);
+        using var cli = new CliTestHarness(api);
         (await cli.RunAsync("evidence", "get", "7", "-o", "e.zip")).ShouldBe(1);
         Directory.EnumerateFiles(cli.Folder).ShouldBeEmpty();
         (await cli.RunAsync("evidence", "get", "8", "-o", "e.zip")).ShouldBe(1);
         cli.Error.ShouldContain("not_found");
     }
 
-    private async Task<string> Bundle() => Save(await _given.Bundle());
+    private async Task<string> WriteBundleFileAsync() => WriteFile(await _evidence.CreateBundleAsync());
 
-    private string Save(byte[] bytes, string name = "e.zip")
+    private string WriteFile(byte[] bytes, string name = "e.zip")
     {
         var path = Path.Combine(_cli.Folder, name);
         File.WriteAllBytes(path, bytes);
         return path;
     }
 
-    private string Pem(LocalEvidenceKey key) => _cli.File(key.KeyId + ".pem", key.PublicKey.Pem);
+    private string WritePublicKeyFile(LocalEvidenceKey key) => _cli.WriteFile(key.KeyId + ".pem", key.PublicKey.Pem);
 }

@@ -4,27 +4,27 @@ namespace Cavra.Actors.Cli.Tests.Hosts;
 
 public sealed class HostCommandTests
 {
-    private const string Key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc";
+    private const string HostKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc";
     private const string Fingerprint = "SHA256:bRlUo1gyVlEFsbrbGfLNxT5FrSuR1v1gG02Y4wXK+j8";
-    private const string Host = """
+    private const string HostJson = """
         {"name":"web-1","address":"127.0.0.1","port":2222,"user":"deploy","jump_host":null,"key_credential":"ssh-dev","host_keys":[],
          "host_key_fingerprints":[],"labels":{"role":"web","site":"fra"},"environment":"dev","source":null,"missing_since":null,"version":7,
          "updated_at":"2026-01-02T12:00:00.000Z","updated_by":"ada"}
         """;
 
     [Fact]
-    public async Task Add_SendsWhatWasGiven_AndReplacesNothing()
+    public async Task HostAdd_SendsGivenOptionsWithoutOverwriting()
     {
-        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/hosts/web-1", Host, 201);
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/hosts/web-1", HostJson, 201);
+        using var cli = new CliTestHarness(api);
 
-        var code = await cli.RunAsync(
-            "host", "add", "web-1", "--address", "127.0.0.1", "--port", "2222", "--user", "deploy", "--key", "ssh-dev", "--host-key", Key,
+        var exitCode = await cli.RunAsync(
+            "host", "add", "web-1", "--address", "127.0.0.1", "--port", "2222", "--user", "deploy", "--key", "ssh-dev", "--host-key", HostKey,
             "--label", "role=web", "--label", "site=fra", "--environment", "dev", "--jump", "gate");
 
-        code.ShouldBe(0, cli.Error);
-        var body = JsonDocument.Parse(api.Single("PUT", "/api/v1/hosts/web-1").Body).RootElement;
-        body.GetProperty("host_keys")[0].GetString().ShouldBe(Key);
+        exitCode.ShouldBe(0, cli.Error);
+        var body = JsonDocument.Parse(api.GetSingleRequest("PUT", "/api/v1/hosts/web-1").Body).RootElement;
+        body.GetProperty("host_keys")[0].GetString().ShouldBe(HostKey);
         body.GetProperty("labels").GetProperty("site").GetString().ShouldBe("fra");
         body.GetProperty("jump_host").GetString().ShouldBe("gate");
         (body.GetProperty("port").GetInt32(), body.GetProperty("version").GetInt32()).ShouldBe((2222, 0));
@@ -38,10 +38,10 @@ public sealed class HostCommandTests
     [InlineData("host", "add", "web-1", "--user", "deploy", "--environment", "dev", "--label", "web")]
     [InlineData("host", "import", "absent.ini")]
     [InlineData("host", "import", "-")]
-    public async Task WhatCannotBe_AsksNothing(params string[] args)
+    public async Task Host_InvalidArguments_SendsNoRequest(params string[] args)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(args)).ShouldBe(2);
 
@@ -49,15 +49,15 @@ public sealed class HostCommandTests
     }
 
     [Fact]
-    public async Task List_ReadsEveryPage()
+    public async Task HostList_MultiplePages_ReadsAllPages()
     {
-        const string Call = "GET /api/v1/hosts?limit=200&label=role%3Dweb%2Csite%3Dfra&environment=dev";
-        var second = Host.Replace("web-1", "web-2", StringComparison.Ordinal);
+        const string ListRequest = "GET /api/v1/hosts?limit=200&label=role%3Dweb%2Csite%3Dfra&environment=dev";
+        var second = HostJson.Replace("web-1", "web-2", StringComparison.Ordinal);
         await using var api = (await StandInApi.StartAsync())
-            .On(Call, $$"""{"items":[{{Host}}],"next_cursor":"abc"}""")
-            .On(Call + "&cursor=abc", $$"""{"items":[{{second}}],"next_cursor":null}""");
-        using var table = new CliRun(api);
-        using var json = new CliRun(api);
+            .AddResponse(ListRequest, $$"""{"items":[{{HostJson}}],"next_cursor":"abc"}""")
+            .AddResponse(ListRequest + "&cursor=abc", $$"""{"items":[{{second}}],"next_cursor":null}""");
+        using var table = new CliTestHarness(api);
+        using var json = new CliTestHarness(api);
         string[] args = ["host", "list", "--label", "role=web", "--label", "site=fra", "--environment", "dev"];
 
         (await table.RunAsync(args)).ShouldBe(0, table.Error);
@@ -70,16 +70,16 @@ public sealed class HostCommandTests
     }
 
     [Fact]
-    public async Task Import_SendsTheBytes_NamedByFolderAndFile()
+    public async Task HostImport_SendsFileBytesWithDirectoryAndFileAsSource()
     {
-        const string Answer = """
+        const string ResponseJson = """
             {"dry_run":true,"source":"s","added":["web-1"],"changed":[{"name":"web-2","fields":["address"]}],"missing":["web-3"],"unchanged":4,
              "warnings":["w"]}
             """;
         await using var api = (await StandInApi.StartAsync())
-            .On("POST /api/v1/hosts/import?source=prod%2Fhosts.csv&format=csv&environment=prod&dry_run=true", Answer);
-        using var cli = new CliRun(api);
-        cli.File("prod/hosts.csv", "name\nweb-1\n");
+            .AddResponse("POST /api/v1/hosts/import?source=prod%2Fhosts.csv&format=csv&environment=prod&dry_run=true", ResponseJson);
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("prod/hosts.csv", "name\nweb-1\n");
 
         (await cli.RunAsync("host", "import", "prod/hosts.csv", "--environment", "prod", "--dry-run")).ShouldBe(0, cli.Error);
 
@@ -93,48 +93,48 @@ public sealed class HostCommandTests
     [InlineData("yes\n", 0, true)]
     [InlineData("no\n", 1, false)]
     [InlineData("\n", 1, false)]
-    public async Task Scan_ShowsFingerprints_AndStoresOnlyAfterAYes(string input, int code, bool stores)
+    public async Task HostScan_Interactive_SavesKeysOnlyAfterConfirmation(string input, int exitCode, bool shouldSave)
     {
-        await using var api = Scanned(await StandInApi.StartAsync());
-        using var cli = WithScanner(new CliRun(api) { CanAsk = true, Input = input });
+        await using var api = AddHostRoutes(await StandInApi.StartAsync());
+        using var cli = UseFakeKeyscan(new CliTestHarness(api) { CanPrompt = true, Input = input });
 
-        (await cli.RunAsync("host", "scan", "web-1")).ShouldBe(code, cli.Error);
+        (await cli.RunAsync("host", "scan", "web-1")).ShouldBe(exitCode, cli.Error);
 
         cli.Out.ShouldContain("new     ssh-ed25519 " + Fingerprint);
-        api.Requests.Count(r => r.Method == "PUT").ShouldBe(stores ? 1 : 0);
-        if (!stores) return;
-        var body = JsonDocument.Parse(api.Single("PUT", "/api/v1/hosts/web-1").Body).RootElement;
-        (body.GetProperty("host_keys")[0].GetString(), body.GetProperty("version").GetInt64()).ShouldBe((Key, 7));
+        api.Requests.Count(r => r.Method == "PUT").ShouldBe(shouldSave ? 1 : 0);
+        if (!shouldSave) return;
+        var body = JsonDocument.Parse(api.GetSingleRequest("PUT", "/api/v1/hosts/web-1").Body).RootElement;
+        (body.GetProperty("host_keys")[0].GetString(), body.GetProperty("version").GetInt64()).ShouldBe((HostKey, 7));
         body.GetProperty("labels").GetProperty("role").GetString().ShouldBe("web");
     }
 
     [Fact]
-    public async Task Scan_WhereNobodyCanBeAsked_StoresOnlyWithYes()
+    public async Task HostScan_NonInteractive_SavesOnlyWithYesOption()
     {
-        await using var api = Scanned(await StandInApi.StartAsync());
-        using var silent = WithScanner(new CliRun(api));
-        using var yes = WithScanner(new CliRun(api));
+        await using var api = AddHostRoutes(await StandInApi.StartAsync());
+        using var unconfirmed = UseFakeKeyscan(new CliTestHarness(api));
+        using var confirmed = UseFakeKeyscan(new CliTestHarness(api));
 
-        (await silent.RunAsync("host", "scan", "web-1")).ShouldBe(2);
+        (await unconfirmed.RunAsync("host", "scan", "web-1")).ShouldBe(2);
         api.Requests.ShouldNotContain(r => r.Method == "PUT");
 
-        (await yes.RunAsync("host", "scan", "web-1", "--yes", "-o", "json")).ShouldBe(0, yes.Error);
-        var answer = JsonDocument.Parse(yes.Out).RootElement;
-        (answer.GetProperty("stored").GetBoolean(), answer.GetProperty("host_key_fingerprints")[0].GetString()).ShouldBe((true, Fingerprint));
+        (await confirmed.RunAsync("host", "scan", "web-1", "--yes", "-o", "json")).ShouldBe(0, confirmed.Error);
+        var output = JsonDocument.Parse(confirmed.Out).RootElement;
+        (output.GetProperty("stored").GetBoolean(), output.GetProperty("host_key_fingerprints")[0].GetString()).ShouldBe((true, Fingerprint));
     }
 
-    private static StandInApi Scanned(StandInApi api) => api.On("GET /api/v1/hosts/web-1", Host).On("PUT /api/v1/hosts/web-1", Host);
+    private static StandInApi AddHostRoutes(StandInApi api) => api.AddResponse("GET /api/v1/hosts/web-1", HostJson).AddResponse("PUT /api/v1/hosts/web-1", HostJson);
 
     // Replaces OpenSSH's `ssh-keyscan` with a script that prints output in the same format.
-    private static CliRun WithScanner(CliRun cli)
+    private static CliTestHarness UseFakeKeyscan(CliTestHarness cli)
     {
-        var program = cli.File("ssh-keyscan", $"""
+        var program = cli.WriteFile("ssh-keyscan", $"""
             #!/bin/sh
             [ "$*" = "-T 5 -p 2222 127.0.0.1" ] || exit 9
             echo "# 127.0.0.1:2222 SSH-2.0-OpenSSH_9.2p1"
-            echo "[127.0.0.1]:2222 {Key}"
+            echo "[127.0.0.1]:2222 {HostKey}"
             """);
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        return cli.With("PATH", cli.Folder);
+        return cli.WithVariable("PATH", cli.Folder);
     }
 }

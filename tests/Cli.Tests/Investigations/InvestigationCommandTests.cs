@@ -5,41 +5,41 @@ namespace Cavra.Actors.Cli.Tests.Investigations;
 /// <summary>Tests <c>cavra investigate</c> and <c>cavra do</c>. See docs/guides/investigations.md.</summary>
 public sealed class InvestigationCommandTests
 {
-    private const string Root = "/api/v1/investigations";
-    private const string Mine = """{"investigation_id":9,"ticket_id":"INC-1","people":["ann"],"opened_at":"2026-01-02T03:04:05Z"}""";
+    private const string InvestigationsPath = "/api/v1/investigations";
+    private const string OwnInvestigationJson = """{"investigation_id":9,"ticket_id":"INC-1","people":["ann"],"opened_at":"2026-01-02T03:04:05Z"}""";
 
     [Fact]
-    public async Task Do_PrintsWhatTheCommandPrints_AndExitsAsItDoes()
+    public async Task Do_ForwardsCommandOutputAndExitCode()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/me", """{"subject":"ann"}""")
-            .On("GET " + Root, $$"""{"items":[{{Mine}},{"investigation_id":8,"ticket_id":"INC-0","people":["bob"]}],"next_cursor":null}""")
-            .On($"POST {Root}/9/commands", Samples.Session("queued", lastEvent: 1), 201)
-            .On("GET /api/v1/executions/7", Samples.Session("failed", lastEvent: 5).Replace("\"exit_code\":0", "\"exit_code\":3", StringComparison.Ordinal))
-            .OnEvents(async connection =>
+            .AddResponse("GET /api/v1/me", """{"subject":"ann"}""")
+            .AddResponse("GET " + InvestigationsPath, $$"""{"items":[{{OwnInvestigationJson}},{"investigation_id":8,"ticket_id":"INC-0","people":["bob"]}],"next_cursor":null}""")
+            .AddResponse($"POST {InvestigationsPath}/9/commands", ApiResponseSamples.BuildSession("queued", lastEvent: 1), 201)
+            .AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("failed", lastEvent: 5).Replace("\"exit_code\":0", "\"exit_code\":3", StringComparison.Ordinal))
+            .AddEventScript(async connection =>
             {
-                await connection.SendAsync(Samples.Event(1, "session.queued", """{"from":null,"to":"queued"}"""));
-                await connection.SendAsync(Samples.Event(2, "execution.step.started", step: 1));
-                await connection.SendAsync(Samples.Output(3, 1, "one\ntwo"));
-                await connection.SendAsync(Samples.Event(4, "execution.step.failed", """{"reason":"exit_code","exit_code":3}""", 1));
-                await connection.SendAsync(Samples.Event(5, "session.failed", """{"from":"executing","to":"failed"}"""));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "session.queued", """{"from":null,"to":"queued"}"""));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(2, "execution.step.started", step: 1));
+                await connection.SendAsync(ApiResponseSamples.BuildOutputEvent(3, 1, "one\ntwo"));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(4, "execution.step.failed", """{"reason":"exit_code","exit_code":3}""", 1));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(5, "session.failed", """{"from":"executing","to":"failed"}"""));
                 await connection.CloseAsync(1000);
             });
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("do", "--hosts", "role=web", "--rollback", "ls", "--", "grep", "a b", "/x")).ShouldBe(3, cli.Error);
 
         cli.Out.ShouldBe("one\ntwo\n");
-        api.Single("POST", $"{Root}/9/commands").Body.ShouldBe("""{"command":"grep \u0027a b\u0027 /x","rollback":"ls","hosts":["role=web"]}""");
+        api.GetSingleRequest("POST", $"{InvestigationsPath}/9/commands").Body.ShouldBe("""{"command":"grep \u0027a b\u0027 /x","rollback":"ls","hosts":["role=web"]}""");
     }
 
     [Fact]
-    public async Task Do_WithSeveralInvestigations_AsksWhich()
+    public async Task Do_MultipleInvestigations_RequiresTicketOption()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/me", """{"subject":"ann"}""")
-            .On("GET " + Root, $$"""{"items":[{{Mine}},{"investigation_id":8,"ticket_id":"INC-0","people":["bob","ann"]}],"next_cursor":null}""");
-        using var cli = new CliRun(api);
+            .AddResponse("GET /api/v1/me", """{"subject":"ann"}""")
+            .AddResponse("GET " + InvestigationsPath, $$"""{"items":[{{OwnInvestigationJson}},{"investigation_id":8,"ticket_id":"INC-0","people":["bob","ann"]}],"next_cursor":null}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("do", "--", "ls")).ShouldBe(ExitCodes.Usage);
 
@@ -51,12 +51,12 @@ public sealed class InvestigationCommandTests
     [InlineData("do")]
     [InlineData("do", "--comment", "x", "--", "ls")]
     [InlineData("investigate", "--close", "done")]
-    public async Task IncompleteLine_IsWrongUsage_AndAsksNothing(params string[] line)
+    public async Task DoAndInvestigate_InvalidArguments_SendNoRequest(params string[] args)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync(line)).ShouldBe(ExitCodes.Usage);
+        (await cli.RunAsync(args)).ShouldBe(ExitCodes.Usage);
 
         api.Requests.ShouldBeEmpty();
     }

@@ -4,16 +4,16 @@ namespace Cavra.Actors.Cli.Tests.Notifications;
 
 public sealed class NotificationCommandTests
 {
-    private const string Dead = """
+    private const string DeadLetterJson = """
         {"notification_id":41,"connector":"chat","event":"approval.expired","state":"dead","attempts":10,"created_at":"2026-01-02T03:04:05.678Z","next_attempt_at":null,"delivered_at":null,
          "dead_at":"2026-01-02T03:14:05.678Z","last_status":500,"last_error":"HTTP 500","session_id":7,"approval_id":"appr-7-1","ticket_id":"INC-1","title":"T"}
         """;
 
     [Fact]
-    public async Task List_ShowsDeadLetters()
+    public async Task NotificationList_ShowsDeadLetters()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/notifications", $$"""{"items":[{{Dead}}],"next_cursor":null}""");
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/notifications", $$"""{"items":[{{DeadLetterJson}}],"next_cursor":null}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("notification", "list", "--connector", "chat")).ShouldBe(0, cli.Error);
 
@@ -25,8 +25,8 @@ public sealed class NotificationCommandTests
     [Fact]
     public async Task List_NoNotificationsInAnyState_NamesTheFilter()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/notifications", """{"items":[],"next_cursor":null}""");
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/notifications", """{"items":[],"next_cursor":null}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("notification", "list", "--state", "all")).ShouldBe(0, cli.Error);
 
@@ -34,13 +34,13 @@ public sealed class NotificationCommandTests
     }
 
     [Fact]
-    public async Task Resend_SendsItAgain()
+    public async Task NotificationResend_RequeuesNotification()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "POST /api/v1/notifications/41/resend",
-            Dead.Replace("\"dead\"", "\"pending\"", StringComparison.Ordinal)
+            DeadLetterJson.Replace("\"dead\"", "\"pending\"", StringComparison.Ordinal)
         );
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("notification", "resend", "41")).ShouldBe(0, cli.Error);
 

@@ -4,27 +4,27 @@ namespace Cavra.Actors.Cli.Tests.Policy;
 
 public sealed class PolicyCommandTests
 {
-    private const string Data = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n";
+    private const string PolicyYaml = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n";
 
     [Fact]
-    public async Task Check_FileWithAMistake_NamesLineAndColumn()
+    public async Task PolicyCheck_InvalidFile_PrintsLineAndColumn()
     {
-        using var cli = new CliRun();
-        cli.File("data.yaml", Data + "requirements: [{id: a, when: enviroment == 'prod', deny: No}]\n");
+        using var cli = new CliTestHarness();
+        cli.WriteFile("data.yaml", PolicyYaml + "requirements: [{id: a, when: enviroment == 'prod', deny: No}]\n");
 
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(1);
 
         cli.Error.ShouldContain("data.yaml:6:30: requirements[0].when: enviroment is not a known field. Did you mean environment?");
-        cli.File("data.yaml", Data);
+        cli.WriteFile("data.yaml", PolicyYaml);
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(0);
     }
 
     [Fact]
-    public async Task Test_DecisionIsNotAsExpected_SaysWhichAndWhy()
+    public async Task PolicyTest_UnexpectedVerdict_PrintsCaseAndReason()
     {
-        using var cli = new CliRun();
-        cli.File("data.yaml", Data + "requirements: [{id: agents, when: requester.kind == 'agent', deny: Agents change nothing}]\n");
-        cli.File("cases.yaml", "version: 1\ncases:\n  - {command: [ls], requester: {kind: agent}, verdicts: [allow, deny, deny, deny]}\n"
+        using var cli = new CliTestHarness();
+        cli.WriteFile("data.yaml", PolicyYaml + "requirements: [{id: agents, when: requester.kind == 'agent', deny: Agents change nothing}]\n");
+        cli.WriteFile("cases.yaml", "version: 1\ncases:\n  - {command: [ls], requester: {kind: agent}, verdicts: [allow, deny, deny, deny]}\n"
             + "  - {command: [touch, x], requester: {kind: agent}, verdicts: [allow, deny, deny, deny]}\n");
 
         (await cli.RunAsync("policy", "test", "cases.yaml", "--data", "data.yaml")).ShouldBe(1);

@@ -10,32 +10,32 @@ public sealed class RunbookCommandTests
     private const string Yaml = "# a comment\nrunbook_id: rb-x   # its id\ntitle: X\nsteps: []\n";
 
     [Fact]
-    public async Task Apply_YamlAndJson_PutsEachUnderItsId()
+    public async Task RunbookApply_YamlAndJson_SavesEachUnderItsId()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("PUT /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":2,"digest":"d","unchanged":false}""")
-            .On("PUT /api/v1/runbooks/rb-y", """{"runbook_id":"rb-y","version":1,"digest":"d","unchanged":true}""", 201);
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", Yaml);
-        cli.File("y.json", """{"runbook_id":"rb-y","title":"Y"}""");
+            .AddResponse("PUT /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":2,"digest":"d","unchanged":false}""")
+            .AddResponse("PUT /api/v1/runbooks/rb-y", """{"runbook_id":"rb-y","version":1,"digest":"d","unchanged":true}""", 201);
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", Yaml);
+        cli.WriteFile("y.json", """{"runbook_id":"rb-y","title":"Y"}""");
 
         (await cli.RunAsync("runbook", "apply", "x.yaml", "y.json")).ShouldBe(0, cli.Error);
 
-        api.Single("PUT", "/api/v1/runbooks/rb-x")
+        api.GetSingleRequest("PUT", "/api/v1/runbooks/rb-x")
             .ShouldSatisfyAllConditions(r => r.Body.ShouldBe(Yaml), r => r.ContentType.ShouldBe("application/yaml"));
-        api.Single("PUT", "/api/v1/runbooks/rb-y").ContentType.ShouldBe("application/json");
+        api.GetSingleRequest("PUT", "/api/v1/runbooks/rb-y").ContentType.ShouldBe("application/json");
         cli.Out.ShouldBe("rb-x: version 2\nrb-y: version 1, unchanged\n");
     }
 
     [Fact]
-    public async Task Apply_UsingAndUsed_SaysWhichVersionsAndHowToTakeNewOnes()
+    public async Task RunbookApply_DependenciesAndDependents_PrintsVersionsAndRefreshHint()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "PUT /api/v1/runbooks/rb-x",
             """{"runbook_id":"rb-x","version":2,"uses":[{"runbook_id":"rb-a","version":3,"through":[]},{"runbook_id":"rb-b","version":1,"through":["rb-a"]}],"used_by":["runbook rb-z"]}"""
         );
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", Yaml);
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", Yaml);
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(0, cli.Error);
 
@@ -44,14 +44,14 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Apply_FilesThatUseEachOther_StoresTheUsedOnesFirst()
+    public async Task RunbookApply_InterdependentFiles_SavesDependenciesFirst()
     {
         await using var api = await StandInApi.StartAsync();
-        foreach (var id in new[] { "rb-a", "rb-b", "rb-c" }) api.On($"PUT /api/v1/runbooks/{id}", $$"""{"runbook_id":"{{id}}","version":1}""");
-        using var cli = new CliRun(api);
-        cli.File("a.yaml", "runbook_id: rb-a\nsteps: [{name: A, use: rb-c}, {name: B, use: rb-elsewhere}]\n");
-        cli.File("b.yaml", "runbook_id: rb-b\nsteps: [{name: A, use: rb-a}]\n");
-        cli.File("c.json", """{"runbook_id":"rb-c","steps":[{"name":"A","use":"rb-b"}]}""");
+        foreach (var id in new[] { "rb-a", "rb-b", "rb-c" }) api.AddResponse($"PUT /api/v1/runbooks/{id}", $$"""{"runbook_id":"{{id}}","version":1}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("a.yaml", "runbook_id: rb-a\nsteps: [{name: A, use: rb-c}, {name: B, use: rb-elsewhere}]\n");
+        cli.WriteFile("b.yaml", "runbook_id: rb-b\nsteps: [{name: A, use: rb-a}]\n");
+        cli.WriteFile("c.json", """{"runbook_id":"rb-c","steps":[{"name":"A","use":"rb-b"}]}""");
 
         (await cli.RunAsync("runbook", "apply", "b.yaml", "a.yaml", "c.json")).ShouldBe(0, cli.Error);
 
@@ -60,28 +60,28 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Refresh_StoresTheSameSourceUnlessSomebodyChangedIt()
+    public async Task RunbookRefresh_ResavesSourceWithIfMatch()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":1,"digest":"d1","content_type":"application/yaml","source":"title: X\n"}""")
-            .On("PUT /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":2,"uses":[{"runbook_id":"rb-a","version":3,"through":[]}]}""");
-        using var cli = new CliRun(api);
+            .AddResponse("GET /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":1,"digest":"d1","content_type":"application/yaml","source":"title: X\n"}""")
+            .AddResponse("PUT /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":2,"uses":[{"runbook_id":"rb-a","version":3,"through":[]}]}""");
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("runbook", "refresh", "rb-x")).ShouldBe(0, cli.Error);
 
-        var put = api.Single("PUT", "/api/v1/runbooks/rb-x");
+        var put = api.GetSingleRequest("PUT", "/api/v1/runbooks/rb-x");
         (put.Body, put.ContentType, put.IfMatch).ShouldBe(("title: X\n", "application/yaml", "\"d1\""));
         cli.Out.ShouldBe("rb-x: version 2, uses rb-a version 3\n");
     }
 
     [Fact]
-    public async Task Show_SaysWhatItUses_AndTheCommandForWhatIsNewer()
+    public async Task RunbookShow_PrintsDependenciesAndRefreshHint()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "GET /api/v1/runbooks/rb-x",
             """{"runbook_id":"rb-x","version":1,"digest":"d","source":"title: X\n","uses":[{"runbook_id":"rb-a","version":1,"newest_version":1,"through":[]},{"runbook_id":"rb-b","version":1,"newest_version":4,"through":["rb-a"]},{"runbook_id":"rb-c","version":2,"newest_version":null,"through":[]}]}"""
         );
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("runbook", "show", "rb-x")).ShouldBe(0, cli.Error);
 
@@ -91,11 +91,11 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Retire_NamesWhoStillUsesIt()
+    public async Task RunbookRetire_PrintsRemainingDependents()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "POST /api/v1/runbooks/rb-x/retire", """{"runbook_id":"rb-x","state":"retired","used_by":["schedule nightly","runbook rb-z"]}""");
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("runbook", "retire", "rb-x")).ShouldBe(0, cli.Error);
 
@@ -104,15 +104,15 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Apply_BadDocument_ShowsItsProblems()
+    public async Task RunbookApply_InvalidDocument_PrintsProblems()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "PUT /api/v1/runbooks/rb-x",
             """{"status":400,"code":"validation_failed","detail":"not a runbook","problems":[{"line":4,"column":8,"path":"steps","message":"at least one step"}]}""",
             400
         );
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", Yaml);
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", Yaml);
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(1);
 
@@ -121,31 +121,31 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Apply_OneProblem_SaysItOnce()
+    public async Task RunbookApply_SingleProblem_PrintsItOnce()
     {
-        const string Said = "line 3, column 7: title: Must be text, not nothing.";
-        await using var api = (await StandInApi.StartAsync()).On(
+        const string Detail = "line 3, column 7: title: Must be text, not nothing.";
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "PUT /api/v1/runbooks/rb-x",
-            $$"""{"status":400,"code":"validation_failed","detail":"{{Said}}","errors":{"title":["Must be text, not nothing."]},"problems":[{"line":3,"column":7,"path":"title","message":"Must be text, not nothing."}]}""",
+            $$"""{"status":400,"code":"validation_failed","detail":"{{Detail}}","errors":{"title":["Must be text, not nothing."]},"problems":[{"line":3,"column":7,"path":"title","message":"Must be text, not nothing."}]}""",
             400
         );
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", Yaml);
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", Yaml);
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(1);
 
-        cli.Error.Trim().ShouldBe("cavra: error: validation_failed: " + Said);
+        cli.Error.Trim().ShouldBe("cavra: error: validation_failed: " + Detail);
     }
 
     [Fact]
-    public async Task Apply_BrokenLineHidesTheId_NamesTheLine()
+    public async Task RunbookApply_MalformedIdLine_PrintsLocation()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "POST /api/v1/runbooks/validate",
             """{"valid":false,"problems":[{"line":1,"column":12,"path":"","message":"The line contains a non-breaking space."}]}"""
         );
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", "runbook_id:\u00A0rb-x\ntitle: X\n");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", "runbook_id:\u00A0rb-x\ntitle: X\n");
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(2);
 
@@ -155,11 +155,11 @@ public sealed class RunbookCommandTests
     [Theory]
     [InlineData("x.json", "{")]
     [InlineData("x.json", "[]")]
-    public async Task Apply_NoIdInTheFile_AsksNothing(string name, string content)
+    public async Task RunbookApply_MissingIdOrFile_SendsNoRequest(string name, string content)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
-        cli.File(name, content);
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile(name, content);
 
         (await cli.RunAsync("runbook", "apply", name)).ShouldBe(2);
         (await cli.RunAsync("runbook", "apply", "absent.yaml")).ShouldBe(2);
@@ -168,13 +168,13 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_GoodAndBad_SaysWhereAndExitsWithOne()
+    public async Task RunbookValidate_InvalidFile_PrintsLocationAndExitsWith1()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""")
-            .On("POST /api/v1/runbooks/validate", """{"valid":false,"problems":[{"line":2,"column":1,"path":"titel","message":"unknown field"}]}""");
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", Yaml);
+            .AddResponse("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""")
+            .AddResponse("POST /api/v1/runbooks/validate", """{"valid":false,"problems":[{"line":2,"column":1,"path":"titel","message":"unknown field"}]}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", Yaml);
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(1);
@@ -183,19 +183,19 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_Good_SaysWhoIsAskedWhereAndWhatChangesThat()
+    public async Task RunbookValidate_ValidFile_PrintsApprovalsPerEnvironment()
     {
-        const string Asks = """
+        const string GatedPreviewJson = """
             {"problems":[],"steps":[{"gate":{"quorum":"1 of approver","automatic":false},"rules":[
               {"id":"gate.per-phase","reason":"The phase."},{"id":"gate.below-confidence","reason":"Step 1 requires approval: confidence 0 is below the threshold 0.95 for auto-approval."}]}]}
             """;
         await using var api = (await StandInApi.StartAsync())
-            .On("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""")
-            .On("POST /api/v1/executions/preview", """{"problems":[{"code":"environment_not_allowed","detail":"Not here."}]}""")
-            .On("POST /api/v1/executions/preview", Asks)
-            .On("POST /api/v1/executions/preview", """{"problems":[{"code":"rollback_required","detail":"Missing for step 1."}]}""");
-        using var cli = new CliRun(api);
-        cli.File("x.yaml", Yaml);
+            .AddResponse("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""")
+            .AddResponse("POST /api/v1/executions/preview", """{"problems":[{"code":"environment_not_allowed","detail":"Not here."}]}""")
+            .AddResponse("POST /api/v1/executions/preview", GatedPreviewJson)
+            .AddResponse("POST /api/v1/executions/preview", """{"problems":[{"code":"rollback_required","detail":"Missing for step 1."}]}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", Yaml);
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Error);
 
@@ -209,12 +209,12 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_WithoutAnApi_ChecksTheFilesByTheSameRules()
+    public async Task RunbookValidate_Offline_AppliesSameRules()
     {
-        using var cli = new CliRun();
-        cli.File("good.yaml", "runbook_id: rb-good\ntitle: Good\nsteps:\n  - {name: A, command: [ls]}\n");
-        cli.File("bad.yaml", "runbook_id: rb-bad\ntitle: Bad\nsteps:\n  - {name: A, comand: [ls]}\n");
-        cli.File("user.yaml", "runbook_id: rb-user\ntitle: User\nsteps:\n  - {name: A, use: rb-bad}\n");
+        using var cli = new CliTestHarness();
+        cli.WriteFile("good.yaml", "runbook_id: rb-good\ntitle: Good\nsteps:\n  - {name: A, command: [ls]}\n");
+        cli.WriteFile("bad.yaml", "runbook_id: rb-bad\ntitle: Bad\nsteps:\n  - {name: A, comand: [ls]}\n");
+        cli.WriteFile("user.yaml", "runbook_id: rb-user\ntitle: User\nsteps:\n  - {name: A, use: rb-bad}\n");
 
         (await cli.RunAsync("runbook", "validate", "good.yaml")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("runbook", "validate", "bad.yaml", "user.yaml")).ShouldBe(1);
@@ -225,12 +225,12 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_FileThatIsNotUtf8_NamesItAndChecksTheOthers()
+    public async Task RunbookValidate_NonUtf8File_ReportsItAndContinues()
     {
-        await using var api = (await StandInApi.StartAsync()).On("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""");
-        using var cli = new CliRun(api);
-        await File.WriteAllBytesAsync(cli.File("latin.yaml", ""), [.. "title: Red"u8, 0xE9, .. "marrer\n"u8]);
-        cli.File("good.yaml", Yaml);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""");
+        using var cli = new CliTestHarness(api);
+        await File.WriteAllBytesAsync(cli.WriteFile("latin.yaml", ""), [.. "title: Red"u8, 0xE9, .. "marrer\n"u8]);
+        cli.WriteFile("good.yaml", Yaml);
 
         (await cli.RunAsync("runbook", "validate", "latin.yaml", "absent.yaml", "good.yaml")).ShouldBe(1);
 
@@ -243,32 +243,32 @@ public sealed class RunbookCommandTests
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    public async Task Validate_FileWithAByteOrderMark_SendsItAsPlainUtf8(string encoding)
+    public async Task RunbookValidate_ByteOrderMark_SendsPlainUtf8(string encoding)
     {
-        await using var api = (await StandInApi.StartAsync()).On("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""");
-        using var cli = new CliRun(api);
-        await File.WriteAllTextAsync(cli.File("x.yaml", ""), Yaml, System.Text.Encoding.GetEncoding(encoding));
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""");
+        using var cli = new CliTestHarness(api);
+        await File.WriteAllTextAsync(cli.WriteFile("x.yaml", ""), Yaml, System.Text.Encoding.GetEncoding(encoding));
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Error);
 
-        api.Single("POST", "/api/v1/runbooks/validate").Body.ShouldBe(Yaml);
+        api.GetSingleRequest("POST", "/api/v1/runbooks/validate").Body.ShouldBe(Yaml);
     }
 
-    private const string Used = "runbook_id: rb-used\ntitle: U\ninputs: [{name: host, pattern: '[a-z]+'}]\nsteps: [{name: S, command: [ls, '{{inputs.host}}']}]\n";
-    private const string User = "runbook_id: rb-user\ntitle: T\nsteps:\n  - {name: Use, use: rb-used, with: {host: HOST}}\n";
+    private const string DependencyYaml = "runbook_id: rb-used\ntitle: U\ninputs: [{name: host, pattern: '[a-z]+'}]\nsteps: [{name: S, command: [ls, '{{inputs.host}}']}]\n";
+    private const string DependentYaml = "runbook_id: rb-user\ntitle: T\nsteps:\n  - {name: Use, use: rb-used, with: {host: HOST}}\n";
 
     /// <summary>A runbook can be validated before the runbook that it uses has been saved.</summary>
     [Fact]
-    public async Task Validate_UserOfAFile_TakesItFromThoseGivenOrFromItsFolder()
+    public async Task RunbookValidate_UnsavedDependency_ReadsItFromArgumentsOrDirectory()
     {
         await using var api = (await StandInApi.StartAsync())
-            .On("GET /api/v1/runbooks?limit=200", """{"items":[],"next_cursor":null}""")
-            .On("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""");
-        using var cli = new CliRun(api);
-        cli.File("user.yaml", User.Replace("HOST", "web", StringComparison.Ordinal));
-        cli.File("bad.yaml", User.Replace("HOST", "WEB", StringComparison.Ordinal));
-        cli.File("used.yaml", Used);
-        cli.File("other.yaml", "\u0001");
+            .AddResponse("GET /api/v1/runbooks?limit=200", """{"items":[],"next_cursor":null}""")
+            .AddResponse("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("user.yaml", DependentYaml.Replace("HOST", "web", StringComparison.Ordinal));
+        cli.WriteFile("bad.yaml", DependentYaml.Replace("HOST", "WEB", StringComparison.Ordinal));
+        cli.WriteFile("used.yaml", DependencyYaml);
+        cli.WriteFile("other.yaml", "\u0001");
 
         (await cli.RunAsync("runbook", "validate", "user.yaml")).ShouldBe(0, cli.Out + cli.Error);
         (await cli.RunAsync("runbook", "validate", "user.yaml", "used.yaml")).ShouldBe(0, cli.Out + cli.Error);
@@ -280,10 +280,10 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_WithoutAnApi_WarnsOfWrittenSecretsAndOfInputsForThem()
+    public async Task RunbookValidate_Offline_WarnsOfInlineSecretsAndSecretInputs()
     {
-        using var cli = new CliRun();
-        cli.File("x.yaml", "runbook_id: rb-x\ntitle: T\ninputs: [{name: password}]\nsteps:\n- {name: S, command: [curl, -u, 'admin:hunter2', x]}\n");
+        using var cli = new CliTestHarness();
+        cli.WriteFile("x.yaml", "runbook_id: rb-x\ntitle: T\ninputs: [{name: password}]\nsteps:\n- {name: S, command: [curl, -u, 'admin:hunter2', x]}\n");
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Out + cli.Error);
 
@@ -292,11 +292,11 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_UserOfWhatIsNowhere_SaysWhereItLooked()
+    public async Task RunbookValidate_UnknownDependency_PrintsSearchedLocations()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/runbooks?limit=200", """{"items":[{"runbook_id":"rb-use"}],"next_cursor":null}""");
-        using var cli = new CliRun(api);
-        cli.File("user.yaml", User);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/runbooks?limit=200", """{"items":[{"runbook_id":"rb-use"}],"next_cursor":null}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("user.yaml", DependentYaml);
 
         (await cli.RunAsync("runbook", "validate", "user.yaml")).ShouldBe(1);
 
@@ -305,12 +305,12 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task Validate_FilesThatUseEachOtherInACircle_AreBad()
+    public async Task RunbookValidate_CircularDependency_Fails()
     {
-        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/runbooks?limit=200", """{"items":[],"next_cursor":null}""");
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/runbooks?limit=200", """{"items":[],"next_cursor":null}""");
+        using var cli = new CliTestHarness(api);
         foreach (var (id, uses) in new[] { ("a", "b"), ("b", "c"), ("c", "b") })
-            cli.File($"{id}.yaml", $"{{runbook_id: rb-{id}, title: T, steps: [{{name: S, use: rb-{uses}}}]}}\n");
+            cli.WriteFile($"{id}.yaml", $"{{runbook_id: rb-{id}, title: T, steps: [{{name: S, use: rb-{uses}}}]}}\n");
 
         (await cli.RunAsync("runbook", "validate", "a.yaml")).ShouldBe(1);
 
@@ -321,16 +321,16 @@ public sealed class RunbookCommandTests
     [InlineData("tools", 2, "tools is not a valid HTTP or HTTPS URL")]
     [InlineData("ftp://tools/mcp", 2, "ftp://tools/mcp is not a valid HTTP or HTTPS URL")]
     [InlineData("http://127.0.0.1:{0}/mcp", 1, "could not list the tools of")]
-    public async Task Tools_OfNoServer_SaysSoInOneLine(string address, int code, string said)
+    public async Task RunbookTools_InvalidOrUnreachableUrl_PrintsOneLineError(string url, int exitCode, string expected)
     {
         // Bind the port to reserve it, but do not listen, so that connections are refused.
         using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        using var cli = new CliRun();
+        using var cli = new CliTestHarness();
 
-        (await cli.RunAsync("runbook", "tools", string.Format(CultureInfo.InvariantCulture, address, ((IPEndPoint)closed.LocalEndPoint!).Port)))
-            .ShouldBe(code, cli.Error);
+        (await cli.RunAsync("runbook", "tools", string.Format(CultureInfo.InvariantCulture, url, ((IPEndPoint)closed.LocalEndPoint!).Port)))
+            .ShouldBe(exitCode, cli.Error);
 
-        cli.Error.TrimEnd().ShouldSatisfyAllConditions(e => e.ShouldContain(said), e => e.ShouldNotContain("\n"));
+        cli.Error.TrimEnd().ShouldSatisfyAllConditions(e => e.ShouldContain(expected), e => e.ShouldNotContain("\n"));
     }
 }

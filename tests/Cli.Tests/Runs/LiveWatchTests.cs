@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Tests.Runs;
 public sealed class LiveWatchTests
 {
     [Fact]
-    public void MoreStepsThanLines_TheOnesAroundTheRunAreShown_AndHowTheOthersStand()
+    public void CreateAroundStep_MoreStepsThanLines_SummarizesHiddenSteps()
     {
         var steps = Enumerable.Range(1, 7000).Select(n => new WatchedStep
         {
@@ -33,6 +33,6 @@ public sealed class LiveWatchTests
     [InlineData("aaaaaaaaaa bb", 4, "aaaa|aaaa|aa|bb")]
     [InlineData("日本語", 4, "日本|語")]
     [InlineData("", 4, "")]
-    public void LongLine_IsCutBetweenWords_AndNothingIsLost(string line, int width, string rows) =>
+    public void WrapLine_LongLine_BreaksBetweenWordsWithoutLosingText(string line, int width, string rows) =>
         string.Join('|', TerminalLineWrapper.WrapLine(line, width)).ShouldBe(rows);
 }

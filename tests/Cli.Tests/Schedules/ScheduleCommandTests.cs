@@ -4,7 +4,7 @@ namespace Cavra.Actors.Cli.Tests.Schedules;
 
 public sealed class ScheduleCommandTests
 {
-    private const string Schedule = """
+    private const string ScheduleJson = """
         {"name":"nightly","runbook_id":"rb-x","ticket_id":"SCHEDULE-nightly","environment_profile":null,"validation_mode":null,"inputs":{},"reason":null,
          "cron":"0 3 * * *","every":null,"anchor":null,"time_zone":"Europe/Berlin","quiet":["sat-sun"],"jitter":null,"catch_up":"skip","max_lateness":null,
          "overlap":"skip","paused":null,"owner":"otto","version":7,"updated_at":"2026-01-02T12:00:00.000Z","updated_by":"otto","refused_in_a_row":3,
@@ -14,12 +14,12 @@ public sealed class ScheduleCommandTests
         """;
 
     [Fact]
-    public async Task Add_SendsWhatWasGiven_AndShowsTheDates()
+    public async Task ScheduleAdd_SendsOptionsAndPrintsNextRunTimes()
     {
-        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/schedules/nightly", Schedule, 201);
-        using var cli = new CliRun(api);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/schedules/nightly", ScheduleJson, 201);
+        using var cli = new CliTestHarness(api);
 
-        var code = await cli.RunAsync(
+        var exitCode = await cli.RunAsync(
             "schedule",
             "add",
             "nightly",
@@ -41,8 +41,8 @@ public sealed class ScheduleCommandTests
             "2h"
         );
 
-        code.ShouldBe(0, cli.Error);
-        var body = JsonDocument.Parse(api.Single("PUT", "/api/v1/schedules/nightly").Body).RootElement;
+        exitCode.ShouldBe(0, cli.Error);
+        var body = JsonDocument.Parse(api.GetSingleRequest("PUT", "/api/v1/schedules/nightly").Body).RootElement;
         body.GetProperty("inputs").GetProperty("days").GetInt32().ShouldBe(7);
         body.GetProperty("quiet").GetArrayLength().ShouldBe(2);
         (body.GetProperty("catch_up").GetString(), body.GetProperty("version").GetInt32()).ShouldBe(("once", 0));
@@ -55,10 +55,10 @@ public sealed class ScheduleCommandTests
     [InlineData("schedule", "add", "nightly", "--cron", "0 3 * * *")]
     [InlineData("schedule", "next")]
     [InlineData("schedule", "pause", "nightly")]
-    public async Task WhatCannotBe_AsksNothing(params string[] args)
+    public async Task Schedule_InvalidArguments_SendsNoRequest(params string[] args)
     {
         await using var api = await StandInApi.StartAsync();
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(args)).ShouldBe(2);
 
@@ -66,13 +66,13 @@ public sealed class ScheduleCommandTests
     }
 
     [Fact]
-    public async Task List_SaysWhichScheduleIsRefused()
+    public async Task ScheduleList_RejectedStarts_PrintsCountAndCode()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "GET /api/v1/schedules?limit=200",
-            $$"""{"items":[{{Schedule}}],"next_cursor":null}"""
+            $$"""{"items":[{{ScheduleJson}}],"next_cursor":null}"""
         );
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("schedule", "list")).ShouldBe(0, cli.Error);
 
@@ -81,11 +81,11 @@ public sealed class ScheduleCommandTests
     }
 
     [Fact]
-    public async Task Run_SaysWhereToWatch()
+    public async Task ScheduleRun_PrintsWatchCommand()
     {
-        await using var api = (await StandInApi.StartAsync()).On(
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
             "POST /api/v1/schedules/nightly/run", """{"at":"2026-01-02T02:00:00.000Z","outcome":"started","session_id":17,"by":"otto"}""", 201);
-        using var cli = new CliRun(api);
+        using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("schedule", "run", "nightly")).ShouldBe(0, cli.Error);
 

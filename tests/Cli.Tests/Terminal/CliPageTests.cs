@@ -12,10 +12,10 @@ public sealed class CliPageTests
     private static readonly string[] ConnectionOptions = ["--api", "--token", "--as"];
 
     [Fact]
-    public void CliPage_MatchesTheCommands()
+    public void CliReferencePage_MatchesCommandDefinitions()
     {
-        using var cli = new CliRun();
-        var root = CliApplication.CreateRootCommand(cli.Context());
+        using var cli = new CliTestHarness();
+        var root = CliApplication.CreateRootCommand(cli.CreateContext());
         var commands = root.Subcommands.ToDictionary(c => c.Name, StringComparer.Ordinal);
         var page = new StringBuilder($"""
             # CLI reference
@@ -42,7 +42,7 @@ public sealed class CliPageTests
             foreach (var name in names) AppendCommand(page, commands[name], "cavra " + name);
         }
 
-        GeneratedDocument.Difference("docs/reference/cli.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
+        GeneratedDocument.CompareOrWrite("docs/reference/cli.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
     private static bool IsConnectionOption(Option option) => ConnectionOptions.Contains(option.Name, StringComparer.Ordinal);
@@ -86,7 +86,7 @@ public sealed class CliPageTests
         return FormatRow($"{names} {value}", option.Description + note);
     }
 
-    private static string FormatRow(string name, string? description) => $"| `{Escape(name)}` | {Escape(description ?? "")} |\n";
+    private static string FormatRow(string name, string? description) => $"| `{EscapeTableCell(name)}` | {EscapeTableCell(description ?? "")} |\n";
 
-    private static string Escape(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
+    private static string EscapeTableCell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
 }

@@ -7,37 +7,37 @@ namespace Cavra.Actors.Cli.Tests.Terminal;
 public sealed partial class DocumentedCommandTests
 {
     // Commands that the `cavra` script handles itself.
-    private static readonly string[] OfTheScript = ["test", "bench", "simulate", "package", "--help"];
+    private static readonly string[] ScriptCommands = ["test", "bench", "simulate", "package", "--help"];
 
     [Fact]
-    public void EveryCommandOfThePages_IsUnderstood()
+    public void Parse_EveryDocumentedCommand_HasNoErrors()
     {
         var root = CliApplication.CreateRootCommand(CliContext.ForCurrentProcess());
-        var found = 0;
-        var wrong = new List<string>();
+        var commandCount = 0;
+        var errors = new List<string>();
         foreach (var page in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Pages"), "*.md", SearchOption.AllDirectories))
         {
-            foreach (var command in Commands(page).Distinct(StringComparer.Ordinal))
+            foreach (var command in ExtractCommands(page).Distinct(StringComparer.Ordinal))
             {
-                found++;
+                commandCount++;
                 // Replace placeholders with a number so that numeric arguments parse. Drop `--orleans`, which the script handles for `up`.
-                var words = CommandLineParser
+                var arguments = CommandLineParser
                     .SplitCommandLine(command)
                     .Skip(1)
                     .Where(w => w != "--orleans")
                     .Select(w => w is "ID" or "RUN" or "$RUN" or "N" ? "1" : w)
                     .ToArray();
-                var result = CliApplication.Parse(root, words);
-                var isOnlyNamed = words.Length > 0 && result.Tokens.All(t => t.Type == TokenType.Command) && result.UnmatchedTokens.Count == 0;
-                if (!isOnlyNamed) wrong.AddRange(result.Errors.Select(e => $"{Path.GetFileName(page)}: {command}: {e.Message}"));
+                var result = CliApplication.Parse(root, arguments);
+                var isNameOnly = arguments.Length > 0 && result.Tokens.All(t => t.Type == TokenType.Command) && result.UnmatchedTokens.Count == 0;
+                if (!isNameOnly) errors.AddRange(result.Errors.Select(e => $"{Path.GetFileName(page)}: {command}: {e.Message}"));
             }
         }
 
-        wrong.ShouldBeEmpty();
-        found.ShouldBeGreaterThan(60);
+        errors.ShouldBeEmpty();
+        commandCount.ShouldBeGreaterThan(60);
     }
 
-    private static IEnumerable<string> Commands(string page)
+    private static IEnumerable<string> ExtractCommands(string page)
     {
         var inBlock = false;
         foreach (var line in File.ReadLines(page))
@@ -45,16 +45,16 @@ public sealed partial class DocumentedCommandTests
             if (line.StartsWith("```", StringComparison.Ordinal))
                 inBlock = !inBlock;
             var texts =
-                inBlock || line.StartsWith("    ", StringComparison.Ordinal) ? [line] : Quoted().Matches(line).Select(m => m.Groups["text"].Value);
-            foreach (var command in texts.SelectMany(t => Command().Matches(t)).Select(m => m.Groups["command"].Value.Trim()))
-                if (!OfTheScript.Contains(command.Split(' ') is [_, var verb, ..] ? verb : "--help", StringComparer.Ordinal)) yield return command;
+                inBlock || line.StartsWith("    ", StringComparison.Ordinal) ? [line] : InlineCodeRegex().Matches(line).Select(m => m.Groups["text"].Value);
+            foreach (var command in texts.SelectMany(t => CommandRegex().Matches(t)).Select(m => m.Groups["command"].Value.Trim()))
+                if (!ScriptCommands.Contains(command.Split(' ') is [_, var verb, ..] ? verb : "--help", StringComparer.Ordinal)) yield return command;
         }
     }
 
     [GeneratedRegex("`(?<text>[^`]+)`", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Quoted();
+    private static partial Regex InlineCodeRegex();
 
     // Matches a command at the start of the text or after a pipe, up to the first shell operator or comment.
     [GeneratedRegex("""(^|\| )\s*(?<command>(\./)?cavra( ("[^"]*"|[^\s"|;&<>#]+))*)""", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Command();
+    private static partial Regex CommandRegex();
 }

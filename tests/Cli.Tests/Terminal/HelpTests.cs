@@ -5,30 +5,30 @@ namespace Cavra.Actors.Cli.Tests.Terminal;
 public sealed class HelpTests
 {
     [Fact]
-    public async Task RootHelp_ListsEveryCommandOnce_InGroups()
+    public async Task RootHelp_ListsEachCommandOnceInGroups()
     {
-        using var cli = new CliRun();
+        using var cli = new CliTestHarness();
 
         (await cli.RunAsync("--help")).ShouldBe(0);
 
         var lines = cli.Out.Split('\n');
-        foreach (var command in CliApplication.CreateRootCommand(cli.Context()).Subcommands)
+        foreach (var command in CliApplication.CreateRootCommand(cli.CreateContext()).Subcommands)
             lines.Count(line => line.StartsWith($"  {command.Name} ", StringComparison.Ordinal)).ShouldBe(1, command.Name);
         cli.Out.ShouldContain("\nCORE COMMANDS\n  run ");
         cli.Out.ShouldContain("\nEXAMPLES\n  $ cavra ");
     }
 
     [Fact]
-    public async Task Details_AppearOnlyInTheCommandsOwnHelp()
+    public async Task Help_Details_AppearOnlyInOwnCommandHelp()
     {
-        using var parent = new CliRun();
-        using var own = new CliRun();
+        using var parent = new CliTestHarness();
+        using var subcommand = new CliTestHarness();
 
         (await parent.RunAsync("evidence", "--help")).ShouldBe(0);
-        (await own.RunAsync("evidence", "verify", "--help")).ShouldBe(0);
+        (await subcommand.RunAsync("evidence", "verify", "--help")).ShouldBe(0);
 
         parent.Out.ShouldContain("Verify evidence offline");
         parent.Out.ShouldNotContain("Exit codes:");
-        own.Out.ShouldContain("Exit codes: 0 (intact)");
+        subcommand.Out.ShouldContain("Exit codes: 0 (intact)");
     }
 }

@@ -8,50 +8,51 @@ namespace Cavra.Actors.ConsoleTests.Accounts;
 public sealed class AccountPageTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task AnAdmin_AddsAnAgent_SeesItsTokenOnce_AndStopsAllAgents()
+    public async Task AccountsPage_Admin_CanCreateTokenAndStopAllAiAgents()
     {
-        await using var admin = await fixture.SignIn("admin", 1400, 900);
+        await using var admin = await fixture.SignInAsync("admin", 1400, 900);
         // The browser logs an error for the request that this test deliberately makes invalid.
-        admin.Expected = complaint => complaint.Contains("/api/v1/accounts/", StringComparison.Ordinal);
+        admin.IsExpectedError = error => error.Contains("/api/v1/accounts/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/accounts");
         await page.GetByRole(AriaRole.Button, new() { Name = "Add service account" }).ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("triage");
         await page.GetByLabel("Account type").SelectOptionAsync("agent");
         await page.GetByLabel("Runbooks").FillAsync("disk");
-        await Click(page, "Add");
+        await ClickButtonAsync(page, "Add");
         await page.Locator("textarea[aria-invalid=true]").FillAsync("rb-disk-*");
         await page.GetByLabel("dev", new() { Exact = true }).CheckAsync();
-        await Click(page, "Add");
+        await ClickButtonAsync(page, "Add");
 
         await page.GetByRole(AriaRole.Heading, new() { Name = "triage" }).WaitForAsync();
         await page.GetByText("0 of 50").WaitForAsync();
-        await Click(page, "Create token");
+        await ClickButtonAsync(page, "Create token");
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Create token" }).ClickAsync();
         var secret = await page.Locator(".secret code").InnerTextAsync();
-        (await Status(secret)).ShouldBe(200);
-        await Click(page, "Done");
+        (await GetApiStatusWithTokenAsync(secret)).ShouldBe(200);
+        await ClickButtonAsync(page, "Done");
         (await page.ContentAsync()).ShouldNotContain(secret);
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Service accounts", Exact = true }).First.ClickAsync();
-        await Click(page, "Stop all AI agents");
+        await ClickButtonAsync(page, "Stop all AI agents");
         await page.GetByLabel("Reason").FillAsync("a loop");
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Stop all AI agents" }).ClickAsync();
         await page.GetByText("All AI agents were stopped").WaitForAsync();
-        (await Status(secret)).ShouldBe(403);
-        await Click(page, "Resume");
+        (await GetApiStatusWithTokenAsync(secret)).ShouldBe(403);
+        await ClickButtonAsync(page, "Resume");
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Resume" }).ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Stop all AI agents" }).WaitForAsync();
-        (await Status(secret)).ShouldBe(200);
+        (await GetApiStatusWithTokenAsync(secret)).ShouldBe(200);
     }
 
-    private static Task Click(IPage page, string button) => page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).First.ClickAsync();
+    private static Task ClickButtonAsync(IPage page, string button) =>
+        page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).First.ClickAsync();
 
-    private async Task<int> Status(string token)
+    private async Task<int> GetApiStatusWithTokenAsync(string token)
     {
         using var client = new HttpClient { BaseAddress = fixture.Address };
         client.DefaultRequestHeaders.Authorization = new("Bearer", token);
-        using var answer = await client.GetAsync(new Uri("/api/v1/me", UriKind.Relative));
-        return (int)answer.StatusCode;
+        using var response = await client.GetAsync(new Uri("/api/v1/me", UriKind.Relative));
+        return (int)response.StatusCode;
     }
 }

@@ -13,28 +13,28 @@ namespace Cavra.Actors.ConsoleTests.Browser;
 /// </summary>
 public sealed class ConsoleFixture : IAsyncLifetime
 {
-    private readonly Chromium _browser = new();
-    private readonly ConcurrentDictionary<string, Task<IEnumerable<Cookie>>> _signedIn = new();
+    private readonly ChromiumFixture _browser = new();
+    private readonly ConcurrentDictionary<string, Task<IEnumerable<Cookie>>> _cookiesBySubject = new();
 
     internal RunningInstallation Installation { get; private set; } = null!;
 
     /// <summary>The receiver of the instance's webhook, which is the only release assurance provider.</summary>
-    internal StandInReceiver Receiver { get; private set; } = null!;
+    internal NotificationProviderStandIn Receiver { get; private set; } = null!;
 
     /// <summary>
     /// Three SSH hosts in the inventory, or null if this machine cannot create them. They start before the browser, because creating them
     /// makes a browser abort its requests.
     /// </summary>
-    internal SshHosts? Hosts { get; private set; }
+    internal SshHostFixture? Hosts { get; private set; }
 
     internal Uri Address => new(Installation.Dev.Console);
 
     public async ValueTask InitializeAsync()
     {
-        if (SshHostsFactAttribute.Obstacle.Value is null) Hosts = await SshHosts.Start(3);
-        var browser = _browser.InitializeAsync();
-        Receiver = await StandInReceiver.Start();
-        Installation = await RunningInstallation.Start(environment: new Dictionary<string, string>
+        if (SshHostsFactAttribute.SkipReason.Value is null) Hosts = await SshHostFixture.StartAsync(3);
+        var browserStartup = _browser.InitializeAsync();
+        Receiver = await NotificationProviderStandIn.StartAsync();
+        Installation = await RunningInstallation.StartAsync(environment: new Dictionary<string, string>
         {
             ["CAVRA_CONNECTORS__ALLOW_PRIVATE"] = Receiver.Target,
             ["CAVRA_CONNECTORS__HOOK__TYPE"] = "webhook",
@@ -42,10 +42,10 @@ public sealed class ConsoleFixture : IAsyncLifetime
             ["CAVRA_CONNECTORS__HOOK__ASSURANCE"] = "true",
             ["CAVRA_CLUSTER__DASHBOARD"] = "true",
         });
-        using var admin = Installation.Client("admin");
-        foreach (var (id, yaml) in Samples.All) await Samples.Put(admin, id, yaml);
-        if (Hosts is not null) await HostSamples.Put(admin, Hosts);
-        await browser;
+        using var admin = Installation.CreateClient("admin");
+        foreach (var (id, yaml) in ConsoleTestRunbooks.All) await ConsoleTestRunbooks.SaveRunbookAsync(admin, id, yaml);
+        if (Hosts is not null) await RolloutHostSeeder.SeedHostsAndRunbookAsync(admin, Hosts);
+        await browserStartup;
     }
 
     public async ValueTask DisposeAsync()
@@ -59,46 +59,46 @@ public sealed class ConsoleFixture : IAsyncLifetime
     /// <summary>
     /// Opens a new browser context with the given user signed in. No page is loaded, so that a test pays only for the pages that it visits.
     /// </summary>
-    internal async Task<Person> SignIn(string subject, int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light)
+    internal async Task<BrowserUser> SignInAsync(string subject, int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light)
     {
-        var cookies = await _signedIn.GetOrAdd(subject, CookiesOf);
-        var person = await Open(width, height, scheme);
-        await person.Page.Context.AddCookiesAsync(cookies);
-        return person;
+        var cookies = await _cookiesBySubject.GetOrAdd(subject, SignInAndGetCookiesAsync);
+        var user = await OpenSignedOutAsync(width, height, scheme);
+        await user.Page.Context.AddCookiesAsync(cookies);
+        return user;
     }
 
     /// <summary>Opens a new browser context for a user with the given roles who is not one of the built-in development identities.</summary>
-    internal async Task<Person> SignInAs(string subject, params string[] roles)
+    internal async Task<BrowserUser> SignInWithRolesAsync(string subject, params string[] roles)
     {
-        var token = TokenOf(subject, roles);
-        var person = await Open();
-        await person.Page.GotoAsync("/");
-        await person.Page.EvaluateAsync(
+        var token = CreateToken(subject, roles);
+        var user = await OpenSignedOutAsync();
+        await user.Page.GotoAsync("/");
+        await user.Page.EvaluateAsync(
             "token => fetch('/auth/session', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify({token})})", token);
-        await person.Page.ReloadAsync();
-        await person.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" }).WaitForAsync();
-        return person;
+        await user.Page.ReloadAsync();
+        await user.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" }).WaitForAsync();
+        return user;
     }
 
     /// <summary>Creates a token for any user of the demo tenant.</summary>
-    internal string TokenOf(string subject, params string[] roles)
+    internal string CreateToken(string subject, params string[] roles)
     {
         using var issuer = DevelopmentTokenIssuer.LoadOrCreate(Installation.Data);
         return issuer.CreateToken(new() { Subject = subject, Tenant = "demo", Roles = [.. roles] }, TimeProvider.System);
     }
 
     /// <summary>Opens a new browser context with no user signed in.</summary>
-    internal Task<Person> Open(int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light) =>
-        _browser.Open(Address, width, height, scheme);
+    internal Task<BrowserUser> OpenSignedOutAsync(int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light) =>
+        _browser.OpenContextAsync(Address, width, height, scheme);
 
     // Signs in through the UI. This runs once per user, and the cookies are cached.
-    private async Task<IEnumerable<Cookie>> CookiesOf(string subject)
+    private async Task<IEnumerable<Cookie>> SignInAndGetCookiesAsync(string subject)
     {
-        await using var person = await Open();
-        await person.Page.GotoAsync("/");
-        await person.Page.Locator($"[data-subject={subject}]").ClickAsync();
-        await person.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" }).WaitForAsync();
-        return (await person.Page.Context.CookiesAsync()).Select(c => new Cookie
+        await using var user = await OpenSignedOutAsync();
+        await user.Page.GotoAsync("/");
+        await user.Page.Locator($"[data-subject={subject}]").ClickAsync();
+        await user.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" }).WaitForAsync();
+        return (await user.Page.Context.CookiesAsync()).Select(c => new Cookie
         {
             Name = c.Name,
             Value = c.Value,

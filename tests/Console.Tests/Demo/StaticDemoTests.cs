@@ -11,7 +11,7 @@ namespace Cavra.Actors.ConsoleTests.Demo;
 
 /// <summary>Tests the output of <c>cavra console --static</c>, served from a subdirectory of a plain static file server.</summary>
 [Collection(BrowserCollection.Name)]
-public sealed class StaticDemoTests(Chromium browser)
+public sealed class StaticDemoTests(ChromiumFixture browser)
 {
     // Each page is paired with text that appears only after its data has loaded.
     private static readonly (string Address, string Shows)[] Pages =
@@ -26,23 +26,23 @@ public sealed class StaticDemoTests(Chromium browser)
     ];
 
     [Fact]
-    public async Task EveryPage_ShowsItsData_AndSaysThatItIsADemo_AndSoDoesWhatWouldChangeSomething()
+    public async Task StaticDemo_EveryPage_ShowsDataAndDemoNotice()
     {
-        await using var site = await Site.Start();
-        await using var person = await browser.Open(site.Address);
+        await using var site = await StaticDemoServer.StartAsync();
+        await using var person = await browser.OpenContextAsync(site.Address);
         var page = person.Page;
         await page.GotoAsync(site.Address.AbsoluteUri);
-        var found = new List<string>();
-        foreach (var (address, shows) in Pages)
+        var problems = new List<string>();
+        foreach (var (address, expectedText) in Pages)
         {
             // Navigate as a link does, without reloading the document.
             await page.EvaluateAsync("address => { location.hash = address }", address);
-            await page.Locator("#page").GetByText(shows).First.WaitForAsync();
+            await page.Locator("#page").GetByText(expectedText).First.WaitForAsync();
             await page.GetByRole(AriaRole.Note).GetByText("Demo").WaitForAsync();
-            found.AddRange((await Layout.Problems(page)).Select(p => $"{address}: {p}"));
+            problems.AddRange((await PageLayoutChecker.FindProblemsAsync(page)).Select(p => $"{address}: {p}"));
         }
 
-        found.ShouldBeEmpty();
+        problems.ShouldBeEmpty();
         await page.GotoAsync("about:blank");
         await page.GotoAsync($"{site.Address}#/executions/new?runbook=rb-disk-pressure&ticket=INC-1");
         await page.Locator("[data-startable=true]").WaitForAsync();
@@ -51,47 +51,47 @@ public sealed class StaticDemoTests(Chromium browser)
     }
 
     [Fact]
-    public async Task TheTimeSlider_MovesTheWholePage()
+    public async Task StaticDemo_TimeSlider_UpdatesWholePage()
     {
-        await using var site = await Site.Start();
-        await using var person = await browser.Open(site.Address);
+        await using var site = await StaticDemoServer.StartAsync();
+        await using var person = await browser.OpenContextAsync(site.Address);
         var page = person.Page;
         await page.GotoAsync($"{site.Address}#/executions/3");
-        await person.SeesState("Completed");
+        await person.WaitForStateAsync("Completed");
         var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Run history position" });
 
         await slider.PressAsync("Home");
 
-        await person.SeesState("Queued");
+        await person.WaitForStateAsync("Queued");
         await page.Locator(".step[data-step='1'][data-state=pending]").WaitForAsync();
-        await person.SeesOutput([]);
+        await person.WaitForOutputAsync([]);
         await slider.PressAsync("End");
-        await person.SeesState("Completed");
+        await person.WaitForStateAsync("Completed");
         await page.Locator(".step[data-step='1'][data-state=succeeded]").WaitForAsync();
     }
 
     [Fact]
-    public async Task FolderWithOtherFiles_IsLeftAlone_AndAnEarlierDemoIsReplaced()
+    public async Task ConsoleStatic_OverwritesEarlierDemoButNotOtherFiles()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TemporaryDemoDirectory();
         var file = Path.Combine(folder.Path, "index.html");
         await File.WriteAllTextAsync(file, "mine");
 
-        var refused = await Record.ExceptionAsync(() => Write(folder.Path));
+        var exception = await Record.ExceptionAsync(() => WriteStaticDemoAsync(folder.Path));
 
-        refused.ShouldNotBeNull().Message.ShouldContain("contains other files");
+        exception.ShouldNotBeNull().Message.ShouldContain("contains other files");
         (await File.ReadAllTextAsync(file)).ShouldBe("mine");
         File.Delete(file);
-        await Write(folder.Path);
-        await Write(folder.Path);
+        await WriteStaticDemoAsync(folder.Path);
+        await WriteStaticDemoAsync(folder.Path);
         (await File.ReadAllTextAsync(file)).ShouldContain("./assets/");
     }
 
-    private static Task Write(string folder) => Tools.Run(
-        "dotnet", Path.Combine(RunningCluster.Programs, "Cli", RunningCluster.Configuration, "Cavra.Actors.Cli.dll"), "console", "--static", folder);
+    private static Task WriteStaticDemoAsync(string folder) => ConsoleToolRunner.RunAsync(
+        "dotnet", Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll"), "console", "--static", folder);
 
     /// <summary>A temporary directory that is deleted on disposal.</summary>
-    private sealed class TemporaryFolder : IDisposable
+    private sealed class TemporaryDemoDirectory : IDisposable
     {
         public string Path { get; } = Directory.CreateTempSubdirectory("cavra-demo-").FullName;
 
@@ -99,21 +99,21 @@ public sealed class StaticDemoTests(Chromium browser)
     }
 
     /// <summary>A static file server that serves the demo from a subdirectory.</summary>
-    private sealed class Site(WebApplication app, TemporaryFolder files) : IAsyncDisposable
+    private sealed class StaticDemoServer(WebApplication app, TemporaryDemoDirectory files) : IAsyncDisposable
     {
         public Uri Address => new($"{app.Urls.First()}/products/demo/");
 
-        public static async Task<Site> Start()
+        public static async Task<StaticDemoServer> StartAsync()
         {
-            var files = new TemporaryFolder();
-            await Write(Path.Combine(files.Path, "products", "demo"));
+            var files = new TemporaryDemoDirectory();
+            await WriteStaticDemoAsync(Path.Combine(files.Path, "products", "demo"));
             var builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
             builder.WebHost.UseUrls("http://127.0.0.1:0");
             var app = builder.Build();
             app.UseFileServer(new FileServerOptions { FileProvider = new PhysicalFileProvider(files.Path) });
             await app.StartAsync();
-            return new Site(app, files);
+            return new StaticDemoServer(app, files);
         }
 
         public async ValueTask DisposeAsync()

@@ -17,10 +17,10 @@ public sealed class HookPageTests(ConsoleFixture fixture)
         """;
 
     [Fact]
-    public async Task AnAdmin_AddsAHook_AndSeesWhatAnAlertLedTo()
+    public async Task HooksPage_AdminAddsHook_ShowsDeliveryOutcomes()
     {
-        await using var admin = await fixture.SignIn("admin", 1400, 900);
-        admin.Expected = complaint => complaint.Contains("/api/v1/hooks/", StringComparison.Ordinal);
+        await using var admin = await fixture.SignInAsync("admin", 1400, 900);
+        admin.IsExpectedError = error => error.Contains("/api/v1/hooks/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/hooks");
         await page.GetByRole(AriaRole.Button, new() { Name = "Add webhook" }).ClickAsync();
@@ -28,15 +28,15 @@ public sealed class HookPageTests(ConsoleFixture fixture)
         await page.GetByLabel("Rules").FillAsync(Rules.Replace("/labels/instance", "labels", StringComparison.Ordinal));
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
         await page.GetByText("rules[0].ticket").WaitForAsync();
-        await PageCheck.Take(page, "console-hook-form");
+        await PageQualityChecker.SaveScreenshotAsync(page, "console-hook-form");
         await page.GetByLabel("Rules").FillAsync(Rules);
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
         await page.GetByText("Copy the secret now.").WaitForAsync();
-        var set = await page.Locator("dialog .hook-address").AllInnerTextsAsync();
+        var urlAndSecret = await page.Locator("dialog .hook-address").AllInnerTextsAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Done" }).ClickAsync();
         await page.GetByText("No deliveries yet.").WaitForAsync();
 
-        await Deliver(set[0].Trim(), set[1].Trim(), "DiskFull", "Quiet");
+        await SendAlertsAsync(urlAndSecret[0].Trim(), urlAndSecret[1].Trim(), "DiskFull", "Quiet");
         await page.ReloadAsync();
 
         await page.GetByRole(AriaRole.Link, new() { NameRegex = new("^Run [0-9]+$", default, TimeSpan.FromSeconds(1)) }).WaitForAsync();
@@ -45,16 +45,16 @@ public sealed class HookPageTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Button, new() { Name = "Test this payload" }).ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Test", Exact = true }).ClickAsync();
         await page.GetByText("ticket INC-web-1").WaitForAsync();
-        (await PageCheck.Problems(admin, "console-hook")).ShouldBeEmpty();
+        (await PageQualityChecker.FindProblemsAsync(admin, "console-hook")).ShouldBeEmpty();
         await page.GotoAsync("/hooks");
-        await admin.Loaded();
-        (await PageCheck.Problems(admin, "console-hooks")).ShouldBeEmpty();
+        await admin.WaitUntilLoadedAsync();
+        (await PageQualityChecker.FindProblemsAsync(admin, "console-hooks")).ShouldBeEmpty();
     }
 
-    private static async Task Deliver(string address, string secret, params string[] names)
+    private static async Task SendAlertsAsync(string url, string secret, params string[] names)
     {
-        using var source = new HttpClient();
-        source.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", secret);
+        using var client = new HttpClient();
+        client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", secret);
         var alerts = names.Select(name => new
         {
             status = "firing",
@@ -63,7 +63,7 @@ public sealed class HookPageTests(ConsoleFixture fixture)
             startsAt = "2026-01-31T12:00:00Z",
             fingerprint = name,
         });
-        using var answer = await source.PostAsJsonAsync(new Uri(address), new { alerts });
-        answer.IsSuccessStatusCode.ShouldBeTrue(await answer.Content.ReadAsStringAsync());
+        using var response = await client.PostAsJsonAsync(new Uri(url), new { alerts });
+        response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
     }
 }

@@ -9,11 +9,11 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class AuditPageTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task Log_IsFilteredByTheApi_AndTheTableHoldsTheSame()
+    public async Task AuditLog_Filtered_CsvContainsSameEntries()
     {
-        using var operators = fixture.Installation.Client("operator");
-        var session = await Samples.Start(operators, "rb-gated", "INC-6201");
-        await using var auditor = await fixture.SignIn("auditor");
+        using var operators = fixture.Installation.CreateClient("operator");
+        var session = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", "INC-6201");
+        await using var auditor = await fixture.SignInAsync("auditor");
         var page = auditor.Page;
         await page.GotoAsync("/audit");
 
@@ -28,11 +28,11 @@ public sealed class AuditPageTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Report_SaysWhoAskedAndWhatRan_AndTheBundlesCanBeTakenAway()
+    public async Task AuditReport_ShowsRequesterAndDownloadsEvidence()
     {
-        using var operators = fixture.Installation.Client("operator");
-        var session = await Samples.Start(operators, "rb-gated", "INC-6202");
-        await using var auditor = await fixture.SignIn("auditor");
+        using var operators = fixture.Installation.CreateClient("operator");
+        var session = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", "INC-6202");
+        await using var auditor = await fixture.SignInAsync("auditor");
         var page = auditor.Page;
 
         await page.GotoAsync("/audit?tab=report&environment=dev");

@@ -8,9 +8,9 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class EditorDraftTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task TextThatIsNotStored_IsAskedAbout_AndOfferedAgain()
+    public async Task Editor_LeaveWithUnsavedText_PromptsAndRestoresDraft()
     {
-        await using var admin = await fixture.SignIn("admin");
+        await using var admin = await fixture.SignInAsync("admin");
         var page = admin.Page;
         var source = page.GetByLabel("Runbook source");
         await page.GotoAsync("/runbooks/rb-lines?edit=1");
@@ -18,8 +18,8 @@ public sealed class EditorDraftTests(ConsoleFixture fixture)
         await source.FillAsync(stored + "# half done\n");
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Workers", Exact = true }).ClickAsync();
-        var question = page.GetByRole(AriaRole.Dialog, new() { Name = "Leave without saving?" });
-        await question.GetByRole(AriaRole.Button, new() { Name = "Leave", Exact = true }).ClickAsync();
+        var dialog = page.GetByRole(AriaRole.Dialog, new() { Name = "Leave without saving?" });
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Leave", Exact = true }).ClickAsync();
         await page.Locator("[data-worker]").First.WaitForAsync();
 
         await page.GotoAsync("/runbooks/rb-lines?edit=1");

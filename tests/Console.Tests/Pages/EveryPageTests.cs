@@ -8,7 +8,7 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 [Collection(ConsoleCollection.Name)]
 public sealed class EveryPageTests(ConsoleFixture fixture)
 {
-    private const string Agent = """
+    private const string AiAgentAccountJson = """
         {"kind":"agent","owner":"olga","team":"Site reliability","description":"Looks at full disks and asks for the clean-up",
          "runbooks":["rb-disk-*","rb-host-health"],"environments":["dev","staging"],"starts_per_day":20,"starts_per_host_per_day":3}
         """;
@@ -31,70 +31,71 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
     private static readonly (string Address, string Name)[] AuditorPages = [("/audit", "audit"), ("/audit?tab=report", "report")];
 
     [Fact]
-    public async Task EveryPage_FitsEachScreen_AndHasNothingThatAxeFinds()
+    public async Task EveryPage_HasNoLayoutOrAccessibilityProblems()
     {
-        await Fill();
-        using var operators = fixture.Installation.Client("operator");
-        var session = await Samples.Start(operators, "rb-gated", "INC-1188");
-        var other = await Samples.Start(operators, "rb-undo", "INC-1189");
-        await Samples.Start(operators, "rb-gated", "CHG-2026-production-database-failover-0042");
-        (string, string)[] ofRuns = [($"/executions/compare?a={other}&b={session}", "compare"), ($"/executions/{session}?step=2", "run")];
+        await SeedAccountsAsync();
+        using var operators = fixture.Installation.CreateClient("operator");
+        var session = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", "INC-1188");
+        var otherSession = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-undo", "INC-1189");
+        await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", "CHG-2026-production-database-failover-0042");
+        (string, string)[] sessionPages = [($"/executions/compare?a={otherSession}&b={session}", "compare"), ($"/executions/{session}?step=2", "run")];
 
         // Run three users in parallel, so that one page is checked while another loads.
-        var found = await Task.WhenAll(
-            Look("operator_approver", [.. Pages, .. ofRuns], LookAtTabs), Look("admin", AdminPages), Look("auditor", AuditorPages));
+        var problems = await Task.WhenAll(
+            CheckPagesAsync("operator_approver", [.. Pages, .. sessionPages], CheckSessionTabsAsync), CheckPagesAsync("admin", AdminPages), CheckPagesAsync("auditor", AuditorPages));
 
-        found.SelectMany(f => f).ShouldBeEmpty();
+        problems.SelectMany(f => f).ShouldBeEmpty();
     }
 
-    private static async Task<IEnumerable<string>> LookAtTabs(Person person)
+    private static async Task<IEnumerable<string>> CheckSessionTabsAsync(BrowserUser person)
     {
-        var found = new List<string>();
+        var problems = new List<string>();
         foreach (var tab in new[] { "Timeline", "Plan", "Events", "Evidence" })
         {
             await person.Page.GetByRole(AriaRole.Tab, new() { Name = tab }).ClickAsync();
             await person.Page.Locator($"#tab-panel[aria-labelledby=tab-{tab.ToLowerInvariant()}]").WaitForAsync();
-            await person.Loaded();
-            found.AddRange(await PageCheck.Violations(person.Page, "'#tab-panel'", tab));
-            if (tab == "Timeline") found.AddRange(await Layout.Problems(person.Page));
+            await person.WaitUntilLoadedAsync();
+            problems.AddRange(await PageQualityChecker.FindAccessibilityViolationsAsync(person.Page, "'#tab-panel'", tab));
+            if (tab == "Timeline") problems.AddRange(await PageLayoutChecker.FindProblemsAsync(person.Page));
         }
 
-        return found;
+        return problems;
     }
 
-    private async Task<List<string>> Look(string subject, (string, string)[] pages, Func<Person, Task<IEnumerable<string>>>? last = null)
+    private async Task<List<string>> CheckPagesAsync(
+        string subject, (string, string)[] pages, Func<BrowserUser, Task<IEnumerable<string>>>? finalCheck = null)
     {
-        await using var person = await fixture.SignIn(subject, 1440, 900);
+        await using var person = await fixture.SignInAsync(subject, 1440, 900);
         // An instance may not have release assurance. Its pages then show a notice, and the browser logs the 404.
-        person.Expected = complaint =>
-            complaint.Contains("/runtime/", StringComparison.Ordinal) || complaint.Contains("/saas/", StringComparison.Ordinal);
-        var found = new List<string>();
+        person.IsExpectedError = error =>
+            error.Contains("/runtime/", StringComparison.Ordinal) || error.Contains("/saas/", StringComparison.Ordinal);
+        var problems = new List<string>();
         foreach (var (address, name) in pages)
         {
             await person.Page.GotoAsync(address);
-            await person.Loaded();
-            found.AddRange(await PageCheck.Problems(person, "console-" + name));
+            await person.WaitUntilLoadedAsync();
+            problems.AddRange(await PageQualityChecker.FindProblemsAsync(person, "console-" + name));
         }
 
-        if (last is not null) found.AddRange(await last(person));
-        return found;
+        if (finalCheck is not null) problems.AddRange(await finalCheck(person));
+        return problems;
     }
 
     /// <summary>Creates service accounts with many details to display.</summary>
-    private async Task Fill()
+    private async Task SeedAccountsAsync()
     {
-        using var admin = fixture.Installation.Client("admin");
-        await Send(admin, HttpMethod.Put, "accounts/disk-triage-of-the-payments-team", Agent);
-        await Send(admin, HttpMethod.Post, "accounts/disk-triage-of-the-payments-team/tokens", "{}");
-        await Send(admin, HttpMethod.Put, "accounts/ci", """{"kind":"account"}""");
-        await Send(admin, HttpMethod.Post, "accounts/ci/disable", """{"reason":"its token was seen in a public log"}""");
+        using var admin = fixture.Installation.CreateClient("admin");
+        await SendApiRequestAsync(admin, HttpMethod.Put, "accounts/disk-triage-of-the-payments-team", AiAgentAccountJson);
+        await SendApiRequestAsync(admin, HttpMethod.Post, "accounts/disk-triage-of-the-payments-team/tokens", "{}");
+        await SendApiRequestAsync(admin, HttpMethod.Put, "accounts/ci", """{"kind":"account"}""");
+        await SendApiRequestAsync(admin, HttpMethod.Post, "accounts/ci/disable", """{"reason":"its token was seen in a public log"}""");
     }
 
-    private static async Task Send(HttpClient client, HttpMethod method, string path, string body)
+    private static async Task SendApiRequestAsync(HttpClient client, HttpMethod method, string path, string body)
     {
         using var content = new StringContent(body, new MediaTypeHeaderValue("application/json"));
         using var request = new HttpRequestMessage(method, new Uri($"/api/v1/{path}", UriKind.Relative)) { Content = content };
-        using var answer = await client.SendAsync(request);
-        answer.IsSuccessStatusCode.ShouldBeTrue(await answer.Content.ReadAsStringAsync());
+        using var response = await client.SendAsync(request);
+        response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
     }
 }

@@ -10,15 +10,15 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
     private const string Ticket = "INC-<svg onload=alert(3)>";
 
     [Fact]
-    public async Task MarkupInTicketsRunbooksOutputAndNotes_IsShownAsText_AndNothingOfItRuns()
+    public async Task Console_MarkupInUntrustedText_IsRenderedAsText()
     {
-        var (first, second) = (fixture.SignIn("operator"), fixture.SignIn("approver"));
+        var (first, second) = (fixture.SignInAsync("operator"), fixture.SignInAsync("approver"));
         await using var operators = await first;
         await using var approver = await second;
         foreach (var page in new[] { operators.Page, approver.Page })
             page.Dialog += (_, dialog) => throw new InvalidOperationException("a script ran: " + dialog.Message);
-        var session = await operators.Start("rb-hostile", Ticket);
-        await operators.SeesState("Waiting for approval");
+        var session = await operators.StartSessionAsync("rb-hostile", Ticket);
+        await operators.WaitForStateAsync("Waiting for approval");
         (await operators.Page.Locator(".workspace-header .ticket").InnerTextAsync()).ShouldBe(Ticket);
 
         await approver.Page.GotoAsync("/approvals");
@@ -28,19 +28,19 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
         await item.GetByLabel("Comment").FillAsync("<iframe src=javascript:alert(4)>");
         await item.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
 
-        await operators.SeesState("Completed");
-        (await operators.Output.First.InnerTextAsync()).ShouldStartWith("<script>document.title='owned'</script><img src=x onerror=alert(2)>");
+        await operators.WaitForStateAsync("Completed");
+        (await operators.OutputRows.First.InnerTextAsync()).ShouldStartWith("<script>document.title='owned'</script><img src=x onerror=alert(2)>");
         await operators.Page.GotoAsync("/executions");
         await operators.Page.GetByRole(AriaRole.Link, new() { Name = Ticket }).WaitForAsync();
         await approver.Page.GotoAsync("/approvals?show=decided");
         await approver.Page.GetByText("<iframe src=javascript:alert(4)>").WaitForAsync();
         (await operators.Page.TitleAsync()).ShouldNotContain("owned");
 
-        await using var stranger = await fixture.SignIn("other_tenant");
-        stranger.Expected = complaint => complaint.Contains("404", StringComparison.Ordinal);
-        await stranger.Page.GotoAsync("/");
-        await stranger.Page.GetByText("No runs yet").WaitForAsync();
-        await stranger.Page.GotoAsync($"/executions/{session}");
-        await stranger.Page.GetByText("This item does not exist or belongs to another tenant.").WaitForAsync();
+        await using var otherTenant = await fixture.SignInAsync("other_tenant");
+        otherTenant.IsExpectedError = error => error.Contains("404", StringComparison.Ordinal);
+        await otherTenant.Page.GotoAsync("/");
+        await otherTenant.Page.GetByText("No runs yet").WaitForAsync();
+        await otherTenant.Page.GotoAsync($"/executions/{session}");
+        await otherTenant.Page.GetByText("This item does not exist or belongs to another tenant.").WaitForAsync();
     }
 }

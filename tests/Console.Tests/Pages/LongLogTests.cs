@@ -11,67 +11,67 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 [Collection(ConsoleCollection.Name)]
 public sealed class LongLogTests(ConsoleFixture fixture, ITestOutputHelper output)
 {
-    private const string Error = "no space left";
-    private const long MostMemory = 128 * 1024 * 1024;
+    private const string ErrorText = "no space left";
+    private const long MaxHeapBytes = 128 * 1024 * 1024;
 
     [Fact]
-    public async Task TwoHundredThousandLines_AreScrolled_Searched_LinkedTo_AndLeadToTheError()
+    public async Task LogViewer_200000Lines_SupportsScrollSearchAndLinks()
     {
-        await using var person = await fixture.SignIn("operator2");
+        await using var person = await fixture.SignInAsync("operator2");
         var page = person.Page;
-        await person.Start("rb-long", "INC-4001");
-        await person.SeesState("Failed");
+        await person.StartSessionAsync("rb-long", "INC-4001");
+        await person.WaitForStateAsync("Failed");
         await page.Locator(".output-foot").GetByText("200,003 lines").WaitForAsync();
 
-        await Measure("scrolled to the middle", async () =>
+        await MeasureAndLogAsync("scrolled to the middle", async () =>
         {
             await page.Locator(".log").EvaluateAsync("log => { log.scrollTop = log.scrollHeight / 2 }");
             await page.Locator(".log-row", new() { HasText = "entry 100000 of" }).WaitForAsync();
         });
-        await Measure("typed and found", async () =>
+        await MeasureAndLogAsync("typed and found", async () =>
         {
             await page.Keyboard.PressAsync("/");
             await page.Keyboard.TypeAsync("entry 177777 ");
             await page.Locator(".log-row.current", new() { HasText = "entry 177777 of" }).WaitForAsync();
         });
-        await Measure("jumped to the error", async () =>
+        await MeasureAndLogAsync("jumped to the error", async () =>
         {
             await page.GetByRole(AriaRole.Button, new() { Name = "Jump to error" }).ClickAsync();
-            await page.Locator(".log-row.marked", new() { HasText = Error }).WaitForAsync();
+            await page.Locator(".log-row.marked", new() { HasText = ErrorText }).WaitForAsync();
         });
         (await page.Locator(".log-row").CountAsync()).ShouldBeLessThan(200);
-        (await MemoryOf(page)).ShouldBeInRange(1, MostMemory);
+        (await GetHeapSizeAsync(page)).ShouldBeInRange(1, MaxHeapBytes);
 
-        await Measure("loaded anew at a line", async () =>
+        await MeasureAndLogAsync("loaded anew at a line", async () =>
         {
             await page.GotoAsync(page.Url.Split('?')[0] + "?step=1&line=150000");
             await page.Locator(".log-row.marked", new() { HasText = "entry 150000 of" }).WaitForAsync();
         });
     }
 
-    private async Task Measure(string what, Func<Task> act)
+    private async Task MeasureAndLogAsync(string label, Func<Task> action)
     {
-        var clock = Stopwatch.StartNew();
-        await act();
-        output.WriteLine($"{what} after {clock.ElapsedMilliseconds} ms");
+        var stopwatch = Stopwatch.StartNew();
+        await action();
+        output.WriteLine($"{label} after {stopwatch.ElapsedMilliseconds} ms");
     }
 
     /// <summary>Returns the size of the page's JavaScript heap in bytes after garbage collection.</summary>
-    private async Task<long> MemoryOf(IPage page)
+    private async Task<long> GetHeapSizeAsync(IPage page)
     {
-        var browser = await page.Context.NewCDPSessionAsync(page);
-        await browser.SendAsync("HeapProfiler.collectGarbage");
-        var used = (await browser.SendAsync("Runtime.getHeapUsage"))!.Value.GetProperty("usedSize").GetInt64();
+        var devTools = await page.Context.NewCDPSessionAsync(page);
+        await devTools.SendAsync("HeapProfiler.collectGarbage");
+        var used = (await devTools.SendAsync("Runtime.getHeapUsage"))!.Value.GetProperty("usedSize").GetInt64();
         output.WriteLine($"the page holds {used / 1024 / 1024} MiB");
         return used;
     }
 
     [Fact]
-    public async Task LinkedLine_ThatIsTheNewestOne_StaysInSight_WhenOthersFollow()
+    public async Task LogViewer_LinkedLine_StaysVisibleAsOutputGrows()
     {
-        using var operators = fixture.Installation.Client("operator2");
-        var session = await Samples.Start(operators, "rb-lines", "INC-4002");
-        await using var person = await fixture.SignIn("operator2", height: 560);
+        using var operators = fixture.Installation.CreateClient("operator2");
+        var session = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-lines", "INC-4002");
+        await using var person = await fixture.SignInAsync("operator2", height: 560);
         await person.Page.GotoAsync($"/executions/{session}?step=1&line=25");
         await person.Page.Locator(".log-row.marked", new() { HasText = "line 25" }).WaitForAsync();
         await person.Page.Locator(".output-foot").GetByText("62 lines").WaitForAsync();

@@ -5,12 +5,12 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 
 /// <summary>Tests opening the Orleans dashboard from the console as an administrator.</summary>
 [Collection(ConsoleCollection.Name)]
-public sealed class OrleansDashboardTests(ConsoleFixture console)
+public sealed class OrleansDashboardTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task Administrator_OpensTheDashboardFromOperations_ItShowsTheCluster()
+    public async Task OpenDashboard_Admin_ShowsCluster()
     {
-        await using var admin = await console.SignIn("admin");
+        await using var admin = await fixture.SignInAsync("admin");
         await admin.Page.GotoAsync("/settings");
 
         var dashboard = await admin.Page.Context.RunAndWaitForPageAsync(
@@ -32,12 +32,12 @@ public sealed class OrleansDashboardTests(ConsoleFixture console)
     }
 
     [Fact]
-    public async Task Operator_SeesNoButton()
+    public async Task OpenDashboard_Operator_ButtonIsHidden()
     {
-        await using var somebody = await console.SignIn("operator");
-        await somebody.Page.GotoAsync("/settings");
-        await somebody.Page.GetByRole(AriaRole.Heading, new() { Name = "Feature flags" }).WaitForAsync();
+        await using var user = await fixture.SignInAsync("operator");
+        await user.Page.GotoAsync("/settings");
+        await user.Page.GetByRole(AriaRole.Heading, new() { Name = "Feature flags" }).WaitForAsync();
 
-        (await somebody.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).CountAsync()).ShouldBe(0);
+        (await user.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).CountAsync()).ShouldBe(0);
     }
 }

@@ -8,33 +8,33 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class PolicyPageTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task AdminChangesTheText_SeesErrorsAndEffects_AnotherOneAccepts()
+    public async Task PolicyPage_AdminProposesChange_SecondAdminCanAccept()
     {
-        await using var admin = await fixture.SignIn("admin");
+        await using var admin = await fixture.SignInAsync("admin");
         var page = admin.Page;
         await page.GotoAsync("/policy");
-        var text = page.GetByLabel("Policy", new() { Exact = true });
-        var stored = await text.InputValueAsync();
+        var editor = page.GetByLabel("Policy", new() { Exact = true });
+        var stored = await editor.InputValueAsync();
         var propose = page.GetByRole(AriaRole.Button, new() { Name = "Propose change" });
         await Assertions.Expect(propose).ToBeDisabledAsync();
 
-        await text.FillAsync(stored + "\nrequirements: [{id: a, when: enviroment == 'prod', deny: No}]\n");
+        await editor.FillAsync(stored + "\nrequirements: [{id: a, when: enviroment == 'prod', deny: No}]\n");
         await page.GetByText("Did you mean environment?").WaitForAsync();
         await Assertions.Expect(propose).ToBeDisabledAsync();
 
         // Add only a comment, so that the rules stay the same for other tests.
-        await text.FillAsync(stored + "\n# reviewed for the auditors\n");
+        await editor.FillAsync(stored + "\n# reviewed for the auditors\n");
         await page.GetByText("This change would not have affected any of these runs.").WaitForAsync();
         await propose.ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);
         await dialog.GetByRole(AriaRole.Textbox).FillAsync("the auditors ask for it");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Propose", Exact = true }).ClickAsync();
-        var waiting = page.GetByRole(AriaRole.Region, new() { Name = "Proposed changes" });
-        await waiting.GetByText("by you").WaitForAsync();
-        await waiting.GetByRole(AriaRole.Button, new() { Name = "Show changes" }).ClickAsync();
-        (await waiting.GetByRole(AriaRole.Button, new() { Name = "Accept" }).CountAsync()).ShouldBe(0);
+        var proposals = page.GetByRole(AriaRole.Region, new() { Name = "Proposed changes" });
+        await proposals.GetByText("by you").WaitForAsync();
+        await proposals.GetByRole(AriaRole.Button, new() { Name = "Show changes" }).ClickAsync();
+        (await proposals.GetByRole(AriaRole.Button, new() { Name = "Accept" }).CountAsync()).ShouldBe(0);
 
-        await using var second = await fixture.SignIn("admin2");
+        await using var second = await fixture.SignInAsync("admin2");
         await second.Page.GotoAsync("/");
         await second.Page.GetByRole(AriaRole.Link, new() { Name = "Policy", Exact = true }).ClickAsync();
         await second.Page.GetByRole(AriaRole.Button, new() { Name = "Show changes" }).ClickAsync();

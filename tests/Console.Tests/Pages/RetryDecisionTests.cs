@@ -8,19 +8,19 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 [Collection(ConsoleCollection.Name)]
 public sealed class RetryDecisionTests(ConsoleFixture fixture)
 {
-    private const string Drills = "/runtime/go-pilot/rollback-drill-notifications";
-    private const string Audits = Drills + "/acknowledgements/audit-delivery";
+    private const string DrillsPath = "/runtime/go-pilot/rollback-drill-notifications";
+    private const string AuditsPath = DrillsPath + "/acknowledgements/audit-delivery";
 
     [Fact]
-    public async Task AckRetry_OffersAllFiveDecisions_AndRecordsTheOneThatIsTaken()
+    public async Task AcknowledgeRetries_OffersFiveDecisionsAndRecordsSelection()
     {
-        using var client = fixture.Installation.Client("operator");
-        fixture.Receiver.Answer(503);
-        await Post(client, Audits, new { delivery_provider = "webhook", retries = 0 });
-        await Post(client, Audits + "/retry-plan", new { retry_policy = new { retry_delay_minutes = 0 } });
+        using var client = fixture.Installation.CreateClient("operator");
+        fixture.Receiver.EnqueueResponse(503);
+        await PostJsonAsync(client, AuditsPath, new { delivery_provider = "webhook", retries = 0 });
+        await PostJsonAsync(client, AuditsPath + "/retry-plan", new { retry_policy = new { retry_delay_minutes = 0 } });
 
-        await using var person = await fixture.SignIn("operator");
-        var clicks = await Clicks.Begin(person);
+        await using var person = await fixture.SignInAsync("operator");
+        var clicks = await ClickCounter.StartAtHomePageAsync(person);
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Settings", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Assurance", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Button, new() { Name = "Acknowledge retries" }).ClickAsync();
@@ -31,23 +31,23 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await dialog.GetByLabel("Reason").FillAsync("after the freeze");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Defer", Exact = true }).ClickAsync();
         await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
-        await clicks.Button("Send audit package");
-        await clicks.Confirm("Send");
+        await clicks.ClickButtonAsync("Send audit package");
+        await clicks.ConfirmDialogAsync("Send");
         await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         // These two actions send nothing, so they need no confirmation.
-        await clicks.Button("Plan retries");
+        await clicks.ClickButtonAsync("Plan retries");
         await person.Page.GetByText("Plan recorded:").WaitForAsync();
-        await clicks.Button("Dry-run retries");
-        (await clicks.Count()).ShouldBe(9);
+        await clicks.ClickButtonAsync("Dry-run retries");
+        (await clicks.GetCountAsync()).ShouldBe(9);
 
-        var rows = await client.GetFromJsonAsync<JsonElement>($"{Drills}?acknowledgement_state=deferred");
-        var said = rows.GetProperty("items")[0].GetProperty("retry_acknowledgement");
-        (said.GetProperty("acknowledged_by").GetString(), said.GetProperty("notes").GetString()).ShouldBe(("operator", "after the freeze"));
+        var rows = await client.GetFromJsonAsync<JsonElement>($"{DrillsPath}?acknowledgement_state=deferred");
+        var acknowledgement = rows.GetProperty("items")[0].GetProperty("retry_acknowledgement");
+        (acknowledgement.GetProperty("acknowledged_by").GetString(), acknowledgement.GetProperty("notes").GetString()).ShouldBe(("operator", "after the freeze"));
     }
 
-    private static async Task Post(HttpClient client, string path, object body)
+    private static async Task PostJsonAsync(HttpClient client, string path, object body)
     {
-        using var answer = await client.PostAsJsonAsync(path, body);
-        answer.IsSuccessStatusCode.ShouldBeTrue(await answer.Content.ReadAsStringAsync());
+        using var response = await client.PostAsJsonAsync(path, body);
+        response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
     }
 }

@@ -11,11 +11,11 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 [Collection(ConsoleCollection.Name)]
 public sealed class RightToLeftTests(ConsoleFixture fixture)
 {
-    private const string Person = "ليلى";
+    private const string UserName = "ليلى";
     private const string Ticket = "حادثة-12";
 
     // Right-to-left text must be alone in its bidirectional context: an isolated element or its own block.
-    private const string Turned = """
+    private const string FindUnisolatedTextScript = """
         () => {
           const found = []
           const texts = document.createTreeWalker(document.querySelector('#page'), NodeFilter.SHOW_TEXT)
@@ -41,13 +41,13 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
         """;
 
     [Fact]
-    public async Task Names_TurnNothingAround_OnWhateverPage()
+    public async Task RightToLeftNames_OnEveryPage_AreIsolated()
     {
         using var api = new HttpClient { BaseAddress = fixture.Address };
-        api.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", fixture.TokenOf(Person, "admin", "operator"));
-        var run = await Fill(api);
-        await using var person = await fixture.SignInAs("نور", "approver", "auditor", "admin");
-        var found = new List<string>();
+        api.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", fixture.CreateToken(UserName, "admin", "operator"));
+        var run = await SeedDataAsync(api);
+        await using var person = await fixture.SignInWithRolesAsync("نور", "approver", "auditor", "admin");
+        var problems = new List<string>();
         foreach (var address in new[]
         {
             "/", "/executions", $"/executions/{run}?step=1", $"/executions/{run}?tab=timeline", $"/executions/{run}?tab=plan", "/approvals",
@@ -56,33 +56,33 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
         })
         {
             await person.Page.GotoAsync(address);
-            await person.Loaded();
-            found.AddRange((await person.Page.EvaluateAsync<string[]>(Turned)).Select(f => $"{address}: {f}"));
+            await person.WaitUntilLoadedAsync();
+            problems.AddRange((await person.Page.EvaluateAsync<string[]>(FindUnisolatedTextScript)).Select(f => $"{address}: {f}"));
         }
 
-        found.ShouldBeEmpty();
+        problems.ShouldBeEmpty();
     }
 
     /// <summary>Creates resources owned by the test user, starts a run and returns its ID.</summary>
-    private static async Task<long> Fill(HttpClient api)
+    private static async Task<long> SeedDataAsync(HttpClient api)
     {
-        await Samples.Put(api, "rb-rtl", Yaml);
+        await ConsoleTestRunbooks.SaveRunbookAsync(api, "rb-rtl", Yaml);
         var labels = new { owner = "فريق البيانات" };
-        await Send(api, HttpMethod.Put, "hosts/rtl-1", new { address = "192.0.2.1", user = "ops", environment = "dev", labels });
-        await Send(api, HttpMethod.Put, "schedules/rtl", new { runbook_id = "rb-rtl", ticket_id = Ticket, cron = "0 3 1 1 *", reason = "كل سنة" });
-        await Send(api, HttpMethod.Put, "accounts/rtl", new { kind = "agent", owner = Person, team = "فريق", description = "وصف" });
+        await SendApiRequestAsync(api, HttpMethod.Put, "hosts/rtl-1", new { address = "192.0.2.1", user = "ops", environment = "dev", labels });
+        await SendApiRequestAsync(api, HttpMethod.Put, "schedules/rtl", new { runbook_id = "rb-rtl", ticket_id = Ticket, cron = "0 3 1 1 *", reason = "كل سنة" });
+        await SendApiRequestAsync(api, HttpMethod.Put, "accounts/rtl", new { kind = "agent", owner = UserName, team = "فريق", description = "وصف" });
         var start = new { ticket_id = Ticket, runbook_id = "rb-rtl", environment_profile = "dev-flex", reason = "قرص ممتلئ" };
-        var run = (await Send(api, HttpMethod.Post, "executions", start)).GetProperty("session_id").GetInt64();
-        await Send(api, HttpMethod.Post, $"executions/{run}/comments", new { text = "تعليق" });
+        var run = (await SendApiRequestAsync(api, HttpMethod.Post, "executions", start)).GetProperty("session_id").GetInt64();
+        await SendApiRequestAsync(api, HttpMethod.Post, $"executions/{run}/comments", new { text = "تعليق" });
         return run;
     }
 
-    private static async Task<JsonElement> Send(HttpClient client, HttpMethod method, string path, object body)
+    private static async Task<JsonElement> SendApiRequestAsync(HttpClient client, HttpMethod method, string path, object body)
     {
         using var request = new HttpRequestMessage(method, new Uri($"/api/v1/{path}", UriKind.Relative)) { Content = JsonContent.Create(body) };
-        using var answer = await client.SendAsync(request);
-        var text = await answer.Content.ReadAsStringAsync();
-        answer.IsSuccessStatusCode.ShouldBeTrue(text);
+        using var response = await client.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        response.IsSuccessStatusCode.ShouldBeTrue(text);
         return JsonDocument.Parse(text).RootElement;
     }
 }

@@ -8,11 +8,11 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class RunbookPageTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task Overview_SaysWhatRunsAndWhoMustAgree_AndRunsShowHowItWent()
+    public async Task RunbookPage_ShowsStepsApprovalsAndHistory()
     {
-        await using var person = await fixture.SignIn("operator_approver");
-        var session = await person.Start("rb-lines", "INC-6101");
-        await person.SeesState("Completed");
+        await using var person = await fixture.SignInAsync("operator_approver");
+        var session = await person.StartSessionAsync("rb-lines", "INC-6101");
+        await person.WaitForStateAsync("Completed");
         var page = person.Page;
 
         await page.GotoAsync("/runbooks/rb-gated");
@@ -29,12 +29,12 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Editor_OffersFields_AndShowsWhatTheTextWouldRun()
+    public async Task Editor_Typing_CompletesFieldsAndValidates()
     {
-        await using var admin = await fixture.SignIn("admin");
+        await using var admin = await fixture.SignInAsync("admin");
         var page = admin.Page;
         // The runbook does not exist yet, so the browser logs a 404.
-        admin.Expected = complaint => complaint.Contains("/api/v1/runbooks/rb-none-yet", StringComparison.Ordinal);
+        admin.IsExpectedError = error => error.Contains("/api/v1/runbooks/rb-none-yet", StringComparison.Ordinal);
         await page.GotoAsync("/runbooks/rb-none-yet?edit=1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Conditional cleanup" }).ClickAsync();
         var source = page.GetByLabel("Runbook source");
@@ -55,9 +55,9 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Editor_PlansTheTextThatIsNotStored()
+    public async Task Editor_UnsavedText_ShowsItsPlan()
     {
-        await using var admin = await fixture.SignIn("admin");
+        await using var admin = await fixture.SignInAsync("admin");
         var page = admin.Page;
         await page.GotoAsync("/runbooks/rb-undo?edit=1");
         var source = page.GetByLabel("Runbook source");

@@ -26,27 +26,27 @@ internal static class VolumeRunbook
         """;
 
     /// <summary>Saves the runbook. Saving the same source again does not create a new version.</summary>
-    public static async Task Put(ConsoleFixture fixture)
+    public static async Task SaveAsync(ConsoleFixture fixture)
     {
-        using var admin = fixture.Installation.Client("admin");
-        await Samples.Put(admin, Id, Yaml);
+        using var admin = fixture.Installation.CreateClient("admin");
+        await ConsoleTestRunbooks.SaveRunbookAsync(admin, Id, Yaml);
     }
 
     /// <summary>Runs the runbook until the session completes, fails or pauses, and returns the session ID.</summary>
-    public static async Task<long> Run(ConsoleFixture fixture, string ticket, string volume, int code = 0)
+    public static async Task<long> RunToCompletionAsync(ConsoleFixture fixture, string ticket, string volume, int code = 0)
     {
-        using var api = fixture.Installation.Client("operator");
-        using var answer = await api.PostAsJsonAsync(
+        using var api = fixture.Installation.CreateClient("operator");
+        using var response = await api.PostAsJsonAsync(
             "/api/v1/executions",
             new { ticket_id = ticket, runbook_id = Id, environment_profile = "dev-flex", inputs = new { volume, code } });
-        var text = await answer.Content.ReadAsStringAsync();
-        answer.IsSuccessStatusCode.ShouldBeTrue(text);
+        var text = await response.Content.ReadAsStringAsync();
+        response.IsSuccessStatusCode.ShouldBeTrue(text);
         var id = JsonDocument.Parse(text).RootElement.GetProperty("session_id").GetInt64();
         for (long since = 0, rounds = 0; rounds < 20; rounds++)
         {
             var page = await api.GetFromJsonAsync<JsonElement>(new Uri($"/api/v1/executions/{id}/events?since={since}&wait=5", UriKind.Relative));
-            var ends = page.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event").GetString());
-            if (ends.Any(e => e is "session.completed" or "session.failed" or "session.paused")) return id;
+            var eventTypes = page.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event").GetString());
+            if (eventTypes.Any(e => e is "session.completed" or "session.failed" or "session.paused")) return id;
             since = page.GetProperty("next").GetInt64();
         }
 

@@ -8,11 +8,11 @@ namespace Cavra.Actors.ConsoleTests.Schedules;
 public sealed class SchedulePageTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task AnOperator_SeesTheDatesWhileTyping_AddsASchedule_PausesAndRemovesIt()
+    public async Task SchedulesPage_Operator_CanPreviewAddPauseAndRemove()
     {
-        await using var person = await fixture.SignIn("operator");
+        await using var person = await fixture.SignInAsync("operator");
         // The browser logs an error for the request that this test deliberately makes invalid.
-        person.Expected = complaint => complaint.Contains("/api/v1/schedules/", StringComparison.Ordinal);
+        person.IsExpectedError = error => error.Contains("/api/v1/schedules/", StringComparison.Ordinal);
         var page = person.Page;
         await page.GotoAsync("/schedules");
         await page.GetByRole(AriaRole.Button, new() { Name = "Add schedule" }).ClickAsync();
@@ -33,7 +33,7 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await page.GetByRole(AriaRole.Heading, new() { Name = "Schedules", Exact = true }).WaitForAsync();
-        await person.Loaded();
+        await person.WaitUntilLoadedAsync();
         (await page.GetByText("counting", new() { Exact = true }).CountAsync()).ShouldBe(0);
     }
 }

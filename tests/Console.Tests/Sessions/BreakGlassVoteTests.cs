@@ -13,48 +13,48 @@ public sealed class BreakGlassVoteTests(ConsoleFixture fixture)
     private const string Ticket = "INC-3100";
 
     [Fact]
-    public async Task AdministratorWhoIsAnApproverToo_IsAskedInWhichRole_AndSeesWhatWasFound()
+    public async Task Approve_AdminWhoIsAlsoApprover_MustSelectRole()
     {
-        using var operators = fixture.Installation.Client("operator");
-        var session = await Samples.Start(operators, "rb-undo", Ticket);
-        var glass = await BreakGlass();
-        await using var both = await fixture.SignInAs("both", "admin", "approver", "sre");
-        await both.Page.GotoAsync("/approvals");
-        var card = both.Page.Locator(".approval-card", new() { HasText = Ticket });
+        using var operators = fixture.Installation.CreateClient("operator");
+        var session = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-undo", Ticket);
+        var breakGlassId = await ActivateBreakGlassAsync();
+        await using var adminApprover = await fixture.SignInWithRolesAsync("both", "admin", "approver", "sre");
+        await adminApprover.Page.GotoAsync("/approvals");
+        var card = adminApprover.Page.Locator(".approval-card", new() { HasText = Ticket });
 
         (await card.GetByRole(AriaRole.Group, new() { Name = "Output of earlier steps" }).InnerTextAsync()).ShouldContain("prepared");
         await card.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
         await card.GetByText("Select the role you are reviewing as.").WaitForAsync();
         await card.GetByLabel("Admin with break-glass access").CheckAsync();
         await card.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
-        await both.Page.GetByText("Approved.").WaitForAsync();
+        await adminApprover.Page.GetByText("Approved.").WaitForAsync();
 
         var run = await operators.GetFromJsonAsync<JsonElement>(new Uri($"/api/v1/executions/{session}", UriKind.Relative));
         var vote = run.GetProperty("approvals").EnumerateArray().Last().GetProperty("votes")[0];
         (vote.GetProperty("role").GetString(), vote.TryGetProperty("break_glass", out _)).ShouldBe(("admin", true));
-        var right = $"both under break-glass {glass}, in place of 1 approver";
-        await both.Page.GotoAsync($"/executions/{session}?step=2");
-        await both.Page.Locator(".step-detail").GetByText(right).WaitForAsync();
-        await both.Page.GotoAsync($"/executions/{session}?tab=events");
-        await both.Page.GetByText($"both approved under break-glass {glass}").WaitForAsync();
-        await using (var reader = await fixture.SignIn("auditor"))
+        var voteSummary = $"both under break-glass {breakGlassId}, in place of 1 approver";
+        await adminApprover.Page.GotoAsync($"/executions/{session}?step=2");
+        await adminApprover.Page.Locator(".step-detail").GetByText(voteSummary).WaitForAsync();
+        await adminApprover.Page.GotoAsync($"/executions/{session}?tab=events");
+        await adminApprover.Page.GetByText($"both approved under break-glass {breakGlassId}").WaitForAsync();
+        await using (var reader = await fixture.SignInAsync("auditor"))
         {
             await reader.Page.GotoAsync("/audit?tab=report&environment=dev");
-            await reader.Page.GetByRole(AriaRole.Region, new() { Name = $"Run {session}", Exact = true }).GetByText(right).WaitForAsync();
+            await reader.Page.GetByRole(AriaRole.Region, new() { Name = $"Run {session}", Exact = true }).GetByText(voteSummary).WaitForAsync();
         }
 
-        using var auditor = fixture.Installation.Client("auditor");
-        using var closed = await auditor.PostAsJsonAsync($"/api/v1/break-glass/{glass}/review", new { notes = "used once" });
+        using var auditor = fixture.Installation.CreateClient("auditor");
+        using var closed = await auditor.PostAsJsonAsync($"/api/v1/break-glass/{breakGlassId}/review", new { notes = "used once" });
         closed.IsSuccessStatusCode.ShouldBeTrue(await closed.Content.ReadAsStringAsync());
     }
 
-    private async Task<string> BreakGlass()
+    private async Task<string> ActivateBreakGlassAsync()
     {
-        using var first = fixture.Installation.Client("admin");
-        using var second = fixture.Installation.Client("admin2");
-        using var asked = await first.PostAsJsonAsync("/api/v1/break-glass", new { ticket_id = Ticket, reason = "nobody else is awake", hours = 1 });
-        var text = await asked.Content.ReadAsStringAsync();
-        asked.IsSuccessStatusCode.ShouldBeTrue(text);
+        using var first = fixture.Installation.CreateClient("admin");
+        using var second = fixture.Installation.CreateClient("admin2");
+        using var requested = await first.PostAsJsonAsync("/api/v1/break-glass", new { ticket_id = Ticket, reason = "nobody else is awake", hours = 1 });
+        var text = await requested.Content.ReadAsStringAsync();
+        requested.IsSuccessStatusCode.ShouldBeTrue(text);
         var id = JsonDocument.Parse(text).RootElement.GetProperty("break_glass_id").GetString()!;
         using var confirmed = await second.PostAsJsonAsync($"/api/v1/break-glass/{id}/confirm", new { });
         confirmed.IsSuccessStatusCode.ShouldBeTrue(await confirmed.Content.ReadAsStringAsync());

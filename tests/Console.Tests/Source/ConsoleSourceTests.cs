@@ -6,14 +6,14 @@ namespace Cavra.Actors.ConsoleTests.Source;
 [Collection(ConsoleCollection.Name)]
 public sealed class ConsoleSourceTests(ConsoleFixture fixture)
 {
-    private const long FirstPaintLimit = 250 * 1024;
+    private const long MaxFirstPaintBytes = 250 * 1024;
 
     [Fact]
-    public async Task Sources_FitTheDocumentThatTheApiServes() =>
-        await Tools.Run("env", $"CAVRA_API={fixture.Address.GetLeftPart(UriPartial.Authority)}", "npm", "run", "check");
+    public async Task NpmCheck_AgainstServedOpenApiDocument_Passes() =>
+        await ConsoleToolRunner.RunAsync("env", $"CAVRA_API={fixture.Address.GetLeftPart(UriPartial.Authority)}", "npm", "run", "check");
 
     [Fact]
-    public async Task FirstPaint_NeedsLessThan250KiB()
+    public async Task FirstPaint_CompressedAssets_TotalAtMost250KiB()
     {
         using var http = new HttpClient { BaseAddress = fixture.Address };
         http.DefaultRequestHeaders.AcceptEncoding.ParseAdd("gzip");
@@ -25,6 +25,6 @@ public sealed class ConsoleSourceTests(ConsoleFixture fixture)
             total += bytes.Length;
         }
 
-        total.ShouldBeInRange(1, FirstPaintLimit);
+        total.ShouldBeInRange(1, MaxFirstPaintBytes);
     }
 }

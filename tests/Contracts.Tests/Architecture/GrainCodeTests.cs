@@ -8,17 +8,17 @@ public class GrainCodeTests
     private static readonly string[] Projects = ["Grains", "Grains.Abstractions", "Application", "Core/Domain", "Core/Contracts", "Core/Assurance"];
 
     // Worker links are exempt: they run alongside the worker's connection, never in a grain.
-    private static readonly IReadOnlyList<string> GrainCode =
+    private static readonly IReadOnlyList<string> GrainSourceFiles =
     [
-        .. Projects.SelectMany(project => SourceTree.Files($"src/{project}")).Except(["src/Application/Policy/PolicyTrialRunner.cs"])
+        .. Projects.SelectMany(project => SourceTree.ListFiles($"src/{project}")).Except(["src/Application/Policy/PolicyTrialRunner.cs"])
             .Where(file => !file.StartsWith("src/Application/Workers/WorkerChannelLink", StringComparison.Ordinal)),
     ];
 
     [Fact]
-    public void GrainCode_NeverLeavesItsScheduler() =>
+    public void GrainCode_AsyncCalls_StayOnGrainScheduler() =>
         SourceTree
-            .Mentions(
-                GrainCode,
+            .FindOccurrences(
+                GrainSourceFiles,
                 "ConfigureAwait(false)",
                 "Task.Run(",
                 "Task.Factory.StartNew",
@@ -31,10 +31,10 @@ public class GrainCodeTests
             .ShouldBeEmpty();
 
     [Fact]
-    public void GrainCode_TakesTimeAndChanceThroughTheDoor() =>
+    public void GrainCode_TimeAndRandomness_UseInjectedProviders() =>
         SourceTree
-            .Mentions(
-                GrainCode,
+            .FindOccurrences(
+                GrainSourceFiles,
                 "DateTime.Now",
                 "DateTime.UtcNow",
                 "DateTimeOffset.Now",
@@ -52,7 +52,7 @@ public class GrainCodeTests
 
     /// <summary>A log field has the same name in every message, so a search for <c>session_id</c> finds all of them.</summary>
     [Fact]
-    public void LogLines_NameTheSpecsFieldsAsTheSpecDoes() =>
-        SourceTree.Mentions(SourceTree.Files("src").Where(f => SourceTree.Lines(f).Any(l => l.Contains("[LoggerMessage(", StringComparison.Ordinal))),
+    public void LogMessages_Placeholders_UseSpecifiedFieldNames() =>
+        SourceTree.FindOccurrences(SourceTree.ListFiles("src").Where(f => SourceTree.ReadLines(f).Any(l => l.Contains("[LoggerMessage(", StringComparison.Ordinal))),
             "{Session}", "{Tenant}", "{Worker}", "{Step}", "{Approval}", "{Sandbox}", "{Trace}").ShouldBeEmpty();
 }

@@ -6,12 +6,12 @@ namespace Cavra.Actors.Contracts.Architecture;
 public partial class GuideTests
 {
     [Fact]
-    public void EveryThreat_NamesTestsThatExist()
+    public void SecurityGuide_EveryThreat_NamesExistingTests()
     {
         var tests = SourceTree
-            .Files("tests")
-            .SelectMany(SourceTree.Lines)
-            .SelectMany(l => TestMethod().Matches(l))
+            .ListFiles("tests")
+            .SelectMany(SourceTree.ReadLines)
+            .SelectMany(l => TestMethodRegex().Matches(l))
             .Select(m => m.Groups["name"].Value)
             .ToHashSet(StringComparer.Ordinal);
         var threats = File.ReadLines(Path.Combine(SourceTree.Root, "docs/guides/security.md"))
@@ -21,16 +21,16 @@ public partial class GuideTests
         threats.Count.ShouldBeGreaterThan(15);
         foreach (var threat in threats)
         {
-            var named = Quoted().Matches(threat.Split('|')[3]).Select(m => m.Groups["name"].Value).ToList();
-            named.ShouldNotBeEmpty(threat);
-            named.ShouldAllBe(name => tests.Any(t => t == name || t.StartsWith(name + "_", StringComparison.Ordinal)), threat);
+            var namedTests = InlineCodeRegex().Matches(threat.Split('|')[3]).Select(m => m.Groups["name"].Value).ToList();
+            namedTests.ShouldNotBeEmpty(threat);
+            namedTests.ShouldAllBe(name => tests.Any(t => t == name || t.StartsWith(name + "_", StringComparison.Ordinal)), threat);
         }
     }
 
     [Fact]
-    public void LinksBetweenPages_LeadSomewhere()
+    public void Docs_RelativeLinks_Resolve()
     {
-        var wrong = new List<string>();
+        var brokenLinks = new List<string>();
         foreach (
             var page in Directory
                 .EnumerateFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
@@ -38,7 +38,7 @@ public partial class GuideTests
         )
         {
             foreach (
-                var link in Link()
+                var link in MarkdownLinkRegex()
                     .Matches(File.ReadAllText(page))
                     .Select(m => m.Groups["to"].Value)
                     .Where(l => !l.Contains("://", StringComparison.Ordinal) && !l.EndsWith(".png", StringComparison.Ordinal))
@@ -46,29 +46,29 @@ public partial class GuideTests
             {
                 var (file, heading) = link.Split('#') is [var f, var h] ? (f, h) : (link, null);
                 var target = file.Length == 0 ? page : Path.GetFullPath(file, Path.GetDirectoryName(page)!);
-                if (!Path.Exists(target) || (heading is not null && !Headings(target).Contains(heading, StringComparer.Ordinal)))
-                    wrong.Add($"{Path.GetRelativePath(SourceTree.Root, page)}: {link}");
+                if (!Path.Exists(target) || (heading is not null && !ReadHeadingAnchors(target).Contains(heading, StringComparer.Ordinal)))
+                    brokenLinks.Add($"{Path.GetRelativePath(SourceTree.Root, page)}: {link}");
             }
         }
 
-        wrong.ShouldBeEmpty();
+        brokenLinks.ShouldBeEmpty();
     }
 
     // Follows GitHub's anchor rules: lowercase, spaces become hyphens, and punctuation is removed.
-    private static IEnumerable<string> Headings(string page) =>
+    private static IEnumerable<string> ReadHeadingAnchors(string page) =>
         File.ReadLines(page)
             .Where(l => l.StartsWith('#'))
-            .Select(l => NoAnchor().Replace(l.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-'));
+            .Select(l => NonAnchorCharacterRegex().Replace(l.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-'));
 
     [GeneratedRegex(@"\b(?:Task|void) (?<name>[A-Z][A-Za-z0-9]*_\w+)\(", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex TestMethod();
+    private static partial Regex TestMethodRegex();
 
     [GeneratedRegex("`(?<name>[^`]+)`", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Quoted();
+    private static partial Regex InlineCodeRegex();
 
     [GeneratedRegex(@"\]\((?<to>[^)\s]+)\)", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Link();
+    private static partial Regex MarkdownLinkRegex();
 
     [GeneratedRegex(@"[^\w\- ]", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex NoAnchor();
+    private static partial Regex NonAnchorCharacterRegex();
 }

@@ -10,7 +10,7 @@ public sealed class PollerTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task ConditionThatBecomesTrue_ReturnsTheFirstMatchingValue(int intervalMilliseconds)
+    public async Task ReadUntil_ConditionBecomesTrue_ReturnsFirstMatchingValue(int intervalMilliseconds)
     {
         var reads = 0;
         var poller = new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(intervalMilliseconds));
@@ -21,7 +21,7 @@ public sealed class PollerTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task Timeout_NamesTheConditionTheLastValueAndTheState(int intervalMilliseconds)
+    public async Task ReadUntil_Timeout_ReportsConditionLastValueAndState(int intervalMilliseconds)
     {
         var poller = new Poller(ShortTimeout, TimeSpan.FromMilliseconds(intervalMilliseconds)) { DescribeState = () => "log tail" };
 
@@ -31,7 +31,7 @@ public sealed class PollerTests
     }
 
     [Fact]
-    public async Task CheckThatNeverCompletes_TimesOut()
+    public async Task Until_CheckNeverCompletes_TimesOut()
     {
         var poller = new Poller(ShortTimeout, TimeSpan.Zero);
 
@@ -42,8 +42,8 @@ public sealed class PollerTests
 
     // The exempt worker stand-in uses its timer to send heartbeats and reconnect, not to wait for a condition.
     [Fact]
-    public void Tests_HaveNoOtherPollingTimers() =>
-        SourceTree.Mentions(
-            SourceTree.Files("tests").Where(file => Path.GetFileName(file) is not ("Poller.cs" or "PollerTests.cs" or "StepHolder.cs")),
+    public void TestCode_OutsidePoller_HasNoPollingTimers() =>
+        SourceTree.FindOccurrences(
+            SourceTree.ListFiles("tests").Where(file => Path.GetFileName(file) is not ("Poller.cs" or "PollerTests.cs" or "StepHolder.cs")),
             "new PeriodicTimer(").ShouldBeEmpty();
 }

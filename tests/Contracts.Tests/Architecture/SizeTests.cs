@@ -7,8 +7,8 @@ public class SizeTests
     [InlineData("src", 400)]
     [InlineData("bench", 400)]
     [InlineData("tests", 500)]
-    public void File_StaysBelowItsHardStop(string folder, int limit) =>
-        SourceTree.Files(folder).Select(f => (File: f, SourceTree.Lines(f).Length)).Where(f => f.Length > limit).ShouldBeEmpty();
+    public void SourceFile_LineCount_IsWithinLimit(string folder, int limit) =>
+        SourceTree.ListFiles(folder).Select(f => (File: f, SourceTree.ReadLines(f).Length)).Where(f => f.Length > limit).ShouldBeEmpty();
 
     /// <summary>
     /// Enforces the line width from .editorconfig, which no analyzer checks. String literals do not count, so they can stay on one line and
@@ -18,45 +18,45 @@ public class SizeTests
     [InlineData("src")]
     [InlineData("bench")]
     [InlineData("tests")]
-    public void Line_FitsItsWidth(string folder) => SourceTree.Files(folder).SelectMany(TooWide).ShouldBeEmpty();
+    public void SourceLine_Width_IsWithinLimit(string folder) => SourceTree.ListFiles(folder).SelectMany(FindOverlongLines).ShouldBeEmpty();
 
-    private static IEnumerable<string> TooWide(string file)
+    private static IEnumerable<string> FindOverlongLines(string file)
     {
-        var inText = false;
-        foreach (var (at, line) in SourceTree.Lines(file).Index())
+        var inRawString = false;
+        foreach (var (index, line) in SourceTree.ReadLines(file).Index())
         {
-            var wasInText = inText;
-            inText ^= line.Split("\"\"\"").Length % 2 == 0;
-            var text = line.LastIndexOf('"') - line.IndexOf('"', StringComparison.Ordinal);
-            if (!wasInText && line.Length - text > 150)
-                yield return $"{file}:{at + 1}";
+            var wasInRawString = inRawString;
+            inRawString ^= line.Split("\"\"\"").Length % 2 == 0;
+            var literalLength = line.LastIndexOf('"') - line.IndexOf('"', StringComparison.Ordinal);
+            if (!wasInRawString && line.Length - literalLength > 150)
+                yield return $"{file}:{index + 1}";
         }
     }
 
     [Fact]
-    public void Tests_NeverSleep() =>
+    public void TestCode_Waiting_NeverSleepsInRealTime() =>
         SourceTree
-            .Mentions(
+            .FindOccurrences(
                 SourceTree
-                    .Files("tests")
+                    .ListFiles("tests")
                     .Where(f =>
                         !f.EndsWith("/SizeTests.cs", StringComparison.Ordinal) && !f.EndsWith("/GrainCodeTests.cs", StringComparison.Ordinal)
                     ),
                 "Task.Delay(",
                 "Thread.Sleep("
             )
-            .Where(m => !IsVirtual(m))
+            .Where(m => !IsVirtualTimeDelay(m))
             .ShouldBeEmpty();
 
     // A delay that takes a time provider elapses in virtual time, so it is allowed.
-    private static bool IsVirtual(string mention) =>
-        mention.Split(':') is [var file, var line, ..] && SourceTree.Lines(file)[int.Parse(line) - 1] is var code
+    private static bool IsVirtualTimeDelay(string mention) =>
+        mention.Split(':') is [var file, var line, ..] && SourceTree.ReadLines(file)[int.Parse(line) - 1] is var code
         && (code.Contains(", time)", StringComparison.OrdinalIgnoreCase) || code.Contains(", host.Time)", StringComparison.Ordinal));
 
     [Fact]
-    public void Folders_AreNamedForTheDomain()
+    public void SourceFolders_Names_AreNotGeneric()
     {
-        string[] kinds = ["Helpers", "Utils", "Managers", "Common", "Models", "Services", "Misc"];
-        SourceTree.Files("src").Where(f => f.Split('/')[..^1].Intersect(kinds, StringComparer.OrdinalIgnoreCase).Any()).ShouldBeEmpty();
+        string[] genericNames = ["Helpers", "Utils", "Managers", "Common", "Models", "Services", "Misc"];
+        SourceTree.ListFiles("src").Where(f => f.Split('/')[..^1].Intersect(genericNames, StringComparer.OrdinalIgnoreCase).Any()).ShouldBeEmpty();
     }
 }

@@ -8,19 +8,19 @@ public sealed class RetryDelayTests
     [InlineData(7, 12_800)]
     [InlineData(8, 15_000)]
     [InlineData(int.MaxValue, 15_000)]
-    public void Calculate_RepeatedFailures_DoublesUpToTheMaximum(int failures, int expectedMs) =>
+    public void CalculateBackoff_RepeatedFailures_DoublesUpToMaximum(int failures, int expectedMs) =>
         RetryDelay.CalculateBackoff(failures, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(15))
             .ShouldBe(TimeSpan.FromMilliseconds(expectedMs));
 
     [Fact]
-    public void Calculate_MaximumBelowInitialDelay_ReturnsTheMaximum() =>
+    public void CalculateBackoff_MaximumBelowInitialDelay_ReturnsMaximum() =>
         RetryDelay.CalculateBackoff(1, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(1)).ShouldBe(TimeSpan.FromSeconds(1));
 
     [Fact]
-    public void Calculate_ZeroInitialDelay_StaysZero() => RetryDelay.CalculateBackoff(int.MaxValue, 0, 60, multiplier: 2).ShouldBe(0);
+    public void CalculateBackoff_ZeroInitialDelay_StaysZero() => RetryDelay.CalculateBackoff(int.MaxValue, 0, 60, multiplier: 2).ShouldBe(0);
 
     [Fact]
-    public void Calculate_FractionalMultiplier_DoesNotRound() => RetryDelay.CalculateBackoff(3, 15, 60, multiplier: 1.5).ShouldBe(33.75);
+    public void CalculateBackoff_FractionalMultiplier_DoesNotRound() => RetryDelay.CalculateBackoff(3, 15, 60, multiplier: 1.5).ShouldBe(33.75);
 
     [Theory]
     [InlineData(0, 4)]

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Wire;
 public sealed class ApiErrorTests
 {
     [Fact]
-    public void EveryDeclaredCode_MatchesItsFieldName_AndHasAnErrorStatus()
+    public void DeclaredCodes_EachField_HasSnakeCaseValueAndErrorStatus()
     {
         var fields = typeof(ApiError).GetFields(BindingFlags.Public | BindingFlags.Static);
 
@@ -20,7 +20,7 @@ public sealed class ApiErrorTests
     }
 
     [Fact]
-    public void FromWire_UnknownCode_KeepsItsValueAndIsAConflict()
+    public void FromWire_UnknownCode_ReturnsConflictWithSameValue()
     {
         var code = ApiError.FromWire("from_a_newer_server");
 
@@ -34,6 +34,6 @@ public sealed class ApiErrorTests
     [InlineData("Overloaded", false)]
     [InlineData("not_found", false)]
     [InlineData(null, false)]
-    public void IsAnyOf_ComparesTheExactValue(string? value, bool expected) =>
+    public void IsAnyOf_GivenValue_RequiresExactMatch(string? value, bool expected) =>
         ApiError.IsAnyOf(value, ApiError.Unavailable, ApiError.Overloaded).ShouldBe(expected);
 }

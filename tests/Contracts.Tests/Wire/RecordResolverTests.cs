@@ -12,45 +12,45 @@ namespace Cavra.Actors.Contracts.Wire;
 public sealed class RecordResolverTests
 {
     [Fact]
-    public void MembersThatCameLater_Read_HaveTheRecordsOwnValues()
+    public void Deserialize_NewerMembersMissing_UsesRecordDefaults()
     {
-        var worker = Read<WorkerView>("""{"worker_id":"w","state":"idle"}""");
+        var worker = Deserialize<WorkerView>("""{"worker_id":"w","state":"idle"}""");
         worker.Capabilities.ShouldBeEmpty();
         worker.Labels.ShouldBeEmpty();
         (worker.NetworkSegment, worker.MaxConcurrency).ShouldBe(("any", 1));
-        Read<AgentRegistration>("""{"capabilities":[],"network_segment":"any","environments":[]}""").Sandbox.ShouldBeEmpty();
+        Deserialize<AgentRegistration>("""{"capabilities":[],"network_segment":"any","environments":[]}""").Sandbox.ShouldBeEmpty();
     }
 
     [Fact]
-    public void ApprovalOfAnOlderRelease_ReadAndWritten_IsWhole()
+    public void Deserialize_ApprovalFromOlderRelease_HasEmptyCollections()
     {
-        var task = JsonSerializer.SerializeToNode(Sample(), WireJson.Options)!.AsObject();
-        task["request"]!.AsObject().Remove("steps").ShouldBeTrue();
-        task["request"]!.AsObject().Remove("rules").ShouldBeTrue();
-        task["request"]!.AsObject().Remove("attempts").ShouldBeTrue();
-        task.Remove("votes").ShouldBeTrue();
-        var read = Read<Approval>(task.ToJsonString());
-        read.Request.Steps.ShouldBeEmpty();
-        read.Request.Rules.ShouldBeEmpty();
-        read.Request.Attempts.ShouldBeEmpty();
-        read.Votes.ShouldBeEmpty();
-        JsonSerializer.Serialize(read, WireJson.Options).ShouldContain("\"steps\":[]");
+        var json = JsonSerializer.SerializeToNode(CreateApproval(), WireJson.Options)!.AsObject();
+        json["request"]!.AsObject().Remove("steps").ShouldBeTrue();
+        json["request"]!.AsObject().Remove("rules").ShouldBeTrue();
+        json["request"]!.AsObject().Remove("attempts").ShouldBeTrue();
+        json.Remove("votes").ShouldBeTrue();
+        var approval = Deserialize<Approval>(json.ToJsonString());
+        approval.Request.Steps.ShouldBeEmpty();
+        approval.Request.Rules.ShouldBeEmpty();
+        approval.Request.Attempts.ShouldBeEmpty();
+        approval.Votes.ShouldBeEmpty();
+        JsonSerializer.Serialize(approval, WireJson.Options).ShouldContain("\"steps\":[]");
     }
 
     [Fact]
-    public void ArrayInAConstructor_Absent_IsEmpty()
-        => Read<HeartbeatReply>("""{"state":"idle"}""").Revoked.ShouldBeEmpty();
+    public void Deserialize_ConstructorArrayMissing_IsEmpty()
+        => Deserialize<HeartbeatReply>("""{"state":"idle"}""").Revoked.ShouldBeEmpty();
 
     [Fact]
-    public void RequiredMember_Absent_IsStillRefused()
-        => Should.Throw<JsonException>(() => Read<WorkerView>("""{"state":"idle"}"""));
+    public void Deserialize_RequiredMemberMissing_Throws()
+        => Should.Throw<JsonException>(() => Deserialize<WorkerView>("""{"state":"idle"}"""));
 
     /// <summary>Digests are computed from the serialized JSON, so the member order must match the source-generated serializer.</summary>
     [Fact]
-    public void EveryRecord_Members_AreThoseOfTheGeneratedCodeInItsOrder()
+    public void GetTypeInfo_EveryRecord_KeepsGeneratedMemberOrder()
     {
         var generated = new JsonSerializerOptions(WireJson.Options) { TypeInfoResolver = WireJsonContext.Default };
-        var (seen, open) = (
+        var (seen, pending) = (
             new HashSet<Type>(),
             new Stack<Type>([
                 typeof(SessionView),
@@ -63,21 +63,21 @@ public sealed class RecordResolverTests
                 typeof(StepResultFrame),
             ])
         );
-        while (open.TryPop(out var type))
+        while (pending.TryPop(out var type))
         {
-            if (!seen.Add(type) || !generated.TryGetTypeInfo(type, out var wanted))
+            if (!seen.Add(type) || !generated.TryGetTypeInfo(type, out var expected))
                 continue;
-            if (wanted.ElementType is { } element)
-                open.Push(element);
-            if (wanted.Kind != JsonTypeInfoKind.Object)
+            if (expected.ElementType is { } element)
+                pending.Push(element);
+            if (expected.Kind != JsonTypeInfoKind.Object)
                 continue;
             WireJson
                 .Options.GetTypeInfo(type)
                 .Properties.Where(IsWritten)
                 .Select(p => p.Name)
-                .ShouldBe(wanted.Properties.Where(IsWritten).Select(p => p.Name), type.Name);
-            foreach (var property in wanted.Properties)
-                open.Push(property.PropertyType);
+                .ShouldBe(expected.Properties.Where(IsWritten).Select(p => p.Name), type.Name);
+            foreach (var property in expected.Properties)
+                pending.Push(property.PropertyType);
         }
 
         seen.Count.ShouldBeGreaterThan(30);
@@ -85,9 +85,9 @@ public sealed class RecordResolverTests
         static bool IsWritten(JsonPropertyInfo property) => property.Get is not null;
     }
 
-    private static T Read<T>(string json) => JsonSerializer.Deserialize<T>(json, WireJson.Options)!;
+    private static T Deserialize<T>(string json) => JsonSerializer.Deserialize<T>(json, WireJson.Options)!;
 
-    private static Approval Sample() => new()
+    private static Approval CreateApproval() => new()
     {
         Version = 1,
         State = ApprovalState.Notified,

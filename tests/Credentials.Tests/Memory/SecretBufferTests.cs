@@ -4,11 +4,11 @@ namespace Cavra.Actors.Credentials.Memory;
 public class SecretBufferTests
 {
     [Fact]
-    public void E03_ASecret_LiesInPagesThatAreLocked_AndLeftOutOfCoreDumpsAndChildren()
+    public void E03_Create_MemoryPages_AreLockedAndExcludedFromDumpsAndForks()
     {
-        using var secret = Copy("correct horse"u8);
+        using var secret = CreateSecret("correct horse"u8);
 
-        var flags = VmFlags(secret);
+        var flags = ReadVmFlags(secret);
 
         flags.ShouldContain("lo", "locked: never on swap");
         flags.ShouldContain("dd", "left out of core dumps");
@@ -16,9 +16,9 @@ public class SecretBufferTests
     }
 
     [Fact]
-    public void AWipedSecret_IsGone_AndCannotBeReadAgain()
+    public void GetSpan_AfterWipe_ThrowsObjectDisposed()
     {
-        var secret = Copy("correct horse"u8);
+        var secret = CreateSecret("correct horse"u8);
 
         secret.Wipe();
         secret.Wipe();
@@ -27,41 +27,41 @@ public class SecretBufferTests
     }
 
     [Fact]
-    public void AShortenedSecret_KeepsNothingOfItsEnd()
+    public void Truncate_ShorterLength_ZeroesRemovedBytes()
     {
-        using var secret = Copy("correct horse\n"u8);
+        using var secret = CreateSecret("correct horse\n"u8);
 
-        var whole = secret.GetSpan();
+        var originalSpan = secret.GetSpan();
         secret.Truncate(13);
 
         secret.GetSpan().SequenceEqual("correct horse"u8).ShouldBeTrue();
-        whole[13].ShouldBe((byte)0);
+        originalSpan[13].ShouldBe((byte)0);
     }
 
     [Fact]
-    public async Task AStreamBeyondTheLimit_IsRefusedWhole()
+    public async Task ReadToEnd_StreamOverLimit_ReturnsNull()
     {
-        using var fits = await SecretBuffer.ReadToEndAsync(new MemoryStream(new byte[10]), 10, CancellationToken.None);
-        fits!.Length.ShouldBe(10);
+        using var withinLimit = await SecretBuffer.ReadToEndAsync(new MemoryStream(new byte[10]), 10, CancellationToken.None);
+        withinLimit!.Length.ShouldBe(10);
         (await SecretBuffer.ReadToEndAsync(new MemoryStream(new byte[11]), 10, CancellationToken.None)).ShouldBeNull();
     }
 
     [Fact]
-    public void ASecret_NeverPrintsItself()
+    public void ToString_AnySecret_ShowsOnlyLength()
     {
-        using var secret = Copy("correct horse"u8);
+        using var secret = CreateSecret("correct horse"u8);
 
         $"{secret}".ShouldBe("SecretBuffer { 13 bytes }");
     }
 
-    private static SecretBuffer Copy(ReadOnlySpan<byte> bytes)
+    private static SecretBuffer CreateSecret(ReadOnlySpan<byte> bytes)
     {
         var secret = SecretBuffer.Create(bytes.Length);
         bytes.CopyTo(secret.GetSpan());
         return secret;
     }
 
-    private static string[] VmFlags(SecretBuffer secret)
+    private static string[] ReadVmFlags(SecretBuffer secret)
     {
         using var pin = secret.Pin();
         long address;
@@ -70,22 +70,22 @@ public class SecretBufferTests
             address = (long)pin.Pointer;
         }
 
-        var inside = false;
+        var inMapping = false;
         foreach (var line in File.ReadLines("/proc/self/smaps"))
         {
             if (
                 line.IndexOf('-', StringComparison.Ordinal) is > 0 and var dash
-                && long.TryParse(line.AsSpan(0, dash), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var from)
+                && long.TryParse(line.AsSpan(0, dash), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var startAddress)
             )
-                inside =
-                    address >= from
+                inMapping =
+                    address >= startAddress
                     && address
                         < long.Parse(
                             line.AsSpan(dash + 1, line.IndexOf(' ', StringComparison.Ordinal) - dash - 1),
                             NumberStyles.HexNumber,
                             CultureInfo.InvariantCulture
                         );
-            else if (inside && line.StartsWith("VmFlags:", StringComparison.Ordinal))
+            else if (inMapping && line.StartsWith("VmFlags:", StringComparison.Ordinal))
                 return line["VmFlags:".Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         }
 

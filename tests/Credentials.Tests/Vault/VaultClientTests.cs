@@ -6,9 +6,9 @@ namespace Cavra.Actors.Credentials.Vault;
 public sealed class VaultClientTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-vault-").FullName;
-    private VaultServer _vault = null!;
+    private VaultServerStandIn _vault = null!;
 
-    public async ValueTask InitializeAsync() => _vault = await VaultServer.Start();
+    public async ValueTask InitializeAsync() => _vault = await VaultServerStandIn.StartAsync();
 
     public async ValueTask DisposeAsync()
     {
@@ -19,15 +19,15 @@ public sealed class VaultClientTests : IAsyncLifetime
     [Theory]
     [InlineData("jwt")]
     [InlineData("endpoint")]
-    public async Task OtherLogins_Work(string auth)
+    public async Task Login_JwtOrEndpointAuth_Succeeds(string auth)
     {
         using var client =
             auth == "jwt"
-                ? Client(("AUTH", "jwt"), ("ROLE", "worker"), ("JWT_FILE", File("jwt", VaultServer.Jwt + "\n")))
-                : Client(
+                ? CreateClient(("AUTH", "jwt"), ("ROLE", "worker"), ("JWT_FILE", WriteTempFile("jwt", VaultServerStandIn.Jwt + "\n")))
+                : CreateClient(
                     ("AUTH", "endpoint"),
                     ("LOGIN_PATH", "auth/aws/login"),
-                    ("LOGIN_FILE", File("body", """{"role":"worker","iam_request_headers":"e30="}"""))
+                    ("LOGIN_FILE", WriteTempFile("body", """{"role":"worker","iam_request_headers":"e30="}"""))
                 );
 
         (await client.LoginAsync(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
@@ -37,10 +37,10 @@ public sealed class VaultClientTests : IAsyncLifetime
     [InlineData("invalid secret_id \"planted-secret-id-5678\"", "invalid secret_id \"***\"")]
     [InlineData("dial postgres://vault:planted@db failed", "dial postgres://vault:***@db failed")]
     [InlineData("2 errors occurred:\n\t* first\n\t* second\u001b\n\n", "(400: first; second)")]
-    public async Task VaultsReason_IsRedacted_AndOneLine(string reason, string expected)
+    public async Task Login_VaultError_MessageIsRedactedSingleLine(string reason, string expected)
     {
-        (_vault.Fault, _vault.FaultReason) = (_ => 400, reason);
-        using var client = Client();
+        (_vault.FaultInjector, _vault.FaultReason) = (_ => 400, reason);
+        using var client = CreateClient();
 
         (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain(expected);
     }
@@ -48,25 +48,25 @@ public sealed class VaultClientTests : IAsyncLifetime
     [Theory]
     [InlineData(1_000)]
     [InlineData(100_000)]
-    public async Task VaultsReason_IsBounded(int words)
+    public async Task Login_LongVaultError_MessageIsTruncated(int wordCount)
     {
-        (_vault.Fault, _vault.FaultReason) = (_ => 400, string.Join(' ', Enumerable.Repeat("word", words)));
-        using var client = Client();
+        (_vault.FaultInjector, _vault.FaultReason) = (_ => 400, string.Join(' ', Enumerable.Repeat("word", wordCount)));
+        using var client = CreateClient();
 
         (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.Length.ShouldBeLessThan(500);
     }
 
     [Fact]
-    public async Task ATransientAnswer_IsRetriedWhereThatIsSafe_AndOnlyThere()
+    public async Task Request_TransientError_IsRetriedOnlyIfIdempotent()
     {
-        _vault.Put("app/db", "password", "planted-value");
-        var left = 1;
-        _vault.Fault = call => call is "GET secret/data/app/db" or "GET database/creds/app-rw" && Interlocked.Decrement(ref left) >= 0 ? 503 : null;
-        using var client = Client();
+        _vault.PutKvSecret("app/db", "password", "planted-value");
+        var failuresLeft = 1;
+        _vault.FaultInjector = call => call is "GET secret/data/app/db" or "GET database/creds/app-rw" && Interlocked.Decrement(ref failuresLeft) >= 0 ? 503 : null;
+        using var client = CreateClient();
         var token = await client.LoginAsync(CancellationToken.None);
 
         (await client.ReadKvSecretAsync(token, "secret", "app/db", "password", CancellationToken.None)).Wipe();
-        left = 1;
+        failuresLeft = 1;
         (await Should.ThrowAsync<VaultException>(() => client.CreateDatabaseCredentialsAsync(token, "database", "app-rw", CancellationToken.None))).Status.ShouldBe(
             503
         );
@@ -76,22 +76,22 @@ public sealed class VaultClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task AVaultThatIsAway_IsSaidInPlainWords()
+    public async Task Login_VaultUnreachable_ThrowsClearError()
     {
-        using var client = Client();
+        using var client = CreateClient();
         await _vault.DisposeAsync();
 
         (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain("cannot be reached");
-        _vault = await VaultServer.Start();
+        _vault = await VaultServerStandIn.StartAsync();
     }
 
     [Fact]
-    public async Task AStandby_NamesTheActiveNode_TheCallGoesThere()
+    public async Task Request_StandbyRedirects_UsesActiveNode()
     {
-        await using var standby = await VaultServer.Start();
+        await using var standby = await VaultServerStandIn.StartAsync();
         standby.ActiveNode = _vault.Address;
-        _vault.Put("app/db", "password", "planted-value");
-        using var client = Client(("ADDRESS", standby.Address.ToString()));
+        _vault.PutKvSecret("app/db", "password", "planted-value");
+        using var client = CreateClient(("ADDRESS", standby.Address.ToString()));
 
         var secret = await client.ReadKvSecretAsync(await client.LoginAsync(CancellationToken.None), "secret", "app/db", "password", CancellationToken.None);
 
@@ -103,11 +103,11 @@ public sealed class VaultClientTests : IAsyncLifetime
     [Theory]
     [InlineData("http://localhost:{0}")]
     [InlineData("https://127.0.0.1:{0}")]
-    public async Task AStandby_NamesAHostThatIsNotConfigured_NothingIsSentThere(string elsewhere)
+    public async Task Login_RedirectToUnconfiguredHost_IsNotFollowed(string redirectFormat)
     {
-        await using var standby = await VaultServer.Start();
-        standby.ActiveNode = new Uri(string.Format(System.Globalization.CultureInfo.InvariantCulture, elsewhere, _vault.Address.Port));
-        using var client = Client(("ADDRESS", standby.Address.ToString()));
+        await using var standby = await VaultServerStandIn.StartAsync();
+        standby.ActiveNode = new Uri(string.Format(System.Globalization.CultureInfo.InvariantCulture, redirectFormat, _vault.Address.Port));
+        using var client = CreateClient(("ADDRESS", standby.Address.ToString()));
 
         (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain("CAVRA_VAULT__ADDRESS");
 
@@ -115,54 +115,54 @@ public sealed class VaultClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task TwoStandbys_NameEachOther_TheCallEnds()
+    public async Task Login_RedirectLoop_Throws()
     {
-        await using var standby = await VaultServer.Start();
+        await using var standby = await VaultServerStandIn.StartAsync();
         (standby.ActiveNode, _vault.ActiveNode) = (_vault.Address, standby.Address);
-        using var client = Client();
+        using var client = CreateClient();
 
         (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain("redirect to each other");
     }
 
     [Fact]
-    public async Task TheFirstOfSeveralNodes_IsAway_TheNextIsAsked()
+    public async Task Login_FirstNodeUnreachable_UsesNextNode()
     {
-        using var client = Client(("ADDRESS", $"http://127.0.0.1:1, {_vault.Address}"));
+        using var client = CreateClient(("ADDRESS", $"http://127.0.0.1:1, {_vault.Address}"));
 
         (await client.LoginAsync(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
     }
 
     [Fact]
-    public void HttpBeyondLoopback_IsRefused() =>
+    public void FromSettings_HttpOnNonLoopbackAddress_Throws() =>
         Should
-            .Throw<VaultSettingException>(() => Options(("ADDRESS", "http://vault.example:8200")))
+            .Throw<VaultSettingException>(() => CreateOptions(("ADDRESS", "http://vault.example:8200")))
             .Message.ShouldContain("CAVRA_VAULT__ADDRESS must be https");
 
     [Theory]
     [InlineData("ROLE_ID")]
     [InlineData("SECRET_ID_FILE")]
-    public void AMissingSetting_IsNamed(string name) =>
-        Should.Throw<VaultSettingException>(() => Options((name, null))).Message.ShouldContain($"CAVRA_VAULT__{name} is required");
+    public void FromSettings_MissingSetting_ErrorNamesSetting(string name) =>
+        Should.Throw<VaultSettingException>(() => CreateOptions((name, null))).Message.ShouldContain($"CAVRA_VAULT__{name} is required");
 
     [Fact]
-    public void WithoutAddress_ThereIsNoVault() => Options(("ADDRESS", null)).ShouldBeNull();
+    public void FromSettings_NoAddress_ReturnsNull() => CreateOptions(("ADDRESS", null)).ShouldBeNull();
 
-    private VaultClient Client(params (string Name, string? Value)[] settings) => new(Options(settings)!, TimeProvider.System);
+    private VaultClient CreateClient(params (string Name, string? Value)[] settings) => new(CreateOptions(settings)!, TimeProvider.System);
 
-    private VaultOptions? Options(params (string Name, string? Value)[] settings)
+    private VaultOptions? CreateOptions(params (string Name, string? Value)[] settings)
     {
         var values = new Dictionary<string, string?>(StringComparer.Ordinal)
         {
             ["ADDRESS"] = _vault.Address.ToString(),
-            ["ROLE_ID"] = VaultServer.RoleId,
-            ["SECRET_ID_FILE"] = File("secret_id", VaultServer.SecretId + "\n"),
+            ["ROLE_ID"] = VaultServerStandIn.RoleId,
+            ["SECRET_ID_FILE"] = WriteTempFile("secret_id", VaultServerStandIn.SecretId + "\n"),
         };
         foreach (var (name, value) in settings)
             values[name] = value;
         return VaultOptions.FromSettings(values.GetValueOrDefault);
     }
 
-    private string File(string name, string content)
+    private string WriteTempFile(string name, string content)
     {
         var path = Path.Combine(_folder, name);
         System.IO.File.WriteAllText(path, content);

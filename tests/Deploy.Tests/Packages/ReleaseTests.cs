@@ -8,15 +8,15 @@ public sealed class ReleaseTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Release_Signed_IsVerifiedByTheGuidesCommands_UntilAFileChanges()
+    public async Task SignedRelease_GuideVerifyCommands_FailOnlyAfterFileChanges()
     {
-        var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.Repository, "docs/guides/releases.md"));
+        var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.RepositoryRoot, "docs/guides/releases.md"));
         var verify = guide.Split("```sh\n").Single(b => b.Contains("-Y verify", StringComparison.Ordinal)).Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(_folder, "verify"), "set -e\n" + verify);
         var script = $"""
             set -e
             ssh-keygen -q -t ed25519 -N '' -f release
-            CAVRA_HOME='{DeployFiles.Repository}' '{DeployFiles.At("packages/build")}' --output . --only notes --sign release --version 1.4.0
+            CAVRA_HOME='{DeployFiles.RepositoryRoot}' '{DeployFiles.GetPath("packages/build")}' --output . --only notes --sign release --version 1.4.0
             mv release.pub cavra.pub
             bash verify
             echo more >>cavra-1.4.0.md
@@ -25,7 +25,7 @@ public sealed class ReleaseTests : IDisposable
             if bash verify; then exit 1; fi
             """;
 
-        var (code, output) = await new Shell(_folder).Run(script);
+        var (code, output) = await new IsolatedShell(_folder).RunCommandAsync(script);
 
         code.ShouldBe(0, output);
         output.ShouldContain("cavra-1.4.0.md: OK");
@@ -34,11 +34,11 @@ public sealed class ReleaseTests : IDisposable
     }
 
     [Fact]
-    public async Task SecondPackageInTheSameFolder_KeepsTheFirstInTheChecksums_AndRemovesTheOutdatedSignature()
+    public async Task Package_SecondBuildInFolder_MergesChecksumsAndRemovesStaleSignature()
     {
         var script = $$"""
             set -e
-            package() { CAVRA_HOME='{{DeployFiles.Repository}}' '{{DeployFiles.At("packages/build")}}' --output . --version 1.4.0 "$@"; }
+            package() { CAVRA_HOME='{{DeployFiles.RepositoryRoot}}' '{{DeployFiles.GetPath("packages/build")}}' --output . --version 1.4.0 "$@"; }
             ssh-keygen -q -t ed25519 -N '' -f release
             package --only notes --sign release
             package --only chart
@@ -46,7 +46,7 @@ public sealed class ReleaseTests : IDisposable
             sha256sum --check cavra-1.4.0.sha256
             """;
 
-        var (code, output) = await new Shell(_folder).Run(script);
+        var (code, output) = await new IsolatedShell(_folder).RunCommandAsync(script);
 
         code.ShouldBe(0, output);
         (await File.ReadAllLinesAsync(Path.Combine(_folder, "cavra-1.4.0.sha256"))).Select(line => line.Split("  ")[1])
@@ -56,14 +56,14 @@ public sealed class ReleaseTests : IDisposable
     }
 
     [Fact]
-    public async Task Notes_SinceATag_NameEachChangeByItsPart_AndTheSupportedUpgrades()
+    public async Task ReleaseNotes_SinceLastTag_ListChangesByScope()
     {
         var script = $$"""
             set -e
             export GIT_AUTHOR_NAME=ann GIT_AUTHOR_EMAIL=ann@example GIT_COMMITTER_NAME=ann GIT_COMMITTER_EMAIL=ann@example
             mkdir -p tree/deploy/packages tree/docs/guides
-            cp '{{DeployFiles.At("packages/notes")}}' tree/deploy/packages/
-            cp '{{DeployFiles.Repository}}/docs/guides/upgrades.md' tree/docs/guides/
+            cp '{{DeployFiles.GetPath("packages/notes")}}' tree/deploy/packages/
+            cp '{{DeployFiles.RepositoryRoot}}/docs/guides/upgrades.md' tree/docs/guides/
             cd tree
             git init --quiet
             commit() { git add . && git commit --quiet --allow-empty --message "$1"; }
@@ -77,7 +77,7 @@ public sealed class ReleaseTests : IDisposable
             deploy/packages/notes 1.4.0
             """;
 
-        var (code, output) = await new Shell(_folder).Run(script);
+        var (code, output) = await new IsolatedShell(_folder).RunCommandAsync(script);
 
         code.ShouldBe(0, output);
         output.ShouldStartWith("# Cavra Actors 1.4.0\n");

@@ -6,18 +6,18 @@ namespace Cavra.Actors.Evidence.Tests.Anchors;
 /// <summary>Tests the append-only anchor file, which detects tampering that a bundle alone cannot reveal.</summary>
 public sealed class AnchorFileTests : IDisposable
 {
-    private readonly Given _given = new();
+    private readonly EvidenceFixture _given = new();
 
     public void Dispose() => _given.Dispose();
 
     [Fact]
-    public async Task Lines_NameTheOneBefore_AlsoAfterARestart()
+    public async Task Append_AfterRestart_ContinuesHashChain()
     {
-        var first = await _given.AnchorAsync([[], []], Given.T0);
-        _given.Reopen();
-        _given.Anchors.LastWrittenAt.ShouldBe(Given.T0);
-        var third = (await _given.AnchorAsync([[]], Given.T0))[0];
-        var lines = _given.AnchorLines();
+        var first = await _given.AppendAnchorsAsync([[], []], EvidenceFixture.T0);
+        _given.ReopenAnchorFile();
+        _given.Anchors.LastWrittenAt.ShouldBe(EvidenceFixture.T0);
+        var third = (await _given.AppendAnchorsAsync([[]], EvidenceFixture.T0))[0];
+        var lines = _given.ReadAnchorLines();
         lines.ShouldBe([first[0].Text, first[1].Text, third.Text]);
         first[0].PreviousHash.ShouldBe(AnchorLine.GenesisHash);
         (first[1].PreviousHash, third.PreviousHash, third.Number).ShouldBe((first[0].Hash, first[1].Hash, 3));
@@ -25,7 +25,7 @@ public sealed class AnchorFileTests : IDisposable
     }
 
     [Fact]
-    public void File_IsOpenedForAppendOnly_AndPrivate()
+    public void Open_NewFile_IsAppendOnlyAndOwnerOnly()
     {
         File.GetUnixFileMode(_given.AnchorPath).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         var flags = Directory
@@ -45,32 +45,32 @@ public sealed class AnchorFileTests : IDisposable
     }
 
     [Fact]
-    public async Task SecondProcess_WritesAFileOfItsOwn()
+    public async Task Open_FileAlreadyInUse_CreatesSecondFile()
     {
         using var second = AnchorFile.Open(_given.Data);
         Path.GetFileName(second.FilePath).ShouldBe("anchor-2.log");
-        (await second.AppendAsync(_given.Key, [[]], Given.T0, CancellationToken.None))[0].PreviousHash.ShouldBe(AnchorLine.GenesisHash);
+        (await second.AppendAsync(_given.Key, [[]], EvidenceFixture.T0, CancellationToken.None))[0].PreviousHash.ShouldBe(AnchorLine.GenesisHash);
         AnchorFile.EnumerateFiles(_given.Data).Select(Path.GetFileName).ShouldBe(["anchor.log", "anchor-2.log"]);
     }
 
     [Fact]
-    public async Task LineTornByACrash_IsKeptAndPassedOver()
+    public async Task Open_PartialLineFromCrash_KeepsAndSkipsLine()
     {
-        await _given.AnchorAsync([[]], Given.T0);
-        var whole = (await _given.AnchorAsync([[]], Given.T0))[0];
+        await _given.AppendAnchorsAsync([[]], EvidenceFixture.T0);
+        var completeLine = (await _given.AppendAnchorsAsync([[]], EvidenceFixture.T0))[0];
         _given.Anchors.Dispose();
-        File.AppendAllText(_given.AnchorPath, whole.Text[..40]);
-        _given.Reopen();
-        var bundle = await _given.Bundle();
-        var lines = _given.AnchorLines();
+        File.AppendAllText(_given.AnchorPath, completeLine.Text[..40]);
+        _given.ReopenAnchorFile();
+        var bundle = await _given.CreateBundleAsync();
+        var lines = _given.ReadAnchorLines();
         lines.Count.ShouldBe(4);
-        lines[2].ShouldBe(whole.Text[..40]);
-        AnchorLine.Parse(lines[3])!.PreviousHash.ShouldBe(whole.Hash);
-        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        lines[2].ShouldBe(completeLine.Text[..40]);
+        AnchorLine.Parse(lines[3])!.PreviousHash.ShouldBe(completeLine.Hash);
+        _given.VerifyEvidence(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Fact]
-    public void OtherFileInItsPlace_IsNotGoneOnWith()
+    public void Open_NotAnAnchorFile_Throws()
     {
         _given.Anchors.Dispose();
         File.WriteAllText(_given.AnchorPath, new string('x', AnchorLine.MaxLength + 1));
@@ -78,30 +78,30 @@ public sealed class AnchorFileTests : IDisposable
     }
 
     [Fact]
-    public async Task TailCutInTheDatabase_BeforeTheBundleWasMade_IsFound()
+    public async Task Verify_HistoryTruncatedBeforeExport_ReportsTampering()
     {
-        var whole = Given.History();
-        await _given.AnchorAsync([[Given.Head(whole)]], Given.T0);
+        var history = EvidenceFixture.CreateHistory();
+        await _given.AppendAnchorsAsync([[EvidenceFixture.GetChainHead(history)]], EvidenceFixture.T0);
 
         // Simulate a database owner who deletes the last events and resets the head. The server then signs the truncated history.
-        var bundle = await _given.Bundle(whole[..9]);
-        _given.Verify(bundle).Verdict.ShouldBe(EvidenceVerdict.Intact);
-        ShouldFind(bundle, "truncated: event 12 was anchored");
+        var bundle = await _given.CreateBundleAsync(history[..9]);
+        _given.VerifyEvidence(bundle).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        ShouldDetectTampering(bundle, "truncated: event 12 was anchored");
     }
 
     [Fact]
-    public async Task HistoryRewrittenInTheDatabase_BeforeTheBundleWasMade_IsFound()
+    public async Task Verify_HistoryRewrittenBeforeExport_ReportsTampering()
     {
-        await _given.AnchorAsync([[Given.Head(Given.History(6))]], Given.T0);
-        ShouldFind(await _given.Bundle(Given.History(words: "other")), "history was rewritten: event 6");
+        await _given.AppendAnchorsAsync([[EvidenceFixture.GetChainHead(EvidenceFixture.CreateHistory(6))]], EvidenceFixture.T0);
+        ShouldDetectTampering(await _given.CreateBundleAsync(EvidenceFixture.CreateHistory(outputText: "other")), "history was rewritten: event 6");
     }
 
     [Fact]
-    public async Task SessionThatWentOnAfterTheBundle_IsIntact()
+    public async Task Verify_SessionContinuedAfterExport_IsIntact()
     {
-        var bundle = await _given.Bundle(Given.History()[..9]);
-        await _given.AnchorAsync([[Given.Head(Given.History())]], Given.T0.AddHours(1));
-        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        var bundle = await _given.CreateBundleAsync(EvidenceFixture.CreateHistory()[..9]);
+        await _given.AppendAnchorsAsync([[EvidenceFixture.GetChainHead(EvidenceFixture.CreateHistory())]], EvidenceFixture.T0.AddHours(1));
+        _given.VerifyEvidence(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Theory]
@@ -110,12 +110,13 @@ public sealed class AnchorFileTests : IDisposable
     [InlineData(2, "does not follow checkpoint 0")]
     [InlineData(3, "the bundle's checkpoint (number")]
     [InlineData(4, "does not follow checkpoint 1")]
-    public async Task AnchorFileItselfChanged_IsFound(int change, string expected)
+    public async Task Verify_AnchorFileModified_ReportsTampering(int change, string expected)
     {
-        for (var n = 0; n < 3; n++) await _given.AnchorAsync([[new(new(99), n + 1, Given.History()[n].Hash)]], Given.T0);
-        var bundle = await _given.Bundle();
-        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
-        var lines = _given.AnchorLines();
+        for (var n = 0; n < 3; n++)
+            await _given.AppendAnchorsAsync([[new(new(99), n + 1, EvidenceFixture.CreateHistory()[n].Hash)]], EvidenceFixture.T0);
+        var bundle = await _given.CreateBundleAsync();
+        _given.VerifyEvidence(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        var lines = _given.ReadAnchorLines();
         switch (change)
         {
             case 0: lines[1] = lines[1].Replace("[99,2", "[98,2", StringComparison.Ordinal); break;
@@ -128,32 +129,32 @@ public sealed class AnchorFileTests : IDisposable
 
         _given.Anchors.Dispose();
         File.WriteAllLines(_given.AnchorPath, lines);
-        ShouldFind(bundle, expected);
+        ShouldDetectTampering(bundle, expected);
     }
 
     [Fact]
-    public async Task AnchorMemberThatWasKept_StandsForTheFile()
+    public async Task Verify_SavedAnchorJson_WorksInPlaceOfAnchorFile()
     {
-        var kept = Path.Combine(_given.Data.Root, "kept.json");
-        File.WriteAllBytes(kept, Given.Members(await _given.Bundle())["anchor.json"]);
-        var result = _given.Verify(await _given.Bundle(Given.History(words: "other")), kept);
+        var savedAnchorPath = Path.Combine(_given.Data.Root, "kept.json");
+        File.WriteAllBytes(savedAnchorPath, EvidenceFixture.ExtractMembers(await _given.CreateBundleAsync())["anchor.json"]);
+        var result = _given.VerifyEvidence(await _given.CreateBundleAsync(EvidenceFixture.CreateHistory(outputText: "other")), savedAnchorPath);
         result.Verdict.ShouldBe(EvidenceVerdict.Tampered);
         result.Findings[0].Description.ShouldContain("history was rewritten");
-        _given.Verify(await _given.Bundle(), kept).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        _given.VerifyEvidence(await _given.CreateBundleAsync(), savedAnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Fact]
-    public async Task FileWithoutCheckpoints_IsFound()
+    public async Task Verify_FileWithoutCheckpoints_ReportsInvalidAnchorFile()
     {
         var empty = Path.Combine(_given.Data.Root, "empty");
         File.WriteAllText(empty, "nothing\n");
-        _given.Verify(await _given.Bundle(), empty).Findings[0].Description.ShouldContain("is not an anchor file");
+        _given.VerifyEvidence(await _given.CreateBundleAsync(), empty).Findings[0].Description.ShouldContain("is not an anchor file");
     }
 
-    private void ShouldFind(byte[] bundle, string what)
+    private void ShouldDetectTampering(byte[] bundle, string expected)
     {
-        var result = _given.Verify(bundle, _given.AnchorPath);
+        var result = _given.VerifyEvidence(bundle, _given.AnchorPath);
         result.Verdict.ShouldBe(EvidenceVerdict.Tampered);
-        result.Findings[0].Description.ShouldContain(what);
+        result.Findings[0].Description.ShouldContain(expected);
     }
 }

@@ -1,47 +1,47 @@
 using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Testing.Documents;
-using static Cavra.Actors.Grains.Approvals.ApprovalGiven;
+using static Cavra.Actors.Grains.Approvals.ApprovalTestData;
 
 namespace Cavra.Actors.Grains.Approvals;
 
 public class ApprovalTableTests
 {
-    private static readonly DateTimeOffset InTime = Deadline.AddMinutes(-3);
+    private static readonly DateTimeOffset BeforeDeadline = Deadline.AddMinutes(-3);
 
     private static IEnumerable<(string Name, ApprovalCommand Command)> Commands =>
     [
-        ("open", new ApprovalCommand.Open(Request(), InTime)),
-        ("vote for", new ApprovalCommand.Vote(Ballot(Ann), InTime)),
-        ("vote against", new ApprovalCommand.Vote(Ballot(Ann, false), InTime)),
-        ("vote twice", new ApprovalCommand.Vote(Ballot(Bob), InTime)),
-        ("requester votes", new ApprovalCommand.Vote(Ballot(Requester), InTime)),
-        ("role not in the token", new ApprovalCommand.Vote(Ballot(Ann, role: "dba"), InTime)),
-        ("no role that counts", new ApprovalCommand.Vote(Ballot(Outsider), InTime)),
-        ("other digest", new ApprovalCommand.Vote(Ballot(Ann, digest: "d2"), InTime)),
-        ("admin under break-glass", new ApprovalCommand.Vote(Glass(Admin), InTime)),
-        ("requester as admin under break-glass", new ApprovalCommand.Vote(Glass(Requester with { Roles = ["admin"] }), InTime)),
-        ("no admin under break-glass", new ApprovalCommand.Vote(Glass(Outsider), InTime)),
-        ("vote at the deadline", new ApprovalCommand.Vote(Ballot(Ann), Deadline)),
-        ("void", new ApprovalCommand.Void("the session ended", InTime)),
-        ("tick in time", new ApprovalCommand.Tick(InTime)),
+        ("open", new ApprovalCommand.Open(CreateApprovalRequest(), BeforeDeadline)),
+        ("vote for", new ApprovalCommand.Vote(CreateBallot(Ann), BeforeDeadline)),
+        ("vote against", new ApprovalCommand.Vote(CreateBallot(Ann, false), BeforeDeadline)),
+        ("vote twice", new ApprovalCommand.Vote(CreateBallot(Bob), BeforeDeadline)),
+        ("requester votes", new ApprovalCommand.Vote(CreateBallot(Requester), BeforeDeadline)),
+        ("role not in the token", new ApprovalCommand.Vote(CreateBallot(Ann, role: "dba"), BeforeDeadline)),
+        ("no role that counts", new ApprovalCommand.Vote(CreateBallot(Outsider), BeforeDeadline)),
+        ("other digest", new ApprovalCommand.Vote(CreateBallot(Ann, digest: "d2"), BeforeDeadline)),
+        ("admin under break-glass", new ApprovalCommand.Vote(CreateBreakGlassBallot(Admin), BeforeDeadline)),
+        ("requester as admin under break-glass", new ApprovalCommand.Vote(CreateBreakGlassBallot(Requester with { Roles = ["admin"] }), BeforeDeadline)),
+        ("no admin under break-glass", new ApprovalCommand.Vote(CreateBreakGlassBallot(Outsider), BeforeDeadline)),
+        ("vote at the deadline", new ApprovalCommand.Vote(CreateBallot(Ann), Deadline)),
+        ("void", new ApprovalCommand.Void("the session ended", BeforeDeadline)),
+        ("tick in time", new ApprovalCommand.Tick(BeforeDeadline)),
         ("tick near the deadline", new ApprovalCommand.Tick(Deadline.AddMilliseconds(-1))),
         ("tick at the deadline", new ApprovalCommand.Tick(Deadline)),
     ];
 
     [Fact]
-    public void EverySituation_EveryCommand_IsWhatThePageSays() =>
-        GeneratedDocument.Difference("tests/Grains.Tests/Snapshots/approval-states.md", Page()).ShouldBeNull();
+    public void HandleCommand_EveryStateAndCommand_MatchesSnapshot() =>
+        GeneratedDocument.CompareOrWrite("tests/Grains.Tests/Snapshots/approval-states.md", RenderTransitionTable()).ShouldBeNull();
 
     [Fact]
-    public void EndedTask_EveryCommand_ChangesNothing()
+    public void HandleCommand_ClosedApproval_ProducesNoEvents()
     {
         foreach (var (situation, task) in Situations.Where(s => s.Task is not null && !ApprovalMachine.IsOpen(s.Task)))
         {
-            foreach (var (name, command) in Commands) task.Decide(command).Events.ShouldBeEmpty($"{name} in {situation}");
+            foreach (var (name, command) in Commands) task.DecideOn(command).Events.ShouldBeEmpty($"{name} in {situation}");
         }
     }
 
-    private static string Page()
+    private static string RenderTransitionTable()
     {
         var page = new StringBuilder();
         page.Append("# ApprovalTask: transitions by state and command\n\n");
@@ -57,7 +57,7 @@ public class ApprovalTableTests
             page.Append($"\n## {situation}\n\n| command | events | state after |\n|---|---|---|\n");
             foreach (var (name, command) in Commands)
             {
-                var decision = task.Decide(command);
+                var decision = task.DecideOn(command);
                 var after = ApprovalMachine.ApplyEvents(task, decision.Events);
                 var events = string.Join(", ", decision.Events.Select(e => e.GetType().Name));
                 var cell =

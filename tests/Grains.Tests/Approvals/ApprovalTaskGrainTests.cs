@@ -4,7 +4,7 @@ using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
-using static Cavra.Actors.Grains.Approvals.ApprovalGiven;
+using static Cavra.Actors.Grains.Approvals.ApprovalTestData;
 
 namespace Cavra.Actors.Grains.Approvals;
 
@@ -13,121 +13,121 @@ public class ApprovalTaskGrainTests
     private const string Id = "appr-7-1";
 
     [Fact]
-    public async Task Opened_IsStoredWithItsNotification_AndOpeningAgainChangesNothing()
+    public async Task OpenApproval_CalledTwice_StoresAndNotifiesOnce()
     {
-        await using var host = await GrainsHost.StartAsync();
-        (await host.Approval(Id).OpenApprovalAsync(Ask(host))).State.ShouldBe(ApprovalState.Notified);
-        await host.Approval(Id).OpenApprovalAsync(Ask(host));
+        await using var host = await GrainTestHost.StartAsync();
+        (await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host))).State.ShouldBe(ApprovalState.Notified);
+        await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host));
 
         (await host.Stores.LoadApprovalAsync(new ApprovalId(Id)))!.Version.ShouldBe(1);
         host.Stores.Outbox.ShouldHaveSingleItem().EventType.ShouldBe("approval.requested");
     }
 
     [Fact]
-    public async Task NeverOpened_ThereIsNothing()
+    public async Task ApprovalTask_NeverOpened_IsNotFound()
     {
-        await using var host = await GrainsHost.StartAsync();
+        await using var host = await GrainTestHost.StartAsync();
 
-        (await host.Approval(Id).GetApprovalAsync()).ShouldBeNull();
-        (await host.Approval(Id).VoidApprovalAsync("x")).ShouldBeNull();
-        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Code.ShouldBe("not_found");
+        (await host.GetApprovalTask(Id).GetApprovalAsync()).ShouldBeNull();
+        (await host.GetApprovalTask(Id).VoidApprovalAsync("x")).ShouldBeNull();
+        (await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann))).Refusal!.Code.ShouldBe("not_found");
     }
 
     [Fact]
-    public async Task Decided_SessionIsNudged_AndARestartKnowsIt()
+    public async Task CastVote_QuorumMet_NudgesSessionAndSurvivesRestart()
     {
-        await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).OpenApprovalAsync(Ask(host, "1 of sre"));
-        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
-        (await host.Sessions.Next()).ShouldBe("7 nudge");
+        await using var host = await GrainTestHost.StartAsync();
+        await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host, "1 of sre"));
+        (await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("7 nudge");
 
         await host.RestartAsync();
 
-        var late = await host.Approval(Id).CastVoteAsync(Ballot(Bob, approved: false));
+        var late = await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Bob, approved: false));
         late.Refusal!.Code.ShouldBe("already_decided");
         late.Refusal.Extra["decided_by"].ShouldBe("ann");
     }
 
     [Fact]
-    public async Task SlaNearItsEnd_ReminderLiesInTheOutboxOnce()
+    public async Task Sla_NearDeadline_QueuesOneReminder()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var request = Ask(host) with { RemindAt = host.Time.GetUtcNow().AddMinutes(8) };
-        await host.Approval(Id).OpenApprovalAsync(request);
+        await using var host = await GrainTestHost.StartAsync();
+        var request = CreateCurrentRequest(host) with { RemindAt = host.Time.GetUtcNow().AddMinutes(8) };
+        await host.GetApprovalTask(Id).OpenApprovalAsync(request);
         host.Time.Advance(TimeSpan.FromMinutes(8));
-        (await host.Approval(Id).OpenApprovalAsync(request)).RemindedAt.ShouldBe(host.Time.GetUtcNow());
+        (await host.GetApprovalTask(Id).OpenApprovalAsync(request)).RemindedAt.ShouldBe(host.Time.GetUtcNow());
         host.Time.Advance(TimeSpan.FromMinutes(1));
-        await host.Approval(Id).OpenApprovalAsync(request);
+        await host.GetApprovalTask(Id).OpenApprovalAsync(request);
         host.Stores.Outbox.Select(o => o.EventType).ShouldBe(["approval.requested", "approval.reminder"]);
     }
 
     [Fact]
-    public async Task C04_SlaBreached_ExpiresAtTheMillisecond_TellsTheSessionAndPeople()
+    public async Task C04_Sla_DeadlineReached_ExpiresOnTimeAndNotifies()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var request = Ask(host);
-        await host.Approval(Id).OpenApprovalAsync(request);
+        await using var host = await GrainTestHost.StartAsync();
+        var request = CreateCurrentRequest(host);
+        await host.GetApprovalTask(Id).OpenApprovalAsync(request);
         host.Time.Advance(TimeSpan.FromMinutes(10) - TimeSpan.FromMilliseconds(1));
 
         // Opening again changes nothing, and the call runs after any work that the clock change triggered.
-        (await host.Approval(Id).OpenApprovalAsync(request)).State.ShouldBe(ApprovalState.Notified);
+        (await host.GetApprovalTask(Id).OpenApprovalAsync(request)).State.ShouldBe(ApprovalState.Notified);
 
         host.Time.Advance(TimeSpan.FromMilliseconds(1));
 
-        (await host.Sessions.Next()).ShouldBe("7 nudge");
-        (await host.Approval(Id).GetApprovalAsync())!.Reason.ShouldBe("sla");
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("7 nudge");
+        (await host.GetApprovalTask(Id).GetApprovalAsync())!.Reason.ShouldBe("sla");
         host.Stores.Outbox.Last().EventType.ShouldBe("approval.expired");
-        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Extra["successor"].ShouldBe("appr-7-2");
+        (await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann))).Refusal!.Extra["successor"].ShouldBe("appr-7-2");
     }
 
     [Fact]
-    public async Task C04_OrchestratorDownAtTheDeadline_ReminderOfTheNextOneExpiresIt()
+    public async Task C04_Sla_DeadlineAfterRestart_ReminderExpiresApproval()
     {
-        await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).OpenApprovalAsync(Ask(host));
+        await using var host = await GrainTestHost.StartAsync();
+        await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host));
         host.Time.Advance(TimeSpan.FromMinutes(2));
-        await host.Approval(Id).GetApprovalAsync();
-        await GrainsHost.Poller.UntilAsync(() => host.Reminders.Count > 0);
+        await host.GetApprovalTask(Id).GetApprovalAsync();
+        await GrainTestHost.Poller.UntilAsync(() => host.Reminders.Count > 0);
         await host.RestartAsync();
 
         host.Time.Advance(TimeSpan.FromMinutes(10));
 
-        (await host.Sessions.Next()).ShouldBe("7 nudge");
-        (await host.Approval(Id).GetApprovalAsync())!.State.ShouldBe(ApprovalState.Expired);
-        await GrainsHost.Poller.UntilAsync(() => host.Reminders.Count == 0);
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("7 nudge");
+        (await host.GetApprovalTask(Id).GetApprovalAsync())!.State.ShouldBe(ApprovalState.Expired);
+        await GrainTestHost.Poller.UntilAsync(() => host.Reminders.Count == 0);
     }
 
     [Fact]
-    public async Task StoreUnavailable_VoteIsRefusedAndCountsNothing()
+    public async Task CastVote_StoreUnavailable_IsRefusedAndNotCounted()
     {
-        await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).OpenApprovalAsync(Ask(host, "1 of sre"));
+        await using var host = await GrainTestHost.StartAsync();
+        await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host, "1 of sre"));
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
-        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Code.ShouldBe("unavailable");
+        (await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann))).Refusal!.Code.ShouldBe("unavailable");
 
-        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
+        (await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
     }
 
     [Fact]
-    public async Task B08_AnotherActivationDecidedFirst_ThisOneAnswersWhatWasDecided()
+    public async Task B08_CastVote_OtherActivationDecidedFirst_ReturnsThatDecision()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var task = await host.Approval(Id).OpenApprovalAsync(Ask(host, "1 of sre"));
-        var other = task.After(new ApprovalCommand.Vote(Ballot(Bob, approved: false), host.Time.GetUtcNow()))! with { Version = 2 };
+        await using var host = await GrainTestHost.StartAsync();
+        var task = await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host, "1 of sre"));
+        var other = task.AfterCommands(new ApprovalCommand.Vote(CreateBallot(Bob, approved: false), host.Time.GetUtcNow()))! with { Version = 2 };
         await host.Stores.SaveApprovalAsync(other, [], []);
 
-        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Extra["decided_by"].ShouldBe("bob");
+        (await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann))).Refusal!.Extra["decided_by"].ShouldBe("bob");
     }
 
     [Fact]
-    public async Task B08_AnotherActivationCountedAVoteFirst_ThisOneCountsItsOwnToo()
+    public async Task B08_CastVote_OtherActivationStoredVoteFirst_CountsBoth()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var task = await host.Approval(Id).OpenApprovalAsync(Ask(host));
-        var other = task.After(new ApprovalCommand.Vote(Ballot(Bob), host.Time.GetUtcNow()))! with { Version = 2 };
+        await using var host = await GrainTestHost.StartAsync();
+        var task = await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host));
+        var other = task.AfterCommands(new ApprovalCommand.Vote(CreateBallot(Bob), host.Time.GetUtcNow()))! with { Version = 2 };
         await host.Stores.SaveApprovalAsync(other, [], []);
 
-        var reply = await host.Approval(Id).CastVoteAsync(Ballot(Ann));
+        var reply = await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Ann));
 
         reply.Refusal.ShouldBeNull();
         reply.Task!.State.ShouldBe(ApprovalState.Approved);
@@ -135,25 +135,26 @@ public class ApprovalTaskGrainTests
     }
 
     [Fact]
-    public async Task A08_ApproveRacesReject_OneAnswer_BothAudited_AnyOrder()
+    public async Task A08_CastVote_ApproveRacesReject_OneWinsAndBothAreAudited()
     {
         var outcomes = new List<ApprovalState>();
         for (var seed = 0; seed < 20; seed++)
         {
             var context = $"seed {seed}";
-            outcomes.AddRange(await GrainsHost.Seeded(seed, host => Task.WhenAll(Enumerable.Range(1, 50).Select(i => Race(host, i, context)))));
+            outcomes.AddRange(await GrainTestHost.RunSeededAsync(
+                seed, host => Task.WhenAll(Enumerable.Range(1, 50).Select(i => RaceOpposingVotesAsync(host, i, context)))));
         }
 
         outcomes.Count.ShouldBe(1000);
         outcomes.Distinct().ShouldBe([ApprovalState.Approved, ApprovalState.Rejected], ignoreOrder: true);
     }
 
-    private static async Task<ApprovalState> Race(GrainsHost host, int session, string context)
+    private static async Task<ApprovalState> RaceOpposingVotesAsync(GrainTestHost host, int session, string context)
     {
         var id = ApprovalId.ForSession(new(session), 1);
-        var task = host.Approval(id.Value);
-        await task.OpenApprovalAsync(Ask(host, "1 of sre") with { ApprovalId = id, Session = new(session) });
-        var votes = await Task.WhenAll(Vote(Ballot(Ann)), Vote(Ballot(Bob, approved: false)));
+        var task = host.GetApprovalTask(id.Value);
+        await task.OpenApprovalAsync(CreateCurrentRequest(host, "1 of sre") with { ApprovalId = id, Session = new(session) });
+        var votes = await Task.WhenAll(YieldThenVoteAsync(CreateBallot(Ann)), YieldThenVoteAsync(CreateBallot(Bob, approved: false)));
 
         votes.Count(v => v.Refusal is null).ShouldBe(1, context);
         votes.Single(v => v.Refusal is not null).Refusal!.Code.ShouldBe("already_decided");
@@ -162,7 +163,7 @@ public class ApprovalTaskGrainTests
             .ShouldBe(["ann", "bob"], ignoreOrder: true, context);
         return (await task.GetApprovalAsync())!.State;
 
-        async Task<ApprovalReply> Vote(ApprovalBallot ballot)
+        async Task<ApprovalReply> YieldThenVoteAsync(ApprovalBallot ballot)
         {
             // Yield so that the seeded scheduler picks which vote runs first.
             await Task.Yield();
@@ -171,16 +172,16 @@ public class ApprovalTaskGrainTests
     }
 
     [Fact]
-    public async Task RefusedVote_IsAuditedWithItsCode()
+    public async Task CastVote_Refused_IsAuditedWithRefusalCode()
     {
-        await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).OpenApprovalAsync(Ask(host));
-        await host.Approval(Id).CastVoteAsync(Ballot(Requester));
+        await using var host = await GrainTestHost.StartAsync();
+        await host.GetApprovalTask(Id).OpenApprovalAsync(CreateCurrentRequest(host));
+        await host.GetApprovalTask(Id).CastVoteAsync(CreateBallot(Requester));
 
         AuditEntry last = host.Stores.Audit.Last();
         (last.Actor, last.Outcome).ShouldBe(("olga", "self_approval"));
     }
 
-    private static ApprovalRequest Ask(GrainsHost host, string quorum = "2 of sre") =>
-        Request(quorum) with { RequestedAt = host.Time.GetUtcNow(), ExpiresAt = host.Time.GetUtcNow().AddMinutes(10) };
+    private static ApprovalRequest CreateCurrentRequest(GrainTestHost host, string quorum = "2 of sre") =>
+        CreateApprovalRequest(quorum) with { RequestedAt = host.Time.GetUtcNow(), ExpiresAt = host.Time.GetUtcNow().AddMinutes(10) };
 }

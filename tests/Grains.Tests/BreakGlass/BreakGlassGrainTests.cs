@@ -1,16 +1,16 @@
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Journal;
-using static Cavra.Actors.Grains.BreakGlass.BreakGlassGiven;
+using static Cavra.Actors.Grains.BreakGlass.BreakGlassTestData;
 
 namespace Cavra.Actors.Grains.BreakGlass;
 
 public class BreakGlassGrainTests
 {
     [Fact]
-    public async Task Confirmed_IsInForceForItsTicketOnly_AndEndsByItsReminder_AlsoAfterARestart()
+    public async Task ConfirmGrant_AcrossRestart_IsActiveForItsTicketUntilExpiry()
     {
-        await using var host = await GrainsHost.StartAsync();
+        await using var host = await GrainTestHost.StartAsync();
         await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "nobody is there", 2, null);
         (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBeNull("nobody confirmed");
         (await host.BreakGlass.ConfirmGrantAsync(Ada, Id, null)).Refusal!.Code.ShouldBe("self_confirm");
@@ -23,11 +23,11 @@ public class BreakGlassGrainTests
         (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBe(Id);
         host.Time.Advance(TimeSpan.FromHours(2));
         (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBeNull("the clock decides, not the reminder");
-        await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.expire"));
+        await GrainTestHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.expire"));
         // This call returns only after the grain has handled its reminder and scheduled the next one.
         (await host.BreakGlass.ReviewGrantAsync(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
         host.Time.Advance(TimeSpan.FromHours(22));
-        await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.review_due"));
+        await GrainTestHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.review_due"));
         (await host.BreakGlass.RequestGrantAsync(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal!.Code.ShouldBe("review_open");
         (await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "fine", null)).Refusal.ShouldBeNull();
         (await host.BreakGlass.RequestGrantAsync(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal.ShouldBeNull();
@@ -37,9 +37,9 @@ public class BreakGlassGrainTests
     }
 
     [Fact]
-    public async Task Closed_StaysClosedAfterARestart()
+    public async Task ReviewedGrant_AfterRestart_StaysClosed()
     {
-        await using var host = await GrainsHost.StartAsync();
+        await using var host = await GrainTestHost.StartAsync();
         await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "r", 1, null);
         await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null);
         await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "fine", null);
@@ -56,9 +56,9 @@ public class BreakGlassGrainTests
     }
 
     [Fact]
-    public async Task StoreUnavailable_NothingIsInForce()
+    public async Task ConfirmGrant_StoreUnavailable_DoesNotActivate()
     {
-        await using var host = await GrainsHost.StartAsync();
+        await using var host = await GrainTestHost.StartAsync();
         await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "r", 1, null);
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
         (await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null)).Refusal!.Code.ShouldBe("unavailable");

@@ -1,7 +1,7 @@
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Testing.Documents;
-using static Cavra.Actors.Grains.BreakGlass.BreakGlassGiven;
+using static Cavra.Actors.Grains.BreakGlass.BreakGlassTestData;
 
 namespace Cavra.Actors.Grains.BreakGlass;
 
@@ -9,47 +9,48 @@ public class BreakGlassTableTests
 {
     private static IEnumerable<(string Name, BreakGlassCommand Command)> Commands =>
     [
-        ("ask, the same again", Ask()),
-        ("ask for another", Ask("bg-2")),
-        ("another admin confirms, or repeats it", Confirm()),
-        ("who asked confirms", Confirm(Ada)),
-        ("service account of who asked confirms", Confirm(Person("svc", "admin") with { Owner = "ada" })),
-        ("a third admin confirms", Confirm(Person("anna", "admin"))),
-        ("confirmed when its time is over", Confirm(at: T0.AddHours(3))),
-        ("auditor reviews, or repeats it", Review()),
+        ("ask, the same again", CreateRequestCommand()),
+        ("ask for another", CreateRequestCommand("bg-2")),
+        ("another admin confirms, or repeats it", CreateConfirmCommand()),
+        ("who asked confirms", CreateConfirmCommand(Ada)),
+        ("service account of who asked confirms", CreateConfirmCommand(CreatePerson("svc", "admin") with { Owner = "ada" })),
+        ("a third admin confirms", CreateConfirmCommand(CreatePerson("anna", "admin"))),
+        ("confirmed when its time is over", CreateConfirmCommand(time: T0.AddHours(3))),
+        ("auditor reviews, or repeats it", CreateReviewCommand()),
         ("auditor reviews in other words", new BreakGlassCommand.Review(Id, Audrey, "looked again", T0)),
-        ("another auditor reviews", Review(Person("aldo", "auditor"))),
-        ("who asked reviews", Review(Ada)),
-        ("who confirmed reviews", Review(Adam)),
-        ("tick in time", Tick(T0.AddMinutes(1))),
-        ("tick at its end", Tick(End)),
-        ("tick when the review is due", Tick(Due)),
+        ("another auditor reviews", CreateReviewCommand(CreatePerson("aldo", "auditor"))),
+        ("who asked reviews", CreateReviewCommand(Ada)),
+        ("who confirmed reviews", CreateReviewCommand(Adam)),
+        ("tick in time", CreateTickCommand(T0.AddMinutes(1))),
+        ("tick at its end", CreateTickCommand(ExpiryTime)),
+        ("tick when the review is due", CreateTickCommand(ReviewDueTime)),
     ];
 
     [Fact]
-    public void EverySituation_EveryCommand_IsWhatThePageSays() =>
-        GeneratedDocument.Difference("tests/Grains.Tests/Snapshots/break-glass-states.md", Page()).ShouldBeNull();
+    public void HandleCommand_EveryStateAndCommand_MatchesSnapshot() =>
+        GeneratedDocument.CompareOrWrite("tests/Grains.Tests/Snapshots/break-glass-states.md", RenderTransitionTable()).ShouldBeNull();
 
     [Fact]
-    public void OpenReview_BlocksTheNextOne_UntilItIsClosed()
+    public void RequestAccess_ReviewOutstanding_IsRefusedUntilReviewed()
     {
         foreach (var (name, items) in Situations.Where(s => s.Items.Values.Any(i => i.IsAwaitingReview)))
-            BreakGlassMachine.HandleCommand(items, Ask("bg-2")).Refusal!.Code.ShouldBe("review_open", name);
-        BreakGlassMachine.HandleCommand(None.After(Ask(), Confirm(), Review()), Ask("bg-2")).Change.ShouldBe(BreakGlassChange.Requested);
-        BreakGlassMachine.HandleCommand(None.After(Ask(), Tick(End)), Ask("bg-2")).Change.ShouldBe(BreakGlassChange.Requested, "it was never in force");
+            BreakGlassMachine.HandleCommand(items, CreateRequestCommand("bg-2")).Refusal!.Code.ShouldBe("review_open", name);
+        BreakGlassMachine.HandleCommand(NoGrants.AfterCommands(CreateRequestCommand(), CreateConfirmCommand(), CreateReviewCommand()),
+            CreateRequestCommand("bg-2")).Change.ShouldBe(BreakGlassChange.Requested);
+        BreakGlassMachine.HandleCommand(NoGrants.AfterCommands(CreateRequestCommand(), CreateTickCommand(ExpiryTime)), CreateRequestCommand("bg-2")).Change.ShouldBe(BreakGlassChange.Requested, "it was never in force");
     }
 
     [Fact]
-    public void Time_IsAtMostFourHours_AndTheReviewDueADayAfterItCameIntoForce()
+    public void Confirm_LongRequest_CapsAtFourHoursWithReviewDueInOneDay()
     {
-        var item = None.After(Ask(hours: 99), Confirm(at: T0.AddMinutes(30)))[Id];
+        var item = NoGrants.AfterCommands(CreateRequestCommand(hours: 99), CreateConfirmCommand(time: T0.AddMinutes(30)))[Id];
         item.ExpiresAt.ShouldBe(T0.AddMinutes(30).AddHours(4));
         item.ReviewDueAt.ShouldBe(T0.AddMinutes(30).AddHours(24));
         item.ExpireIfDue(item.ExpiresAt.AddMilliseconds(-1)).State.ShouldBe(BreakGlassState.Active);
         item.ExpireIfDue(item.ExpiresAt).State.ShouldBe(BreakGlassState.Expired, "over, also before anyone has noted it");
     }
 
-    private static string Page()
+    private static string RenderTransitionTable()
     {
         var page = new StringBuilder("# Break-glass: transitions by state and command\n\n");
         page.Append(

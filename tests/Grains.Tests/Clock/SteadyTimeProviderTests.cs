@@ -11,7 +11,7 @@ public class SteadyTimeProviderTests
     /// Generates what happens between clock reads: a monotonic delay (0 to 100 s) and a wall clock jump (up to an hour in either
     /// direction).
     /// </summary>
-    private static readonly Gen<(int Wait, int StepMs)[]> Histories =
+    private static readonly Gen<(int Wait, int StepMs)[]> ClockHistories =
         (from longWait in Gen.Choose(0, 3)
          from wait in Gen.Choose(0, longWait == 0 ? 100_000 : 20)
          from kind in Gen.Choose(0, 4)
@@ -19,44 +19,44 @@ public class SteadyTimeProviderTests
          select (wait, kind switch { 0 => step * 3600, 1 => step, _ => 0 })).ArrayOf(40);
 
     [Fact]
-    public void AnySteps_NeverBackwards_AndNeverFasterOrSlowerThanTheBound() =>
-        Prop.ForAll(Histories.ToArbitrary(), history =>
+    public void GetUtcNow_AnyWallClockJumps_IsMonotonicWithinSlewRate() =>
+        Prop.ForAll(ClockHistories.ToArbitrary(), history =>
         {
-            var wall = new SteppedWall();
-            var steady = new SteadyTimeProvider(wall);
-            var (start, before) = (steady.GetUtcNow(), steady.GetUtcNow());
+            var wallClock = new AdjustableWallClock();
+            var steady = new SteadyTimeProvider(wallClock);
+            var (start, previous) = (steady.GetUtcNow(), steady.GetUtcNow());
             foreach (var (wait, step) in history)
             {
-                wall.Offset += TimeSpan.FromMilliseconds(step);
-                wall.Monotonic.Advance(TimeSpan.FromMilliseconds(wait));
+                wallClock.Offset += TimeSpan.FromMilliseconds(step);
+                wallClock.Monotonic.Advance(TimeSpan.FromMilliseconds(wait));
                 var now = steady.GetUtcNow();
                 var allowed = TimeSpan.FromMilliseconds(wait) * SteadyTimeProvider.MaxSlewRate;
-                (now - before - TimeSpan.FromMilliseconds(wait)).Duration().ShouldBeLessThanOrEqualTo(allowed + TimeSpan.FromTicks(1));
-                now.ShouldBeGreaterThanOrEqualTo(before);
-                before = now;
+                (now - previous - TimeSpan.FromMilliseconds(wait)).Duration().ShouldBeLessThanOrEqualTo(allowed + TimeSpan.FromTicks(1));
+                now.ShouldBeGreaterThanOrEqualTo(previous);
+                previous = now;
             }
 
-            var went = wall.Monotonic.GetUtcNow() - wall.Monotonic.Start;
-            (before - start - went).Duration()
-                .ShouldBeLessThanOrEqualTo((went * SteadyTimeProvider.MaxSlewRate) + TimeSpan.FromTicks(history.Length));
+            var elapsed = wallClock.Monotonic.GetUtcNow() - wallClock.Monotonic.Start;
+            (previous - start - elapsed).Duration()
+                .ShouldBeLessThanOrEqualTo((elapsed * SteadyTimeProvider.MaxSlewRate) + TimeSpan.FromTicks(history.Length));
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void AnySteps_ThenNone_ReachesTheWallClock() =>
-        Prop.ForAll(Histories.ToArbitrary(), history =>
+    public void GetUtcNow_JumpsStop_ConvergesToWallClock() =>
+        Prop.ForAll(ClockHistories.ToArbitrary(), history =>
         {
-            var wall = new SteppedWall();
-            var steady = new SteadyTimeProvider(wall);
+            var wallClock = new AdjustableWallClock();
+            var steady = new SteadyTimeProvider(wallClock);
             foreach (var (wait, step) in history)
             {
-                wall.Offset += TimeSpan.FromMilliseconds(step);
-                wall.Monotonic.Advance(TimeSpan.FromMilliseconds(wait));
+                wallClock.Offset += TimeSpan.FromMilliseconds(step);
+                wallClock.Monotonic.Advance(TimeSpan.FromMilliseconds(wait));
                 steady.GetUtcNow();
             }
 
-            wall.Monotonic.Advance(TimeSpan.FromSeconds(1));
+            wallClock.Monotonic.Advance(TimeSpan.FromSeconds(1));
             steady.GetUtcNow();
-            wall.Monotonic.Advance((steady.WallClockOffset.Duration() / SteadyTimeProvider.MaxSlewRate) + TimeSpan.FromSeconds(1));
+            wallClock.Monotonic.Advance((steady.WallClockOffset.Duration() / SteadyTimeProvider.MaxSlewRate) + TimeSpan.FromSeconds(1));
             steady.GetUtcNow();
             steady.WallClockOffset.ShouldBe(TimeSpan.Zero);
         }).QuickCheckThrowOnFailure();
@@ -65,30 +65,30 @@ public class SteadyTimeProviderTests
     [InlineData(3600)]
     [InlineData(-3600)]
     [InlineData(1.5)]
-    public void Step_IsToldOnce_WithItsSize(double seconds)
+    public void GetUtcNow_WallClockJump_ReportsJumpSizeOnce(double seconds)
     {
-        var (wall, told) = (new SteppedWall(), new List<TimeSpan>());
-        var steady = new SteadyTimeProvider(wall, told.Add);
-        wall.Offset = TimeSpan.FromSeconds(seconds);
-        for (var look = 0; look < 100; look++)
+        var (wallClock, reportedJumps) = (new AdjustableWallClock(), new List<TimeSpan>());
+        var steady = new SteadyTimeProvider(wallClock, reportedJumps.Add);
+        wallClock.Offset = TimeSpan.FromSeconds(seconds);
+        for (var i = 0; i < 100; i++)
         {
-            wall.Monotonic.Advance(TimeSpan.FromSeconds(1));
+            wallClock.Monotonic.Advance(TimeSpan.FromSeconds(1));
             steady.GetUtcNow();
         }
 
-        told.ShouldBe([TimeSpan.FromSeconds(seconds)]);
+        reportedJumps.ShouldBe([TimeSpan.FromSeconds(seconds)]);
         steady.JumpCount.ShouldBe(1);
     }
 
     [Fact]
-    public void DriftAsNtpMakesGood_IsFollowed_AndNoStep()
+    public void GetUtcNow_NtpDrift_FollowsWithoutCountingJump()
     {
-        var wall = new SteppedWall();
-        var steady = new SteadyTimeProvider(wall);
-        for (var look = 0; look < 10_000; look++)
+        var wallClock = new AdjustableWallClock();
+        var steady = new SteadyTimeProvider(wallClock);
+        for (var i = 0; i < 10_000; i++)
         {
-            wall.Monotonic.Advance(TimeSpan.FromSeconds(1));
-            wall.Offset += TimeSpan.FromMicroseconds(500);
+            wallClock.Monotonic.Advance(TimeSpan.FromSeconds(1));
+            wallClock.Offset += TimeSpan.FromMicroseconds(500);
             steady.GetUtcNow();
             steady.WallClockOffset.Duration().ShouldBeLessThan(TimeSpan.FromMilliseconds(2));
         }
@@ -97,14 +97,14 @@ public class SteadyTimeProviderTests
     }
 
     [Fact]
-    public void ManyLooksWithinATick_StillSlew()
+    public void GetUtcNow_VeryFrequentReads_StillSlews()
     {
-        var wall = new SteppedWall();
-        var steady = new SteadyTimeProvider(wall);
-        wall.Offset = TimeSpan.FromMilliseconds(500);
-        for (var look = 0; look < 1_000_000; look++)
+        var wallClock = new AdjustableWallClock();
+        var steady = new SteadyTimeProvider(wallClock);
+        wallClock.Offset = TimeSpan.FromMilliseconds(500);
+        for (var i = 0; i < 1_000_000; i++)
         {
-            wall.Monotonic.Advance(TimeSpan.FromMicroseconds(1));
+            wallClock.Monotonic.Advance(TimeSpan.FromMicroseconds(1));
             steady.GetUtcNow();
         }
 

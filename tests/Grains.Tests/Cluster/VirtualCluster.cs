@@ -16,7 +16,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Cluster;
 
@@ -35,25 +35,25 @@ internal sealed class VirtualCluster
 
     private VirtualCluster(ManualTimeProvider time, SeededTurnExecutor executor, SessionOptions? options)
     {
-        (Time, _executor, Options) = (time, executor, options ?? SessionGiven.Options);
-        _services = Build();
+        (Time, _executor, Options) = (time, executor, options ?? SessionTestData.Options);
+        _services = BuildServices();
     }
 
     public ManualTimeProvider Time { get; }
     public SessionOptions Options { get; }
-    public MemoryJournal Journal { get; } = new();
-    public MemoryStores Stores { get; } = new();
-    public MemoryTargets Targets { get; } = new();
+    public InMemorySessionJournal Journal { get; } = new();
+    public InMemoryGrainStores Stores { get; } = new();
+    public InMemoryTargetStore Targets { get; } = new();
     public VirtualSilo Host => _services.GetRequiredService<VirtualSilo>();
     public IReadOnlyList<VirtualWorker> Workers => _workers;
 
     /// <summary>Runs a scenario to completion on a new cluster.</summary>
-    public static void Play(Func<VirtualCluster, Task> scenario, int seed = 1, SessionOptions? options = null)
+    public static void RunScenario(Func<VirtualCluster, Task> scenario, int seed = 1, SessionOptions? options = null)
     {
         var time = new ManualTimeProvider(T0);
         var executor = new SeededTurnExecutor(seed, time);
         var cluster = new VirtualCluster(time, executor, options);
-        executor.Run(async () =>
+        executor.RunToCompletion(async () =>
         {
             await cluster.Host.StartAsync();
             await scenario(cluster);
@@ -62,30 +62,30 @@ internal sealed class VirtualCluster
     }
 
     /// <summary>Kills the silo and starts a new one. The stores keep their data, and the workers reconnect.</summary>
-    public async Task Crash()
+    public async Task CrashAndRestartAsync()
     {
         Host.Crash();
-        _services = Build();
+        _services = BuildServices();
         await Host.StartAsync();
-        foreach (var worker in _workers) await worker.Reconnect();
-        foreach (var session in Journal.Commits.Select(c => c.Session.Value).Distinct()) await Session(session).RequestReconcileAsync();
+        foreach (var worker in _workers) await worker.ReconnectAsync();
+        foreach (var session in Journal.Commits.Select(c => c.Session.Value).Distinct()) await GetSession(session).RequestReconcileAsync();
     }
 
     /// <summary>Schedules work outside the silo, so that a silo crash does not stop it.</summary>
-    public void Outside(Action work) => _executor.Post(_ => work(), null);
+    public void RunOutsideSilo(Action work) => _executor.Post(_ => work(), null);
 
-    public IExecutionSession Session(long number = 1) => Host.GetGrain<IExecutionSession>(number);
+    public IExecutionSession GetSession(long number = 1) => Host.GetGrain<IExecutionSession>(number);
 
-    public async Task<VirtualWorker> Worker(string id = "worker-a", int room = 4, params string[] capabilities)
+    public async Task<VirtualWorker> ConnectWorkerAsync(string id = "worker-a", int maxConcurrency = 4, params string[] capabilities)
     {
-        var worker = new VirtualWorker(this, new(id), room, capabilities.Length == 0 ? ["shell"] : [.. capabilities]);
+        var worker = new VirtualWorker(this, new(id), maxConcurrency, capabilities.Length == 0 ? ["shell"] : [.. capabilities]);
         _workers.Add(worker);
-        await worker.Connect();
+        await worker.StartAndConnectAsync();
         return worker;
     }
 
-    public async Task<SessionReply> Start(SessionPlan plan, long number = 1) =>
-        await Session(number)
+    public async Task<SessionReply> StartSessionAsync(SessionPlan plan, long number = 1) =>
+        await GetSession(number)
             .ExecuteCommandAsync(
                 new CreateSession
                 {
@@ -95,69 +95,69 @@ internal sealed class VirtualCluster
                 }
             );
 
-    public Task<SessionReply> Ask(SessionCommand command, long number = 1) => Session(number).ExecuteCommandAsync(command);
+    public Task<SessionReply> ExecuteCommandAsync(SessionCommand command, long number = 1) => GetSession(number).ExecuteCommandAsync(command);
 
-    public Task<SessionReply> Vote(int step, bool approved = true, long number = 1, Actor? by = null) =>
-        Ask(new DecideStep { Actor = by ?? Approver, StepNumber = step, Approved = approved }, number);
+    public Task<SessionReply> VoteOnStepAsync(int step, bool approved = true, long number = 1, Actor? voter = null) =>
+        ExecuteCommandAsync(new DecideStep { Actor = voter ?? Approver, StepNumber = step, Approved = approved }, number);
 
-    public Task<SessionReply> Directive(DirectiveKind directive, long number = 1) =>
-        Ask(new GiveDirective(directive, "test") { Actor = Operator }, number);
+    public Task<SessionReply> SendDirectiveAsync(DirectiveKind directive, long number = 1) =>
+        ExecuteCommandAsync(new GiveDirective(directive, "test") { Actor = Operator }, number);
 
-    public Task<SessionReply> Cancel(long number = 1) => Ask(new CancelSession("test") { Actor = Operator }, number);
+    public Task<SessionReply> CancelSessionAsOperatorAsync(long number = 1) => ExecuteCommandAsync(new CancelSession("test") { Actor = Operator }, number);
 
-    public Task Pass(TimeSpan time) => Task.Delay(time, Time);
+    public Task AdvanceTimeAsync(TimeSpan duration) => Task.Delay(duration, Time);
 
-    public Task Pass(double seconds) => Pass(TimeSpan.FromSeconds(seconds));
+    public Task AdvanceTimeAsync(double seconds) => AdvanceTimeAsync(TimeSpan.FromSeconds(seconds));
 
-    public async Task<SessionView> View(long number = 1) => (await Session(number).GetViewAsync())!;
+    public async Task<SessionView> GetViewAsync(long number = 1) => (await GetSession(number).GetViewAsync())!;
 
-    public async Task<WhyView> Why(long number = 1) => (await Session(number).ExplainWaitAsync())!;
+    public async Task<WhyView> ExplainWaitAsync(long number = 1) => (await GetSession(number).ExplainWaitAsync())!;
 
     /// <summary>Advances virtual time until the session is in one of the states. Times out after one virtual hour.</summary>
-    public async Task<SessionView> Until(long number, params SessionState[] states)
+    public async Task<SessionView> WaitForStateAsync(long number, params SessionState[] states)
     {
         for (var waited = 0; waited < 36_000; waited++)
         {
-            if (await Session(number).GetViewAsync() is { } view && states.Contains(view.State)) return view;
-            await Pass(0.1);
+            if (await GetSession(number).GetViewAsync() is { } view && states.Contains(view.State)) return view;
+            await AdvanceTimeAsync(0.1);
         }
 
         throw new TimeoutException(
-            $"session {number} is {(await View(number)).State}, not {string.Join(" or ", states)}: {string.Join(", ", Events(number).Select(e => $"{(e.CreatedAt - T0).TotalSeconds:0.0} {e.EventType}{(e.EventType is "worker.lost" or "execution.step.failed" ? e.Payload : "")}"))}"
+            $"session {number} is {(await GetViewAsync(number)).State}, not {string.Join(" or ", states)}: {string.Join(", ", GetEvents(number).Select(e => $"{(e.CreatedAt - T0).TotalSeconds:0.0} {e.EventType}{(e.EventType is "worker.lost" or "execution.step.failed" ? e.Payload : "")}"))}"
         );
     }
 
-    public Task<SessionView> Until(params SessionState[] states) => Until(1, states);
+    public Task<SessionView> WaitForStateAsync(params SessionState[] states) => WaitForStateAsync(1, states);
 
     /// <summary>Advances virtual time until the condition is true. Times out after one virtual hour.</summary>
-    public async Task Until(Func<bool> holds, string what)
+    public async Task WaitUntilAsync(Func<bool> condition, string description)
     {
-        for (var waited = 0; !holds(); waited++)
+        for (var waited = 0; !condition(); waited++)
         {
-            if (waited > 360_000) throw new TimeoutException(what);
-            await Pass(0.01);
+            if (waited > 360_000) throw new TimeoutException(description);
+            await AdvanceTimeAsync(0.01);
         }
     }
 
-    public IReadOnlyList<StoredEvent> Events(long number = 1) => Journal.Events(new(number));
+    public IReadOnlyList<StoredEvent> GetEvents(long number = 1) => Journal.GetEvents(new(number));
 
-    public IEnumerable<string> Names(long number = 1) => Events(number).Select(e => e.EventType);
+    public IEnumerable<string> GetEventTypes(long number = 1) => GetEvents(number).Select(e => e.EventType);
 
     /// <summary>Returns the time at which the nth event of a type was written, counting from 1.</summary>
-    public DateTimeOffset When(string type, long number = 1, int nth = 1) =>
-        Events(number).Where(e => e.EventType == type).ElementAt(nth - 1).CreatedAt;
+    public DateTimeOffset GetEventTime(string type, long number = 1, int nth = 1) =>
+        GetEvents(number).Where(e => e.EventType == type).ElementAt(nth - 1).CreatedAt;
 
-    private ServiceProvider Build()
+    private ServiceProvider BuildServices()
     {
         var services = new ServiceCollection();
         services.AddSingleton(typeof(Microsoft.Extensions.Logging.ILogger<>), typeof(NullLogger<>));
         services.AddSingleton<TimeProvider>(Time);
         services.AddSingleton<ITurnExecutor>(_executor);
-        services.AddSingleton<IReminderStore>(new MemoryReminders());
+        services.AddSingleton<IReminderStore>(new MemoryReminderStore());
         services.AddSingleton<ISessionJournal>(Journal);
         services.AddSingleton<ITargetStore>(Targets);
         services.AddSingleton<IAuditLog>(Journal);
-        services.AddSingleton<IWorkerStore>(new WorkerRows(Stores, Journal));
+        services.AddSingleton<IWorkerStore>(new JournalBackedWorkerStore(Stores, Journal));
         services.AddSingleton<IApprovalStore>(Stores);
         services.AddSingleton<IFeatureFlagStore>(Stores);
         services.AddSingleton<IRecoveryReader>(Stores);
@@ -179,11 +179,11 @@ internal sealed class VirtualCluster
 }
 
 /// <summary>A worker store that derives open assignments from the session commits in the journal.</summary>
-internal sealed class WorkerRows(IWorkerStore rows, MemoryJournal journal) : IWorkerStore
+internal sealed class JournalBackedWorkerStore(IWorkerStore innerStore, InMemorySessionJournal journal) : IWorkerStore
 {
-    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => rows.LoadWorkerAsync(id);
+    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => innerStore.LoadWorkerAsync(id);
 
-    public Task<IReadOnlyList<WorkerRecord>> ListWorkersAsync() => rows.ListWorkersAsync();
+    public Task<IReadOnlyList<WorkerRecord>> ListWorkersAsync() => innerStore.ListWorkersAsync();
 
     public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) =>
         Task.FromResult<IReadOnlyList<OpenAssignment>>([
@@ -195,5 +195,6 @@ internal sealed class WorkerRows(IWorkerStore rows, MemoryJournal journal) : IWo
                 .Select(a => new OpenAssignment(a.Row.AssignmentId, a.Commit.Session, a.Commit.Tenant)),
         ]);
 
-    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) => rows.SaveWorkerAsync(record, audit);
+    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
+        innerStore.SaveWorkerAsync(record, audit);
 }

@@ -6,16 +6,16 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Cluster;
 
 /// <summary>The duration, outcome and output that a virtual worker simulates for a step.</summary>
-internal sealed record Scripted(double Seconds = 0.1, StepOutcome Outcome = StepOutcome.Succeeded, StepReason? Reason = null, int Output = 0)
+internal sealed record ScriptedStep(double Seconds = 0.1, StepOutcome Outcome = StepOutcome.Succeeded, StepReason? Reason = null, int Output = 0)
 {
     /// <summary>The results that the worker reports for individual hosts, after the output.</summary>
     public ImmutableArray<HostProgress> Hosts { get; init; } = [];
 
-    public static Scripted Fails(double seconds = 0.1) => new(seconds, StepOutcome.Failed, StepReason.ExitCode);
+    public static ScriptedStep CreateFailure(double seconds = 0.1) => new(seconds, StepOutcome.Failed, StepReason.ExitCode);
 }
 
 /// <summary>One execution of a step on a virtual worker. The end time is null while the step is running.</summary>
-internal sealed record Ran(SessionId Session, int Step, int Attempt, bool IsRollback, DateTimeOffset From)
+internal sealed record RecordedStepExecution(SessionId Session, int Step, int Attempt, bool IsRollback, DateTimeOffset From)
 {
     public DateTimeOffset? To { get; set; }
 }
@@ -24,102 +24,102 @@ internal sealed record Ran(SessionId Session, int Step, int Attempt, bool IsRoll
 /// A simulated worker that only exchanges frames: it responds, sends heartbeats and runs steps as the test scripts them. Killing it also
 /// ends its running steps.
 /// </summary>
-internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int room, ImmutableArray<string> capabilities) : IAgentChannel
+internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int maxConcurrency, ImmutableArray<string> capabilities) : IAgentChannel
 {
     // Calls need a timeout because a killed silo never responds.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Dictionary<AssignmentId, SessionId> _held = [];
-    private readonly HashSet<AssignmentId> _stopped = [];
-    private readonly Dictionary<string, StepResultFrame?> _known = [];
-    private int _life;
-    private int _channels;
-    private string _channel = "";
+    private readonly Dictionary<AssignmentId, SessionId> _assignments = [];
+    private readonly HashSet<AssignmentId> _stopRequested = [];
+    private readonly Dictionary<string, StepResultFrame?> _resultsByKey = [];
+    private int _generation;
+    private int _channelCount;
+    private string _channelId = "";
 
     public WorkerId Id => id;
 
     /// <summary>Whether the worker leaves assignments unacknowledged.</summary>
     public bool IgnoresAssignments { get; set; }
 
-    public bool Accepts { get; set; } = true;
+    public bool AcceptsAssignments { get; set; } = true;
 
-    public bool PreflightOk { get; set; } = true;
+    public bool PassesPreflight { get; set; } = true;
 
     /// <summary>Whether the worker stops sending heartbeats, pongs and step results. Running steps continue.</summary>
     public bool IsSilent { get; set; }
 
     /// <summary>Chooses how each step behaves. By default, a step succeeds after 0.1 s.</summary>
-    public Func<CommandFrame, Scripted> Script { get; set; } = _ => new();
+    public Func<CommandFrame, ScriptedStep> Script { get; set; } = _ => new();
 
-    public List<Ran> Ran { get; } = [];
+    public List<RecordedStepExecution> StepExecutions { get; } = [];
 
-    public List<SessionFrame> Received { get; } = [];
+    public List<SessionFrame> ReceivedFrames { get; } = [];
 
     public bool IsAlive { get; private set; }
 
     /// <summary>Registers the worker and opens a channel, as a newly started process does.</summary>
-    public async Task Connect()
+    public async Task StartAndConnectAsync()
     {
-        var life = ++_life;
+        var generation = ++_generation;
         IsAlive = true;
-        await Reconnect();
-        _ = Every(15, life, Beat);
-        _ = Every(5, life, () => Grain.RecordChannelPongAsync(_channel, 1));
+        await ReconnectAsync();
+        _ = RepeatPeriodicallyAsync(15, generation, SendHeartbeatAsync);
+        _ = RepeatPeriodicallyAsync(5, generation, () => Grain.RecordChannelPongAsync(_channelId, 1));
     }
 
     /// <summary>Opens a new channel without restarting the worker process.</summary>
-    public async Task Reconnect()
+    public async Task ReconnectAsync()
     {
         if (!IsAlive) return;
-        _channel = $"{id}-{++_channels}";
+        _channelId = $"{id}-{++_channelCount}";
         var registered = await Grain.RegisterWorkerAsync(new()
         {
             Capabilities = capabilities,
             NetworkSegment = "local",
             Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
-            MaxConcurrency = room,
+            MaxConcurrency = maxConcurrency,
             Labels = ImmutableSortedDictionary<string, string>.Empty.Add(AgentRegistration.ResumesLabel, "true"),
             Sandbox = ["dev-flex"],
             CertificateKey = "key-" + id,
         });
         registered.Refusal.ShouldBeNull();
         (
-            await Grain.OpenChannelAsync(_channel, cluster.Host.CreateObjectReference<IAgentChannel>(this), TransportChannel.Websocket)
+            await Grain.OpenChannelAsync(_channelId, cluster.Host.CreateObjectReference<IAgentChannel>(this), TransportChannel.Websocket)
         ).Refusal.ShouldBeNull();
-        await Beat();
+        await SendHeartbeatAsync();
     }
 
     /// <summary>Simulates <c>kill -9</c>: the process, its channel and all running steps end immediately.</summary>
-    public async Task Kill()
+    public async Task KillAsync()
     {
         IsAlive = false;
-        _life++;
-        _held.Clear();
-        _known.Clear();
-        foreach (var one in Ran.Where(r => r.To is null)) one.To = cluster.Time.GetUtcNow();
-        await Grain.CloseChannelAsync(_channel, "killed");
+        _generation++;
+        _assignments.Clear();
+        _resultsByKey.Clear();
+        foreach (var execution in StepExecutions.Where(r => r.To is null)) execution.To = cluster.Time.GetUtcNow();
+        await Grain.CloseChannelAsync(_channelId, "killed");
     }
 
     /// <summary>Simulates SIGTERM: the worker exits if the server lets it unregister. Its assignments stay in its journal.</summary>
-    public async Task<bool> Stop()
+    public async Task<bool> TryStopGracefullyAsync()
     {
         await Grain.DrainAsync(Actor.ForWorker(id, new("demo")), "requested by the worker");
         if ((await Grain.UnregisterAsync()).Refusal is not null) return false;
         IsAlive = false;
-        _life++;
+        _generation++;
         return true;
     }
 
     public Task Send(SessionFrame frame)
     {
-        Received.Add(frame);
+        ReceivedFrames.Add(frame);
         if (!IsAlive) return Task.CompletedTask;
-        var life = _life;
-        cluster.Outside(() =>
+        var generation = _generation;
+        cluster.RunOutsideSilo(() =>
         {
-            if (frame is AssignFrame assign) _ = Take(assign);
-            else if (frame is CommandFrame command) _ = Run(command, life);
-            else if (frame is CancelFrame cancel) Stop(cancel);
+            if (frame is AssignFrame assign) _ = HandleAssignmentAsync(assign);
+            else if (frame is CommandFrame command) _ = ExecuteStepAsync(command, generation);
+            else if (frame is CancelFrame cancel) HandleCancel(cancel);
         });
         return Task.CompletedTask;
     }
@@ -127,58 +127,58 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
     public Task Close(string reason) => Task.CompletedTask;
 
     /// <summary>Reports frames to a session, retrying while the silo is down for as long as the worker process is alive.</summary>
-    public async Task<ImmutableArray<FrameReceipt>> Tell(SessionId session, params SessionFrame[] frames)
+    public async Task<ImmutableArray<FrameReceipt>> ReportFramesAsync(SessionId session, params SessionFrame[] frames)
     {
-        var life = _life;
+        var generation = _generation;
         while (true)
         {
             try
             {
-                var receipts = await cluster.Session(session.Value).ReportFramesAsync(id, [.. frames]).WaitAsync(Patience, cluster.Time);
-                if (life != _life || !receipts.Any(r => r.Code == "unavailable")) return receipts;
+                var receipts = await cluster.GetSession(session.Value).ReportFramesAsync(id, [.. frames]).WaitAsync(CallTimeout, cluster.Time);
+                if (generation != _generation || !receipts.Any(r => r.Code == "unavailable")) return receipts;
             }
             catch (Exception)
             {
                 // The silo is down. Retry.
             }
 
-            await cluster.Pass(0.1);
+            await cluster.AdvanceTimeAsync(0.1);
         }
     }
 
-    public static StepResultFrame Result(CommandFrame c, Scripted how) => new()
+    public static StepResultFrame CreateResultFrame(CommandFrame command, ScriptedStep scriptedStep) => new()
     {
-        SessionId = c.SessionId,
-        AssignmentId = c.AssignmentId,
-        StepNumber = c.StepNumber,
-        Attempt = c.Attempt,
-        IsRollback = c.IsRollback,
-        Status = how.Outcome,
-        ExitCode = how.Outcome == StepOutcome.Succeeded ? 0 : how.Reason == StepReason.ExitCode ? 1 : null,
-        Reason = how.Reason,
-        ExecutionMs = (long)(how.Seconds * 1000),
-        LastStreamSeq = how.Output + (how.Hosts.IsEmpty ? 0 : 1),
+        SessionId = command.SessionId,
+        AssignmentId = command.AssignmentId,
+        StepNumber = command.StepNumber,
+        Attempt = command.Attempt,
+        IsRollback = command.IsRollback,
+        Status = scriptedStep.Outcome,
+        ExitCode = scriptedStep.Outcome == StepOutcome.Succeeded ? 0 : scriptedStep.Reason == StepReason.ExitCode ? 1 : null,
+        Reason = scriptedStep.Reason,
+        ExecutionMs = (long)(scriptedStep.Seconds * 1000),
+        LastStreamSeq = scriptedStep.Output + (scriptedStep.Hosts.IsEmpty ? 0 : 1),
     };
 
     private IAgentWorker Grain => cluster.Host.GetGrain<IAgentWorker>(id.Value);
 
-    private async Task Beat()
+    private async Task SendHeartbeatAsync()
     {
         var reply = await Grain.RecordHeartbeatAsync(
-            new() { CurrentLoad = _held.Count, Sessions = [.. _held.Select(h => new HeldSession(h.Value, h.Key))] });
-        foreach (var revoked in reply.Revoked) Drop(revoked);
+            new() { CurrentLoad = _assignments.Count, Sessions = [.. _assignments.Select(h => new HeldSession(h.Value, h.Key))] });
+        foreach (var revoked in reply.Revoked) DropAssignment(revoked);
     }
 
-    private async Task Every(double seconds, int life, Func<Task> act)
+    private async Task RepeatPeriodicallyAsync(double seconds, int generation, Func<Task> action)
     {
         while (true)
         {
-            await cluster.Pass(seconds);
-            if (life != _life) return;
+            await cluster.AdvanceTimeAsync(seconds);
+            if (generation != _generation) return;
             if (IsSilent) continue;
             try
             {
-                await act().WaitAsync(Patience, cluster.Time);
+                await action().WaitAsync(CallTimeout, cluster.Time);
             }
             catch (Exception)
             {
@@ -187,50 +187,51 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         }
     }
 
-    private async Task Take(AssignFrame assign)
+    private async Task HandleAssignmentAsync(AssignFrame assign)
     {
         if (IgnoresAssignments)
             return;
-        if (Accepts)
-            _held[assign.AssignmentId] = assign.SessionId;
-        await Tell(
+        if (AcceptsAssignments)
+            _assignments[assign.AssignmentId] = assign.SessionId;
+        await ReportFramesAsync(
             assign.SessionId,
             new AssignmentAckFrame
             {
                 SessionId = assign.SessionId,
                 AssignmentId = assign.AssignmentId,
-                Accepted = Accepts,
-                Reason = Accepts ? null : "busy",
+                Accepted = AcceptsAssignments,
+                Reason = AcceptsAssignments ? null : "busy",
             }
         );
-        if (!Accepts)
+        if (!AcceptsAssignments)
             return;
-        await Tell(
+        await ReportFramesAsync(
             assign.SessionId,
             new PreflightFrame
             {
                 SessionId = assign.SessionId,
                 AssignmentId = assign.AssignmentId,
-                Ok = PreflightOk,
-                Checks = [new("sandbox.mac", PreflightOk, PreflightOk ? null : "missing")],
+                Ok = PassesPreflight,
+                Checks = [new("sandbox.mac", PassesPreflight, PassesPreflight ? null : "missing")],
             }
         );
     }
 
-    private async Task Run(CommandFrame command, int life)
+    private async Task ExecuteStepAsync(CommandFrame command, int generation)
     {
-        if (_known.TryGetValue(command.IdempotencyKey!, out var before))
+        if (_resultsByKey.TryGetValue(command.IdempotencyKey!, out var previousResult))
         {
             // Never run a command twice. Resend its result instead.
-            if (before is not null) await Tell(command.SessionId, before);
+            if (previousResult is not null) await ReportFramesAsync(command.SessionId, previousResult);
             return;
         }
 
-        _known[command.IdempotencyKey!] = null;
-        var ran = new Ran(command.SessionId, command.StepNumber, command.Attempt, command.IsRollback, cluster.Time.GetUtcNow());
-        Ran.Add(ran);
-        var how = Script(command);
-        await Tell(
+        _resultsByKey[command.IdempotencyKey!] = null;
+        var execution = new RecordedStepExecution(
+            command.SessionId, command.StepNumber, command.Attempt, command.IsRollback, cluster.Time.GetUtcNow());
+        StepExecutions.Add(execution);
+        var scriptedStep = Script(command);
+        await ReportFramesAsync(
             command.SessionId,
             new StepStartedFrame
             {
@@ -241,17 +242,19 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
                 IsRollback = command.IsRollback,
             }
         );
-        for (var n = 1; n <= how.Output; n++)
-            await Tell(command.SessionId, CreateOutput(command, n, "stdout", $"{n}\n"));
-        if (!how.Hosts.IsEmpty)
-            await Tell(command.SessionId, CreateOutput(command, how.Output + 1, "hosts", "") with { Hosts = how.Hosts });
-        var end = cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(how.Seconds);
-        while (cluster.Time.GetUtcNow() < end && !_stopped.Contains(command.AssignmentId) && life == _life) await cluster.Pass(0.05);
-        if (life != _life) return;
-        ran.To = cluster.Time.GetUtcNow();
-        if (_stopped.Remove(command.AssignmentId)) how = how with { Outcome = StepOutcome.Failed, Reason = StepReason.Cancelled };
+        for (var n = 1; n <= scriptedStep.Output; n++)
+            await ReportFramesAsync(command.SessionId, CreateOutput(command, n, "stdout", $"{n}\n"));
+        if (!scriptedStep.Hosts.IsEmpty)
+            await ReportFramesAsync(command.SessionId, CreateOutput(command, scriptedStep.Output + 1, "hosts", "") with { Hosts = scriptedStep.Hosts });
+        var end = cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(scriptedStep.Seconds);
+        while (cluster.Time.GetUtcNow() < end && !_stopRequested.Contains(command.AssignmentId) && generation == _generation)
+            await cluster.AdvanceTimeAsync(0.05);
+        if (generation != _generation) return;
+        execution.To = cluster.Time.GetUtcNow();
+        if (_stopRequested.Remove(command.AssignmentId))
+            scriptedStep = scriptedStep with { Outcome = StepOutcome.Failed, Reason = StepReason.Cancelled };
         if (IsSilent) return;
-        await Tell(command.SessionId, (_known[command.IdempotencyKey!] = Result(command, how))!);
+        await ReportFramesAsync(command.SessionId, (_resultsByKey[command.IdempotencyKey!] = CreateResultFrame(command, scriptedStep))!);
     }
 
     private static StepOutputFrame CreateOutput(CommandFrame command, int sequence, string type, string data) => new()
@@ -266,14 +269,15 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         Data = data,
     };
 
-    private void Stop(CancelFrame cancel)
+    private void HandleCancel(CancelFrame cancel)
     {
-        if (Ran.Any(r => r.To is null && r.Session == cancel.SessionId)) _stopped.Add(cancel.AssignmentId);
-        if (cancel.StepNumber is null) Drop(cancel.AssignmentId);
+        if (StepExecutions.Any(r => r.To is null && r.Session == cancel.SessionId)) _stopRequested.Add(cancel.AssignmentId);
+        if (cancel.StepNumber is null) DropAssignment(cancel.AssignmentId);
     }
 
-    private void Drop(AssignmentId assignment)
+    private void DropAssignment(AssignmentId assignment)
     {
-        if (_held.Remove(assignment, out var session) && Ran.Any(r => r.To is null && r.Session == session)) _stopped.Add(assignment);
+        if (_assignments.Remove(assignment, out var session) && StepExecutions.Any(r => r.To is null && r.Session == session))
+            _stopRequested.Add(assignment);
     }
 }

@@ -1,24 +1,24 @@
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Dispatch.DispatchGiven;
+using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
 public class DispatchGrainTests
 {
     [Fact]
-    public async Task WorkerWithRoom_IsOfferedAtOnce_AndTheSameOfferAgain()
+    public async Task RequestWorker_FreeSlot_ReturnsSameOfferOnRepeat()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1");
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1");
 
-        var first = await host.Dispatch().RequestWorkerAsync(Request());
-        var again = await host.Dispatch().RequestWorkerAsync(Request());
+        var first = await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest());
+        var again = await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest());
 
         (first.Worker!.Value.Value, first.Transport).ShouldBe(("w1", TransportChannel.Websocket));
         again.ShouldBe(first);
-        (await host.Worker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
+        (await host.GetWorker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
         GC.KeepAlive(channel);
     }
 
@@ -27,140 +27,140 @@ public class DispatchGrainTests
     /// a minute.
     /// </summary>
     [Fact]
-    public async Task WorkersNewsOvertakeEachOther_TheLaterViewCounts()
+    public async Task ReportWorkerChange_OutOfOrder_KeepsNewerView()
     {
-        await using var host = await GrainsHost.StartAsync();
+        await using var host = await GrainTestHost.StartAsync();
 
-        await host.Directory.ReportWorkerChangeAsync(Worker("w1") with { AsOf = T0.AddTicks(1) });
-        await host.Directory.ReportWorkerChangeAsync(Worker("w1") with { AsOf = T0, Transport = null });
+        await host.Directory.ReportWorkerChangeAsync(CreateWorkerView("w1") with { AsOf = T0.AddTicks(1) });
+        await host.Directory.ReportWorkerChangeAsync(CreateWorkerView("w1") with { AsOf = T0, Transport = null });
 
         (await host.Directory.WatchWorkersAsync("nobody")).ShouldHaveSingleItem().Transport.ShouldBe(TransportChannel.Websocket);
     }
 
     [Fact]
-    public async Task NobodyThere_SessionWaits_AndIsNudgedWhenAWorkerComes()
+    public async Task RequestWorker_NoWorkers_QueuesUntilWorkerConnects()
     {
-        await using var host = await GrainsHost.StartAsync();
-        (await host.Dispatch().RequestWorkerAsync(Request())).QueuePosition.ShouldBe(1);
+        await using var host = await GrainTestHost.StartAsync();
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest())).QueuePosition.ShouldBe(1);
 
-        var channel = await host.Connect("w1");
+        var channel = await host.ConnectWorkerAsync("w1");
 
-        (await host.Sessions.Next()).ShouldBe("1 nudge");
-        (await host.Dispatch().RequestWorkerAsync(Request())).Worker!.Value.Value.ShouldBe("w1");
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("1 nudge");
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest())).Worker!.Value.Value.ShouldBe("w1");
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task FullWorker_PlaceFreed_OldestSessionIsOfferedIt()
+    public async Task ReleaseSlot_SessionsQueued_OffersSlotToOldest()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1");
-        var held = await host.Dispatch().RequestWorkerAsync(Request(1));
-        (await host.Dispatch().RequestWorkerAsync(Request(3))).QueuePosition.ShouldBe(1);
-        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldBeNull();
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1");
+        var held = await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1));
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(3))).QueuePosition.ShouldBe(1);
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker.ShouldBeNull();
 
-        await host.Worker("w1").ReleaseSlotAsync(AssignmentId.ForSession(new(1), 1));
+        await host.GetWorker("w1").ReleaseSlotAsync(AssignmentId.ForSession(new(1), 1));
 
-        (await host.Sessions.Next()).ShouldBe("2 nudge");
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("2 nudge");
         held.Worker.ShouldNotBeNull();
-        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker!.Value.Value.ShouldBe("w1");
-        (await host.Dispatch().ExplainWaitAsync(Request(3))).QueuePosition.ShouldBe(1);
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker!.Value.Value.ShouldBe("w1");
+        (await host.GetDispatcher().ExplainWaitAsync(CreateDispatchRequest(3))).QueuePosition.ShouldBe(1);
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task FullWorker_ItsSessionWaitsForAPerson_OldestSessionIsOfferedThePlaceAtOnce()
+    public async Task MarkWaiting_WorkerFull_OffersSlotToOldestQueuedSession()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1", maxWaiting: 1);
-        await host.Dispatch().RequestWorkerAsync(Request(1));
-        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldBeNull();
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1", maxWaiting: 1);
+        await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1));
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker.ShouldBeNull();
 
-        await host.Worker("w1").MarkWaitingAsync(AssignmentId.ForSession(new(1), 1), true);
+        await host.GetWorker("w1").MarkWaitingAsync(AssignmentId.ForSession(new(1), 1), true);
 
-        (await host.Sessions.Next()).ShouldBe("2 nudge");
-        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker!.Value.Value.ShouldBe("w1");
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("2 nudge");
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker!.Value.Value.ShouldBe("w1");
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task SessionThatNobodyFits_DoesNotHoldUpYoungerOnes()
+    public async Task RequestWorker_OlderSessionUnmatched_DoesNotBlockNewerOnes()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1", 1, 0, "shell");
-        (await host.Dispatch().RequestWorkerAsync(Request(1, 1, "rare"))).Worker.ShouldBeNull();
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1", 1, 0, "shell");
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1, 1, "rare"))).Worker.ShouldBeNull();
 
-        (await host.Dispatch().RequestWorkerAsync(Request(2, 1, "shell"))).Worker!.Value.Value.ShouldBe("w1");
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2, 1, "shell"))).Worker!.Value.Value.ShouldBe("w1");
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task Withdrawn_UnusedOfferIsGivenBack()
+    public async Task WithdrawRequest_UnusedOffer_ReleasesSlot()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1");
-        await host.Dispatch().RequestWorkerAsync(Request(1));
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1");
+        await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1));
 
-        await host.Dispatch().WithdrawRequestAsync(new(1));
+        await host.GetDispatcher().WithdrawRequestAsync(new(1));
 
-        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldNotBeNull();
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker.ShouldNotBeNull();
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task OfferNeverFetched_GoesToTheNextOne()
+    public async Task WithdrawRequest_OfferNeverFetched_FreesSlotForNextSession()
     {
-        await using var host = await GrainsHost.StartAsync();
-        await host.Dispatch().RequestWorkerAsync(Request(1));
-        var channel = await host.Connect("w1");
-        (await host.Sessions.Next()).ShouldBe("1 nudge");
-        await host.Dispatch().WithdrawRequestAsync(new(1));
-        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldNotBeNull();
+        await using var host = await GrainTestHost.StartAsync();
+        await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1));
+        var channel = await host.ConnectWorkerAsync("w1");
+        (await host.Sessions.WaitForNextCallAsync()).ShouldBe("1 nudge");
+        await host.GetDispatcher().WithdrawRequestAsync(new(1));
+        (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker.ShouldNotBeNull();
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task NextAttempt_GetsANewPlace_TheOldOneIsNotHeldTwice()
+    public async Task RequestWorker_NewFence_ReplacesPreviousReservation()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1");
-        await host.Dispatch().RequestWorkerAsync(Request(1, fence: 1));
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1");
+        await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1, fence: 1));
 
-        var second = await host.Dispatch().RequestWorkerAsync(Request(1, fence: 2));
+        var second = await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1, fence: 2));
 
         second.Worker.ShouldNotBeNull();
-        (await host.Worker("w1").GetWorkerViewAsync())!.Assignments.Select(a => a.AssignmentId).ShouldBe([AssignmentId.ForSession(new(1), 2)]);
+        (await host.GetWorker("w1").GetWorkerViewAsync())!.Assignments.Select(a => a.AssignmentId).ShouldBe([AssignmentId.ForSession(new(1), 2)]);
         GC.KeepAlive(channel);
     }
 
     [Fact]
-    public async Task Why_NamesTheFirstRuleOfEachWorker_AndNoOtherTenantsWorkers()
+    public async Task ExplainWait_NoMatch_ListsFirstUnmetRuleOfTenantsWorkers()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1", 1, 0, "shell");
-        var other = await host.Connect("w2", 1, 0, "shell", "rare");
-        await host.Worker("w3").RegisterWorkerAsync(Workers.WorkerGiven.Registration() with { Tenants = [new("other")] });
-        await host.Worker("w2").DrainAsync(new Actor { Subject = "ada", Tenant = new("demo") }, "maintenance");
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1", 1, 0, "shell");
+        var other = await host.ConnectWorkerAsync("w2", 1, 0, "shell", "rare");
+        await host.GetWorker("w3").RegisterWorkerAsync(Workers.WorkerTestData.CreateRegistration() with { Tenants = [new("other")] });
+        await host.GetWorker("w2").DrainAsync(new Actor { Subject = "ada", Tenant = new("demo") }, "maintenance");
 
-        var why = await host.Dispatch().ExplainWaitAsync(Request(1, 1, "rare"));
+        var explanation = await host.GetDispatcher().ExplainWaitAsync(CreateDispatchRequest(1, 1, "rare"));
 
-        why.Workers.Select(w => (w.WorkerId.Value, w.Fits, w.Rule))
+        explanation.Workers.Select(w => (w.WorkerId.Value, w.Fits, w.Rule))
             .ShouldBe([("w1", false, "capabilities"), ("w2", false, "draining")], ignoreOrder: true);
         GC.KeepAlive((channel, other));
     }
 
     [Fact]
-    public async Task DispatcherBeginsAnew_SessionAsksAgain_PlaceIsTheSame()
+    public async Task RequestWorker_RepeatedOnNewDispatcher_ReusesReservation()
     {
-        await using var host = await GrainsHost.StartAsync();
-        var channel = await host.Connect("w1");
-        await host.Dispatch("demo/dev").RequestWorkerAsync(Request(1));
+        await using var host = await GrainTestHost.StartAsync();
+        var channel = await host.ConnectWorkerAsync("w1");
+        await host.GetDispatcher("demo/dev").RequestWorkerAsync(CreateDispatchRequest(1));
 
         // This dispatcher has no record of the offer. The worker's reservation is idempotent, so the session gets the same slot.
-        var reply = await host.Dispatch("demo/dev2").RequestWorkerAsync(Request(1));
+        var reply = await host.GetDispatcher("demo/dev2").RequestWorkerAsync(CreateDispatchRequest(1));
 
         reply.Worker!.Value.Value.ShouldBe("w1");
-        (await host.Worker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
+        (await host.GetWorker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
         GC.KeepAlive(channel);
     }
 }

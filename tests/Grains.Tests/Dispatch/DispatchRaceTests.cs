@@ -1,36 +1,37 @@
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Dispatch.DispatchGiven;
+using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
 /// <summary>Runs whole clusters under a seeded scheduler, so any failure can be reproduced from its seed.</summary>
 public class DispatchRaceTests
 {
-    private const int Sessions = 12;
+    private const int SessionCount = 12;
 
     [Fact]
-    public async Task ManySessionsFewPlacesTwoDispatchers_AnyOrder_EveryoneIsServedAndNothingIsLeftOver()
+    public async Task Dispatch_TwoDispatchersInAnyOrder_ServesAllWithoutLeakingSlots()
     {
-        for (var seed = 0; seed < 150; seed++) (await GrainsHost.Seeded(seed, host => Serve(host, seed))).ShouldBe(Sessions);
+        for (var seed = 0; seed < 150; seed++)
+            (await GrainTestHost.RunSeededAsync(seed, host => ServeAllSessionsAsync(host, seed))).ShouldBe(SessionCount);
     }
 
-    private static async Task<int> Serve(GrainsHost host, int seed)
+    private static async Task<int> ServeAllSessionsAsync(GrainTestHost host, int seed)
     {
         var random = new Random(seed);
-        var channels = new[] { await host.Connect("w1"), await host.Connect("w2", 2) };
-        var keepAlive = KeepAlive(host);
+        var channels = new[] { await host.ConnectWorkerAsync("w1"), await host.ConnectWorkerAsync("w2", 2) };
+        var keepAlive = KeepWorkersAliveAsync(host);
 
         var served = await Task.WhenAll(
-            Enumerable.Range(1, Sessions).Select(s => Live(host, s, s % 3 == 0 ? "demo/dev2" : "demo/dev", random.Next(0, 4) == 0))
+            Enumerable.Range(1, SessionCount).Select(s => SimulateSessionAsync(host, s, s % 3 == 0 ? "demo/dev2" : "demo/dev", random.Next(0, 4) == 0))
         );
 
         // The clock advances only when nothing can run. A forgotten session would have waited five seconds for housekeeping.
         (host.Time.GetUtcNow() - host.Time.Start).ShouldBeLessThan(TimeSpan.FromSeconds(5), $"seed {seed}");
         foreach (var id in new[] { "w1", "w2" })
         {
-            var view = (await host.Worker(id).GetWorkerViewAsync())!;
+            var view = (await host.GetWorker(id).GetWorkerViewAsync())!;
             view.Assignments.ShouldBeEmpty($"seed {seed}");
         }
 
@@ -43,25 +44,25 @@ public class DispatchRaceTests
     /// Simulates one session: requests a worker until it gets one, optionally withdraws and requests again, then uses and releases the
     /// slot.
     /// </summary>
-    private static async Task<int> Live(GrainsHost host, int session, string key, bool changesItsMind)
+    private static async Task<int> SimulateSessionAsync(GrainTestHost host, int session, string key, bool withdrawsOnce)
     {
         var fence = 1;
         while (true)
         {
-            var reply = await host.Dispatch(key).RequestWorkerAsync(Request(session, fence));
+            var reply = await host.GetDispatcher(key).RequestWorkerAsync(CreateDispatchRequest(session, fence));
             if (reply.Worker is { } worker)
             {
                 var assignment = AssignmentId.ForSession(new(session), fence);
-                if (changesItsMind)
+                if (withdrawsOnce)
                 {
-                    changesItsMind = false;
-                    await host.Dispatch(key).WithdrawRequestAsync(new(session));
+                    withdrawsOnce = false;
+                    await host.GetDispatcher(key).WithdrawRequestAsync(new(session));
                     fence++;
                     continue;
                 }
 
                 (
-                    await host.Worker(worker.Value)
+                    await host.GetWorker(worker.Value)
                         .DeliverFrameAsync(
                             new StepStartedFrame
                             {
@@ -71,25 +72,25 @@ public class DispatchRaceTests
                             }
                         )
                 ).ShouldBeTrue();
-                var view = (await host.Worker(worker.Value).GetWorkerViewAsync())!;
+                var view = (await host.GetWorker(worker.Value).GetWorkerViewAsync())!;
                 view.CurrentLoad.ShouldBeLessThanOrEqualTo(view.MaxConcurrency);
-                await host.Worker(worker.Value).ReleaseSlotAsync(assignment);
+                await host.GetWorker(worker.Value).ReleaseSlotAsync(assignment);
                 return session;
             }
 
-            await host.Sessions.Nudges(session).WaitAsync();
+            await host.Sessions.GetNudgeSignal(session).WaitAsync();
         }
     }
 
     /// <summary>Sends heartbeats and pongs for the virtual time that the scenario can take.</summary>
-    private static async Task KeepAlive(GrainsHost host)
+    private static async Task KeepWorkersAliveAsync(GrainTestHost host)
     {
         for (var i = 0; i < 20; i++)
         {
             foreach (var id in new[] { "w1", "w2" })
             {
-                await host.Worker(id).RecordHeartbeatAsync(Workers.WorkerGiven.Beat());
-                await host.Worker(id).RecordChannelPongAsync("c-" + id, 1);
+                await host.GetWorker(id).RecordHeartbeatAsync(Workers.WorkerTestData.CreateHeartbeat());
+                await host.GetWorker(id).RecordChannelPongAsync("c-" + id, 1);
             }
 
             var next = new TaskCompletionSource();

@@ -1,5 +1,5 @@
 using Cavra.Actors.Domain.Dispatch;
-using static Cavra.Actors.Grains.Dispatch.DispatchGiven;
+using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
@@ -8,12 +8,12 @@ public class WorkerRosterTests
     private readonly WorkerRoster _roster = new();
 
     [Fact]
-    public void TwoEqualWorkers_TakeTurns()
+    public void SelectWorker_TwoEqualWorkers_Alternates()
     {
-        Add("w1", load: 0);
-        Add("w2", load: 0);
+        AddWorker("w1", load: 0);
+        AddWorker("w2", load: 0);
 
-        var chosen = Enumerable.Range(0, 4).Select(_ => Choose()).ToArray();
+        var chosen = Enumerable.Range(0, 4).Select(_ => SelectWorkerId()).ToArray();
 
         chosen.Distinct().Count().ShouldBe(2);
         chosen[0].ShouldBe(chosen[2]);
@@ -21,81 +21,81 @@ public class WorkerRosterTests
     }
 
     [Fact]
-    public void OlderViewOvertakenByANewerOne_ChangesNothing()
+    public void UpdateWorker_StaleView_IsIgnored()
     {
-        _roster.UpdateWorker(Worker("w1") with { AsOf = T0.AddSeconds(1) });
-        _roster.UpdateWorker(Worker("w1") with { AsOf = T0, Transport = null });
+        _roster.UpdateWorker(CreateWorkerView("w1") with { AsOf = T0.AddSeconds(1) });
+        _roster.UpdateWorker(CreateWorkerView("w1") with { AsOf = T0, Transport = null });
 
-        Choose().ShouldBe("w1");
+        SelectWorkerId().ShouldBe("w1");
     }
 
     [Fact]
-    public void KnownViewOfAHostWhoseClockWasWrong_GivesWay()
+    public void UpdateWorker_StoredViewFarInFuture_IsReplaced()
     {
-        _roster.UpdateWorker(Worker("w1") with { AsOf = T0.AddHours(1), Transport = null });
-        _roster.UpdateWorker(Worker("w1") with { AsOf = T0 });
+        _roster.UpdateWorker(CreateWorkerView("w1") with { AsOf = T0.AddHours(1), Transport = null });
+        _roster.UpdateWorker(CreateWorkerView("w1") with { AsOf = T0 });
 
-        Choose().ShouldBe("w1");
+        SelectWorkerId().ShouldBe("w1");
     }
 
     [Fact]
-    public void LeastLoadedForItsSize_IsChosen()
+    public void SelectWorker_DifferentCapacities_PicksLowestRelativeLoad()
     {
-        _roster.UpdateWorker(Worker("small") with { MaxConcurrency = 2, CurrentLoad = 1 });
-        _roster.UpdateWorker(Worker("large") with { MaxConcurrency = 10, CurrentLoad = 4 });
+        _roster.UpdateWorker(CreateWorkerView("small") with { MaxConcurrency = 2, CurrentLoad = 1 });
+        _roster.UpdateWorker(CreateWorkerView("large") with { MaxConcurrency = 10, CurrentLoad = 4 });
 
-        Choose().ShouldBe("large");
+        SelectWorkerId().ShouldBe("large");
     }
 
     [Fact]
-    public void WorkerThatFailedTheSession_IsChosenOnlyWhenNoOtherFits()
+    public void SelectWorker_AvoidedWorker_IsPickedOnlyIfNoOtherMatches()
     {
-        Add("w1", load: 0);
-        Add("w2", load: 1);
-        var needs = new PendingDispatch(Request() with { Avoid = [new("w1")] });
-        _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w2");
+        AddWorker("w1", load: 0);
+        AddWorker("w2", load: 1);
+        var pending = new PendingDispatch(CreateDispatchRequest() with { Avoid = [new("w1")] });
+        _roster.SelectWorker(pending, T0)!.Id.Value.ShouldBe("w2");
 
-        _roster.UpdateWorker(Worker("w2") with { Transport = null });
+        _roster.UpdateWorker(CreateWorkerView("w2") with { Transport = null });
 
-        _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w1");
+        _roster.SelectWorker(pending, T0)!.Id.Value.ShouldBe("w1");
     }
 
     /// <summary>The other worker can stay full for as long as an approval is open (found by the simulator, seed 935).</summary>
     [Fact]
-    public void WorkerThatFailedTheSession_IsChosenWhenAllOthersAreFull()
+    public void SelectWorker_AllOthersFull_PicksAvoidedWorker()
     {
-        Add("w1", load: 0);
-        Add("w2", load: 1);
-        var needs = new PendingDispatch(Request() with { Avoid = [new("w1")] });
-        _roster.SelectWorker(needs, T0)!.IsRefusing = true;
+        AddWorker("w1", load: 0);
+        AddWorker("w2", load: 1);
+        var pending = new PendingDispatch(CreateDispatchRequest() with { Avoid = [new("w1")] });
+        _roster.SelectWorker(pending, T0)!.IsRefusing = true;
 
-        _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w1");
+        _roster.SelectWorker(pending, T0)!.Id.Value.ShouldBe("w1");
     }
 
     [Fact]
-    public void RefusedWorker_IsAskedAgainOnceItIsHeardOf()
+    public void SelectWorker_RefusingWorker_IsEligibleAfterLoadUpdate()
     {
-        Add("w1", load: 2);
-        var slot = _roster.SelectWorker(new PendingDispatch(Request()), T0)!;
+        AddWorker("w1", load: 2);
+        var slot = _roster.SelectWorker(new PendingDispatch(CreateDispatchRequest()), T0)!;
         slot.IsRefusing = true;
-        _roster.SelectWorker(new PendingDispatch(Request()), T0).ShouldBeNull();
+        _roster.SelectWorker(new PendingDispatch(CreateDispatchRequest()), T0).ShouldBeNull();
 
         slot.UpdateLoad(1);
 
-        Choose().ShouldBe("w1");
+        SelectWorkerId().ShouldBe("w1");
     }
 
     [Fact]
-    public void B10_UnhealthyWorker_FitsAgainAfterSixtySecondsWithoutAnyNews()
+    public void B10_SelectWorker_UnhealthyWorker_IsEligibleAfterSixtySeconds()
     {
-        _roster.UpdateWorker(Worker() with { LastBadAt = T0 });
-        var needs = new PendingDispatch(Request());
+        _roster.UpdateWorker(CreateWorkerView() with { LastBadAt = T0 });
+        var pending = new PendingDispatch(CreateDispatchRequest());
 
-        _roster.SelectWorker(needs, T0.AddMilliseconds(59_999)).ShouldBeNull();
-        _roster.SelectWorker(needs, T0.AddSeconds(60)).ShouldNotBeNull();
+        _roster.SelectWorker(pending, T0.AddMilliseconds(59_999)).ShouldBeNull();
+        _roster.SelectWorker(pending, T0.AddSeconds(60)).ShouldNotBeNull();
     }
 
-    private void Add(string id, int load) => _roster.UpdateWorker(Worker(id) with { CurrentLoad = load });
+    private void AddWorker(string id, int load) => _roster.UpdateWorker(CreateWorkerView(id) with { CurrentLoad = load });
 
-    private string Choose() => _roster.SelectWorker(new PendingDispatch(Request()), T0)!.Id.Value;
+    private string SelectWorkerId() => _roster.SelectWorker(new PendingDispatch(CreateDispatchRequest()), T0)!.Id.Value;
 }

@@ -11,13 +11,13 @@ namespace Cavra.Actors.Grains.Hosting;
 public class OrleansNameTests
 {
     [Fact]
-    public void GrainClasses_AllDeclareTheirTypeName() =>
+    public void GrainClasses_EveryClass_DeclaresGrainType() =>
         typeof(ExecutionSession).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(Grain)) && type.GetCustomAttribute<GrainTypeAttribute>() is null)
             .ShouldBeEmpty();
 
     [Fact]
-    public void GrainClasses_KeepTheReleasedTypeNames()
+    public void GrainClasses_ReleasedTypeNames_AreStillDeclared()
     {
         string[] released =
         [
@@ -32,7 +32,7 @@ public class OrleansNameTests
     }
 
     [Fact]
-    public void GrainInterfaces_DeclareAnAliasUnlessReleasedWithoutOne() =>
+    public void GrainInterfaces_UnlessReleasedWithoutAlias_DeclareAlias() =>
         typeof(IExecutionSession).Assembly.GetTypes()
             .Where(type => type.IsInterface && type.IsAssignableTo(typeof(IAddressable)) && !type.GetCustomAttributes<AliasAttribute>().Any())
             .Select(type => $"{type.FullName}, {type.Assembly.GetName().Name}")

@@ -7,16 +7,16 @@ namespace Cavra.Actors.Grains.Hosting;
 /// <summary>A worker channel that records the frames sent to it.</summary>
 internal sealed class RecordingChannel : IAgentChannel
 {
-    public ConcurrentQueue<SessionFrame> Sent { get; } = new();
+    public ConcurrentQueue<SessionFrame> SentFrames { get; } = new();
 
     public TaskCompletionSource<string> Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public SemaphoreSlim Arrived { get; } = new(0);
+    public SemaphoreSlim FrameArrived { get; } = new(0);
 
     public Task Send(SessionFrame frame)
     {
-        Sent.Enqueue(frame);
-        Arrived.Release();
+        SentFrames.Enqueue(frame);
+        FrameArrived.Release();
         return Task.CompletedTask;
     }
 

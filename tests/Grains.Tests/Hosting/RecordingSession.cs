@@ -9,63 +9,63 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Hosting;
 
 /// <summary>Records, in order, the calls that a test host's session grains receive.</summary>
-internal sealed class SessionCalls
+internal sealed class SessionCallRecorder
 {
-    public ConcurrentQueue<string> All { get; } = new();
+    public ConcurrentQueue<string> PendingCalls { get; } = new();
 
     /// <summary>Released once for each recorded call, so that tests can wait for one.</summary>
-    public SemaphoreSlim Told { get; } = new(0);
+    public SemaphoreSlim CallRecorded { get; } = new(0);
 
     private readonly ConcurrentDictionary<long, SemaphoreSlim> _nudges = new();
 
     /// <summary>Returns a semaphore that is released each time the session receives a reconcile request or a missed-deadline call.</summary>
-    public SemaphoreSlim Nudges(long session) => _nudges.GetOrAdd(session, static _ => new SemaphoreSlim(0));
+    public SemaphoreSlim GetNudgeSignal(long session) => _nudges.GetOrAdd(session, static _ => new SemaphoreSlim(0));
 
-    public async Task<string> Next()
+    public async Task<string> WaitForNextCallAsync()
     {
-        (await Told.WaitAsync(TimeSpan.FromSeconds(30))).ShouldBeTrue("a session is told something");
-        return All.TryDequeue(out var call) ? call : throw new InvalidOperationException("told, but nothing is there");
+        (await CallRecorded.WaitAsync(TimeSpan.FromSeconds(30))).ShouldBeTrue("a session is told something");
+        return PendingCalls.TryDequeue(out var call) ? call : throw new InvalidOperationException("told, but nothing is there");
     }
 
-    public void Add(string call)
+    public void RecordCall(string call)
     {
-        All.Enqueue(call);
-        Told.Release();
+        PendingCalls.Enqueue(call);
+        CallRecorded.Release();
     }
 }
 
 /// <summary>A fake session grain that only records the calls it receives.</summary>
-internal sealed class RecordingSessionGrain(SessionCalls calls) : Grain, IExecutionSession
+internal sealed class RecordingSessionGrain(SessionCallRecorder calls) : Grain, IExecutionSession
 {
     public Task RequestReconcileAsync()
     {
-        calls.Add($"{this.GetPrimaryKeyLong()} nudge");
-        calls.Nudges(this.GetPrimaryKeyLong()).Release();
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} nudge");
+        calls.GetNudgeSignal(this.GetPrimaryKeyLong()).Release();
         return Task.CompletedTask;
     }
 
     public Task OnDeadlineMissedAsync()
     {
-        calls.Add($"{this.GetPrimaryKeyLong()} overdue");
-        calls.Nudges(this.GetPrimaryKeyLong()).Release();
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} overdue");
+        calls.GetNudgeSignal(this.GetPrimaryKeyLong()).Release();
         return Task.CompletedTask;
     }
 
     public Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost)
     {
-        calls.Add($"{this.GetPrimaryKeyLong()} {(lost ? "lost" : "back")} {assignment}");
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} {(lost ? "lost" : "back")} {assignment}");
         return Task.CompletedTask;
     }
 
     public Task ReconcileWorkerSlotAsync(WorkerId worker, AssignmentId assignment)
     {
-        calls.Add($"{this.GetPrimaryKeyLong()} kept {assignment}");
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} kept {assignment}");
         return Task.CompletedTask;
     }
 
     public Task RequestSlotReleaseAsync(WorkerId worker, AssignmentId assignment)
     {
-        calls.Add($"{this.GetPrimaryKeyLong()} needed {assignment}");
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} needed {assignment}");
         return Task.CompletedTask;
     }
 

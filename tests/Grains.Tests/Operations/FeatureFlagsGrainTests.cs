@@ -9,11 +9,11 @@ public class FeatureFlagsGrainTests
     private static readonly Actor Admin = new() { Subject = "ada", Tenant = new("demo"), Roles = ["admin"] };
 
     [Fact]
-    public async Task ChangeStoredButItsAnswerLost_WhatTheRowSaysCounts()
+    public async Task SetFlag_CommittedButResponseLost_UsesStoredValue()
     {
-        await using var host = await GrainsHost.StartAsync();
+        await using var host = await GrainTestHost.StartAsync();
         var flags = host.Host.GetGrain<IFeatureFlags>("all");
-        host.Stores.LostAnswers = 1;
+        host.Stores.ResponsesToLose = 1;
 
         (await flags.SetFlagAsync(Admin, FeatureFlagNames.WorkerOrchestration, false, true, "x", null)).Refusal!.Code.ShouldBe("unavailable");
 

@@ -80,9 +80,9 @@ public sealed class EventsPageTests
     };
 
     [Fact]
-    public void EventsPage_SaysWhatIsWritten()
+    public void EventsPage_GeneratedFromEventTypes_IsUpToDate()
     {
-        var summaries = CodeSummaries.Of(typeof(SessionEvent).Assembly);
+        var summaries = XmlSummaryReader.ForAssembly(typeof(SessionEvent).Assembly);
         var page = new StringBuilder("""
             # Events
 
@@ -98,8 +98,8 @@ public sealed class EventsPageTests
 
 
             """);
-        var shared = EventTypesByName()
-            .SelectMany(e => Fields(e.Type).Select(f => (Name: Name(f), Text: summaries.Of(f))))
+        var shared = GetEventTypesByName()
+            .SelectMany(e => GetPayloadFields(e.Type).Select(f => (Name: GetJsonName(f), Text: summaries.GetSummary(f))))
             .Where(f => f.Text.Length > 0 && f.Name != "detail")
             .GroupBy(f => f)
             .Where(f => f.Count() > 1)
@@ -109,42 +109,42 @@ public sealed class EventsPageTests
         page.Append("## Common payload fields\n\nThe following fields appear in the payloads of several event types:\n\n");
         foreach (var (name, text) in shared) page.Append($"- `{name}`: {text}\n");
         page.Append('\n');
-        foreach (var (name, type) in EventTypesByName())
+        foreach (var (name, type) in GetEventTypesByName())
         {
-            page.Append($"## {name}\n\n{summaries.Of(type)}\n\n");
-            var fields = Fields(type).ToList();
+            page.Append($"## {name}\n\n{summaries.GetSummary(type)}\n\n");
+            var fields = GetPayloadFields(type).ToList();
             if (fields.Count == 0) continue;
             page.Append(fields.Count == 1 ? "The event's payload has one field:\n\n" : "The event's payload has the following fields:\n\n");
             foreach (var field in fields)
             {
-                var text = summaries.Of(field) is { Length: > 0 } summary
+                var text = summaries.GetSummary(field) is { Length: > 0 } summary
                     ? summary
-                    : Descriptions.GetValueOrDefault($"{name}/{Name(field)}") ?? Descriptions.GetValueOrDefault(Name(field));
-                page.Append(text is null ? $"- `{Name(field)}`\n" : $"- `{Name(field)}`: {text}\n");
+                    : Descriptions.GetValueOrDefault($"{name}/{GetJsonName(field)}") ?? Descriptions.GetValueOrDefault(GetJsonName(field));
+                page.Append(text is null ? $"- `{GetJsonName(field)}`\n" : $"- `{GetJsonName(field)}`: {text}\n");
             }
 
             page.Append('\n');
         }
 
         GeneratedDocument
-            .Difference(
+            .CompareOrWrite(
                 "docs/reference/events.md",
                 page.ToString().ReplaceLineEndings("\n").Replace("\n\n\n", "\n\n", StringComparison.Ordinal).TrimEnd() + "\n"
             )
             .ShouldBeNull();
     }
 
-    private static IEnumerable<(string Name, Type Type)> EventTypesByName() =>
+    private static IEnumerable<(string Name, Type Type)> GetEventTypesByName() =>
         from type in typeof(SessionEvent).Assembly.GetTypes()
         where type.IsSubclassOf(typeof(SessionEvent)) && !type.IsAbstract
         let name = ((SessionEvent)RuntimeHelpers.GetUninitializedObject(type)).Type
         orderby name
         select (name, type);
 
-    private static string Name(PropertyInfo field) =>
+    private static string GetJsonName(PropertyInfo field) =>
         field.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.SnakeCaseLower.ConvertName(field.Name);
 
-    private static IEnumerable<PropertyInfo> Fields(Type type) =>
+    private static IEnumerable<PropertyInfo> GetPayloadFields(Type type) =>
         type.GetProperties()
             .Where(p => p.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always })
             .Where(p => p.Name is not ("From" or "To" or "Type" or "StateReason"))

@@ -2,8 +2,8 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Sessions.HostsGiven;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.HostStepTestData;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -18,21 +18,21 @@ public class InterruptedWorkTests
     [InlineData("ansible", "it is no longer running on web-1")]
     [InlineData("systemctl", "shows no job for nginx")]
     [InlineData("network", "its requests at api:443 have finished")]
-    public void RemoteWork_WorkerCrashes_PausesUntilAnOperatorRollsBack(string kind, string check)
+    public void RemoteWork_WorkerCrashes_PausesUntilAnOperatorRollsBack(string kind, string expectedCheck)
     {
         foreach (var restartsInTime in new[] { true, false })
         {
-            var (play, confirmation) = Start(kind);
-            if (!restartsInTime) play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
+            var (scenario, confirmation) = StartInterruptibleStep(kind);
+            if (!restartsInTime) scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
 
-            play.Tell(confirmation);
+            scenario.ReportFrame(confirmation);
 
-            (play.State, play.It.Reason).ShouldBe((SessionState.Paused, SessionReason.WorkerLost));
-            play.Events.OfType<RollbackStarted>().ShouldBeEmpty();
-            play.It.Detail!.ShouldContain(check);
-            play.It.Detail!.ShouldEndWith("then run 'cavra run rollback 7 --reason TEXT'");
-            play.Ask(new RollBackSession(null, "checked") { Actor = Operator });
-            play.State.ShouldBe(SessionState.Rollback);
+            (scenario.State, scenario.Current.Reason).ShouldBe((SessionState.Paused, SessionReason.WorkerLost));
+            scenario.Events.OfType<RollbackStarted>().ShouldBeEmpty();
+            scenario.Current.Detail!.ShouldContain(expectedCheck);
+            scenario.Current.Detail!.ShouldEndWith("then run 'cavra run rollback 7 --reason TEXT'");
+            scenario.ExecuteCommand(new RollBackSession(null, "checked") { Actor = Operator });
+            scenario.State.ShouldBe(SessionState.Rollback);
         }
     }
 
@@ -41,79 +41,80 @@ public class InterruptedWorkTests
     [InlineData("confined", true, SessionState.Paused)]
     [InlineData("writable", false, SessionState.Paused)]
     [InlineData("host", false, SessionState.Paused)]
-    public void LocalWork_NoConfirmation_RollsBackOnlyAConfinedStepOfADisconnectedWorker(string kind, bool isSilent, SessionState state)
+    public void LocalWork_NoConfirmation_RollsBackOnlyIfConfinedAndDisconnected(string kind, bool isSilent, SessionState state)
     {
-        var (play, _) = Start(kind);
+        var (scenario, _) = StartInterruptibleStep(kind);
 
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment, isSilent));
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment, isSilent));
 
-        play.State.ShouldBe(state);
+        scenario.State.ShouldBe(state);
     }
 
     [Theory]
     [InlineData(true, SessionState.Rollback)]
     [InlineData(false, SessionState.Paused)]
-    public void LocalWork_WorkerRestartsInTime_RollsBackOnlyIfItConfirms(bool confirms, SessionState state)
+    public void LocalWork_WorkerRestartsInTime_RollsBackOnlyIfStopConfirmed(bool confirms, SessionState state)
     {
-        var (play, confirmation) = Start("writable");
+        var (scenario, confirmation) = StartInterruptibleStep("writable");
 
-        play.Tell(confirmation with { ProcessesStopped = confirms });
+        scenario.ReportFrame(confirmation with { ProcessesStopped = confirms });
 
-        play.State.ShouldBe(state);
+        scenario.State.ShouldBe(state);
     }
 
     [Fact]
     public void WithheldRollback_RestartedWorkerConfirms_StartsOnce()
     {
-        var (play, confirmation) = Start("writable");
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
+        var (scenario, confirmation) = StartInterruptibleStep("writable");
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
 
-        play.Tell(confirmation).ShouldBeOfType<SessionDecision.LateResultRecorded>();
-        play.Tell(confirmation).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.ReportFrame(confirmation).ShouldBeOfType<SessionDecision.LateResultRecorded>();
+        scenario.ReportFrame(confirmation).ShouldBeOfType<SessionDecision.NoOp>();
 
-        play.Ready(WorkerB).Succeed();
-        (play.State, play.It.Reason, play.It.Steps[0].State).ShouldBe((SessionState.Paused, SessionReason.WorkerLost, StepState.RolledBack));
+        scenario.AssignWorker(WorkerB).SucceedStep();
+        (scenario.State, scenario.Current.Reason, scenario.Current.Steps[0].State)
+            .ShouldBe((SessionState.Paused, SessionReason.WorkerLost, StepState.RolledBack));
     }
 
     [Fact]
     public void WithheldRollback_ConfirmationComesTooLate_IsLeftToAnOperator()
     {
-        var (play, confirmation) = Start("writable");
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.Now += Options.CrashConfirmationWindow + TimeSpan.FromSeconds(1);
+        var (scenario, confirmation) = StartInterruptibleStep("writable");
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.Now += Options.CrashConfirmationWindow + TimeSpan.FromSeconds(1);
 
-        play.Tell(confirmation);
+        scenario.ReportFrame(confirmation);
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail!.ShouldContain("confirmed that the step has stopped");
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Detail!.ShouldContain("confirmed that the step has stopped");
     }
 
     [Fact]
     public void WithheldRollback_OperatorResumedAndPausedSince_DoesNotStart()
     {
-        var (play, confirmation) = Start("writable");
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "it is done") { Actor = Operator });
-        play.Ask(new PauseSession("wait") { Actor = Operator });
+        var (scenario, confirmation) = StartInterruptibleStep("writable");
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "it is done") { Actor = Operator });
+        scenario.ExecuteCommand(new PauseSession("wait") { Actor = Operator });
 
-        play.Tell(confirmation);
+        scenario.ReportFrame(confirmation);
 
-        play.Events.OfType<RollbackStarted>().ShouldBeEmpty();
+        scenario.Events.OfType<RollbackStarted>().ShouldBeEmpty();
     }
 
     [Fact]
     public void RequestedRollback_WorkerNeverConfirmsTheStop_Pauses()
     {
-        var (play, _) = Start("http");
-        play.Ask(new RollBackSession(1, "undo") { Actor = Operator });
+        var (scenario, _) = StartInterruptibleStep("http");
+        scenario.ExecuteCommand(new RollBackSession(1, "undo") { Actor = Operator });
 
-        play.TimePasses(Options.StopTimeout);
+        scenario.AdvanceTime(Options.StopTimeout);
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail!.ShouldContain("cavra run rollback 7 --step 1");
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Detail!.ShouldContain("cavra run rollback 7 --step 1");
     }
 
-    private static (SessionPlay Play, StepResultFrame Confirmation) Start(string kind)
+    private static (SessionScenario Play, StepResultFrame Confirmation) StartInterruptibleStep(string kind)
     {
         var step = WithRollback(Step(1));
         step = kind switch
@@ -123,11 +124,11 @@ public class InterruptedWorkTests
             "host" => step with { Connector = "host" },
             "systemctl" => step with { Connector = "host", Services = ["nginx"] },
             "network" => step with { Network = ["api:443"] },
-            "ssh" or "ansible" => OnHosts(step) with { Connector = kind },
+            "ssh" or "ansible" => WithThreeHosts(step) with { Connector = kind },
             _ => step with { Connector = kind, Network = ["api:443"] },
         };
-        var play = new SessionPlay(Plan(step, Step(2))).Ready();
-        play.Tell(play.Started());
-        return (play, play.Result(StepOutcome.Unknown, null, StepReason.WorkerLost) with { ProcessesStopped = true });
+        var scenario = new SessionScenario(Plan(step, Step(2))).AssignWorker();
+        scenario.ReportFrame(scenario.CreateStepStarted());
+        return (scenario, scenario.CreateResult(StepOutcome.Unknown, null, StepReason.WorkerLost) with { ProcessesStopped = true });
     }
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Wire;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -14,60 +14,61 @@ namespace Cavra.Actors.Grains.Sessions;
 /// </summary>
 public class RecordedHistoryTests
 {
-    private static readonly string Folder = Path.Combine(GeneratedDocument.Root, "tests", "Grains.Tests", "Sessions", "Histories");
+    private static readonly string HistoryFolder = Path.Combine(GeneratedDocument.Root, "tests", "Grains.Tests", "Sessions", "Histories");
 
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+    private static readonly JsonSerializerOptions IndentedJson = new() { WriteIndented = true };
 
-    private static IEnumerable<(string Name, Func<SessionPlay> Play)> Worth =>
+    private static IEnumerable<(string Name, Func<SessionScenario> Play)> ScenariosToRecord =>
     [
-        ("completed", () => new SessionPlay(Steps(3).GatedAt(2)).Ready().Succeed().Vote(true).Succeed().Succeed()),
-        ("rolled-back", () => new SessionPlay(Steps(2, s => WithRollback(s) with { MaxRetries = 1 })).Ready().Succeed().Fail().WaitForRetry().Fail()
-            .End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0)),
-        ("lost-and-retried", () => Lost(new SessionPlay(Steps(2)).Ready()).Ready(WorkerB).Succeed().Succeed()),
+        ("completed", () => new SessionScenario(Steps(3).WithGatesAt(2)).AssignWorker().SucceedStep().CastVote(true).SucceedStep().SucceedStep()),
+        ("rolled-back", () => new SessionScenario(Steps(2, s => WithRollback(s) with { MaxRetries = 1 })).AssignWorker().SucceedStep().FailStep()
+            .WaitForRetry().FailStep()
+            .FinishStep(StepOutcome.Succeeded, 0).FinishStep(StepOutcome.Succeeded, 0)),
+        ("lost-and-retried", () => LoseWorkerAndRetry(new SessionScenario(Steps(2)).AssignWorker()).AssignWorker(WorkerB).SucceedStep().SucceedStep()),
     ];
 
     [Fact]
-    public void A10_RecordedHistories_FoldToTheirRecordedViews()
+    public void A10_BuildView_HistoriesOfReleasedVersions_MatchesRecordedViews()
     {
-        if (Environment.GetEnvironmentVariable("CAVRA_RECORD_HISTORIES") is { Length: > 0 } version) Record(version);
-        var files = Directory.GetFiles(Folder, "*.json");
+        if (Environment.GetEnvironmentVariable("CAVRA_RECORD_HISTORIES") is { Length: > 0 } version) RecordHistories(version);
+        var files = Directory.GetFiles(HistoryFolder, "*.json");
         files.ShouldNotBeEmpty();
         foreach (var file in files)
         {
             var recorded = JsonDocument.Parse(File.ReadAllText(file)).RootElement;
             var plan = recorded.GetProperty("plan").Deserialize<SessionPlan>(WireJson.Options)!;
-            var events = recorded.GetProperty("events").EnumerateArray().Select(Event).ToImmutableArray();
+            var events = recorded.GetProperty("events").EnumerateArray().Select(ParseStoredEvent).ToImmutableArray();
 
-            EventChain.FindFirstBreak(Demo, Number, events).ShouldBeNull(file);
+            EventChain.FindFirstBreak(Demo, TestSessionId, events).ShouldBeNull(file);
             var view = SessionHistoryFold.BuildView(new(Demo, plan, null!, events));
-            var before = JsonDocument.Parse(recorded.GetProperty("view").GetString()!).RootElement;
-            ShouldStillSay(JsonSerializer.SerializeToElement(view, WireJson.Options), before, Path.GetFileName(file));
+            var recordedView = JsonDocument.Parse(recorded.GetProperty("view").GetString()!).RootElement;
+            AssertContainsRecordedJson(JsonSerializer.SerializeToElement(view, WireJson.Options), recordedView, Path.GetFileName(file));
         }
     }
 
     /// <summary>Asserts that every recorded JSON value is unchanged. Later releases may only add properties.</summary>
-    private static void ShouldStillSay(JsonElement now, JsonElement before, string at)
+    private static void AssertContainsRecordedJson(JsonElement actual, JsonElement expected, string path)
     {
-        now.ValueKind.ShouldBe(before.ValueKind, at);
-        if (before.ValueKind == JsonValueKind.Object)
+        actual.ValueKind.ShouldBe(expected.ValueKind, path);
+        if (expected.ValueKind == JsonValueKind.Object)
         {
-            foreach (var member in before.EnumerateObject())
-                ShouldStillSay(now.TryGetProperty(member.Name, out var value) ? value : default, member.Value, $"{at}/{member.Name}");
+            foreach (var member in expected.EnumerateObject())
+                AssertContainsRecordedJson(actual.TryGetProperty(member.Name, out var value) ? value : default, member.Value, $"{path}/{member.Name}");
         }
-        else if (before.ValueKind == JsonValueKind.Array)
+        else if (expected.ValueKind == JsonValueKind.Array)
         {
-            now.GetArrayLength().ShouldBe(before.GetArrayLength(), at);
-            foreach (var (index, item) in before.EnumerateArray().Index()) ShouldStillSay(now[index], item, $"{at}/{index}");
+            actual.GetArrayLength().ShouldBe(expected.GetArrayLength(), path);
+            foreach (var (index, item) in expected.EnumerateArray().Index()) AssertContainsRecordedJson(actual[index], item, $"{path}/{index}");
         }
         else
         {
-            now.GetRawText().ShouldBe(before.GetRawText(), at);
+            actual.GetRawText().ShouldBe(expected.GetRawText(), path);
         }
     }
 
-    private static StoredEvent Event(JsonElement row) => new()
+    private static StoredEvent ParseStoredEvent(JsonElement row) => new()
     {
-        SessionId = Number,
+        SessionId = TestSessionId,
         EventId = row.GetProperty("event_id").GetInt64(),
         EventType = row.GetProperty("event_type").GetString()!,
         StepNumber = row.GetProperty("step_number").ValueKind == JsonValueKind.Null ? null : row.GetProperty("step_number").GetInt32(),
@@ -78,13 +79,13 @@ public class RecordedHistoryTests
         Hash = [.. Convert.FromHexString(row.GetProperty("hash").GetString()!)],
     };
 
-    private static void Record(string version)
+    private static void RecordHistories(string version)
     {
-        Directory.CreateDirectory(Folder);
-        foreach (var (name, make) in Worth)
+        Directory.CreateDirectory(HistoryFolder);
+        foreach (var (name, createScenario) in ScenariosToRecord)
         {
-            var play = make();
-            var rows = play.Stored.Select(e => new
+            var scenario = createScenario();
+            var rows = scenario.StoredEvents.Select(e => new
             {
                 event_id = e.EventId,
                 event_type = e.EventType,
@@ -95,16 +96,16 @@ public class RecordedHistoryTests
                 created_at = e.CreatedAt,
                 hash = Convert.ToHexStringLower(e.Hash.AsSpan()),
             });
-            var view = JsonSerializer.Serialize(SessionViewBuilder.BuildSessionView(play.It), WireJson.Options);
-            var document = new { plan = JsonSerializer.SerializeToElement(play.It.Plan, WireJson.Options), events = rows, view };
-            File.WriteAllText(Path.Combine(Folder, $"{version}-{name}.json"), JsonSerializer.Serialize(document, Indented) + "\n");
+            var view = JsonSerializer.Serialize(SessionViewBuilder.BuildSessionView(scenario.Current), WireJson.Options);
+            var document = new { plan = JsonSerializer.SerializeToElement(scenario.Current.Plan, WireJson.Options), events = rows, view };
+            File.WriteAllText(Path.Combine(HistoryFolder, $"{version}-{name}.json"), JsonSerializer.Serialize(document, IndentedJson) + "\n");
         }
     }
 
-    private static SessionPlay Lost(SessionPlay play)
+    private static SessionScenario LoseWorkerAndRetry(SessionScenario scenario)
     {
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
-        return play;
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
+        return scenario;
     }
 }

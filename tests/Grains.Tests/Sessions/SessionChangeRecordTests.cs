@@ -5,49 +5,49 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>The first mutating step waits for a fresh lookup of the ticket's change record.</summary>
 public class SessionChangeRecordTests
 {
-    private const string InWindow = "!(change.approved && change.in_window)";
+    private const string OutsideWindowCondition = "!(change.approved && change.in_window)";
 
     [Theory]
     [InlineData("deny: Needs a change")]
     [InlineData("approval: 2 of approver")]
-    public void LookupFails_TheStepIsDenied(string effect)
+    public void ChangeLookup_Fails_DeniesStep(string effect)
     {
-        var play = Start(InWindow, effect);
+        var scenario = CreateScenarioWithRequirement(OutsideWindowCondition, effect);
 
-        var events = LookUp(play, new(null, "snow cannot be reached")).Events;
+        var events = ApplyLookupResult(scenario, new(null, "snow cannot be reached")).Events;
 
         events.OfType<StepFailed>().ShouldHaveSingleItem().Detail!.ShouldContain("snow cannot be reached");
     }
 
     [Fact]
-    public void WithoutALookup_NothingIsSent_AndTheStoredStateAsksForOne()
+    public void ChangeLookup_NotYetDone_WithholdsCommand()
     {
-        var play = Start(InWindow, "deny: Needs a change");
+        var scenario = CreateScenarioWithRequirement(OutsideWindowCondition, "deny: Needs a change");
 
-        play.It.Run.ShouldBeNull();
-        SessionMachine.IsBetweenCommands(play.It, play.Now).ShouldBeTrue();
-        SessionMachine.NeedsChangeLookup(play.It, CreateContext(play)).ShouldBeTrue();
-        LookUp(play, new(new(true, true, T0.AddHours(-1), T0.AddHours(1)), null)).Session.Run.ShouldNotBeNull();
+        scenario.Current.Run.ShouldBeNull();
+        SessionMachine.IsBetweenCommands(scenario.Current, scenario.Now).ShouldBeTrue();
+        SessionMachine.NeedsChangeLookup(scenario.Current, CreateContext(scenario)).ShouldBeTrue();
+        ApplyLookupResult(scenario, new(new(true, true, T0.AddHours(-1), T0.AddHours(1)), null)).Session.Run.ShouldNotBeNull();
     }
 
     [Fact]
-    public void RequirementOfALaterStep_StopsTheFirstChange() =>
-        LookUp(Start($"step.number == 2 && {InWindow}", "deny: Needs a change"), new(ChangeRecord.None, null))
+    public void ChangeLookup_LaterStepRequirementUnmet_FailsFirstMutatingStep() =>
+        ApplyLookupResult(CreateScenarioWithRequirement($"step.number == 2 && {OutsideWindowCondition}", "deny: Needs a change"), new(ChangeRecord.None, null))
             .Events.OfType<StepFailed>().ShouldHaveSingleItem().Step.ShouldBe(1);
 
     [Fact]
-    public void RequirementOfAnotherEnvironment_NeedsNoLookup() =>
-        Start($"environment == 'prod' && {InWindow}", "deny: Needs a change").It.Run.ShouldNotBeNull();
+    public void ChangeLookup_RequirementForOtherEnvironment_IsNotNeeded() =>
+        CreateScenarioWithRequirement($"environment == 'prod' && {OutsideWindowCondition}", "deny: Needs a change").Current.Run.ShouldNotBeNull();
 
     [Fact]
-    public void WindowClosesAfterAPreview_ThePreviewIsNotTheFirstChange()
+    public void IsMutatingStep_PreviewStep_ReturnsFalse()
     {
         var preview = Step(1, s => s with { StepId = "preview_1", Command = new() { Argv = ["/bin/touch", "x"] } });
         var change = Step(2, s => s with { Command = preview.Command, Preview = new(preview.Command, [], "steps.preview_1.effect") });
@@ -56,27 +56,27 @@ public class SessionChangeRecordTests
         plan.Steps.Select(s => FirstChangeValidator.IsMutatingStep(PolicyData.Default, plan, s)).ShouldBe([false, true]);
     }
 
-    private static DecisionContext CreateContext(SessionPlay play) => new(Number, play.Now, "system", play.Options, play.Policy);
+    private static DecisionContext CreateContext(SessionScenario scenario) => new(TestSessionId, scenario.Now, "system", scenario.Options, scenario.Policy);
 
-    private static SessionDecision.Accepted LookUp(SessionPlay play, ChangeRecordLookupResult answer)
+    private static SessionDecision.Accepted ApplyLookupResult(SessionScenario scenario, ChangeRecordLookupResult lookupResult)
     {
-        var context = CreateContext(play) with { ChangeLookup = new(answer, "", ImmutableDictionary<string, InventoryHost>.Empty, null) };
-        return SessionMachine.HandleInput(play.It, new SessionInput.TimePassed(null), context).ShouldBeOfType<SessionDecision.Accepted>();
+        var context = CreateContext(scenario) with { ChangeLookup = new(lookupResult, "", ImmutableDictionary<string, InventoryHost>.Empty, null) };
+        return SessionMachine.HandleInput(scenario.Current, new SessionInput.TimePassed(null), context).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
-    private static SessionPlay Start(string when, string effect)
+    private static SessionScenario CreateScenarioWithRequirement(string condition, string effect)
     {
         var text = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n"
-            + $"requirements: [{{id: c, when: \"{when}\", {effect}}}]";
+            + $"requirements: [{{id: c, when: \"{condition}\", {effect}}}]";
         var plan = Plan(Step(1), Step(2));
-        var play = new SessionPlay(plan, create: false) { Policy = PolicyData.Load(text, out _).ShouldNotBeNull() };
-        play.Ask(new CreateSession
+        var scenario = new SessionScenario(plan, create: false) { Policy = PolicyData.Load(text, out _).ShouldNotBeNull() };
+        scenario.ExecuteCommand(new CreateSession
         {
             Actor = Operator,
             TicketId = "CHG1",
             Plan = plan,
             Facts = new() { Requester = SessionSource.Person, Groups = ["operator"], HostCount = 0, BlastRadius = BlastRadius.Low, Hosts = [] },
         });
-        return play.Ready();
+        return scenario.AssignWorker();
     }
 }

@@ -2,8 +2,8 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.HostsGiven;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.HostStepTestData;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -14,58 +14,59 @@ public class SessionFailureTests
     [InlineData(OnFailure.Pause, TargetEnvironment.Dev, SessionState.Paused)]
     [InlineData(OnFailure.Rollback, TargetEnvironment.Dev, SessionState.Failed)]
     [InlineData(OnFailure.Rollback, TargetEnvironment.Staging, SessionState.Paused)]
-    internal void StepFails_NothingToRollBack_EndsAsTheStepAndEnvironmentSay(
+    internal void StepFailure_NothingToRollBack_FollowsOnFailureAndEnvironment(
         OnFailure onFailure,
         TargetEnvironment environment,
         SessionState expected
     )
     {
-        var play = new SessionPlay(Steps(2, s => s with { OnFailure = onFailure }).In(environment)).Ready().Fail();
+        var scenario = new SessionScenario(Steps(2, s => s with { OnFailure = onFailure }).InEnvironment(environment)).AssignWorker().FailStep();
 
-        play.State.ShouldBe(expected);
-        play.It.Reason.ShouldBe(SessionReason.StepFailed);
+        scenario.State.ShouldBe(expected);
+        scenario.Current.Reason.ShouldBe(SessionReason.StepFailed);
     }
 
     [Fact]
-    public void StepFails_ItsRunbookGoesOn_TheNextStepRunsAndTheEndSaysSo()
+    public void StepFailure_OnFailureContinue_CompletesAndReportsFailure()
     {
-        var play = new SessionPlay(Plan(Step(1, s => s with { OnFailure = OnFailure.Continue }), Step(2))).Ready().Fail().Succeed();
+        var scenario = new SessionScenario(Plan(Step(1, s => s with { OnFailure = OnFailure.Continue }), Step(2))).AssignWorker().FailStep()
+            .SucceedStep();
 
-        play.State.ShouldBe(SessionState.Completed);
-        play.It.Steps.Select(s => s.State).ShouldBe([StepState.Failed, StepState.Succeeded]);
-        play.It.Detail.ShouldNotBeNull().ShouldStartWith("step 1 failed");
+        scenario.State.ShouldBe(SessionState.Completed);
+        scenario.Current.Steps.Select(s => s.State).ShouldBe([StepState.Failed, StepState.Succeeded]);
+        scenario.Current.Detail.ShouldNotBeNull().ShouldStartWith("step 1 failed");
     }
 
     [Fact]
-    public void StepFails_WithRollback_RollsBackInReverseEachUnderItsOwnDecision()
+    public void StepFailure_WithRollback_RollsBackInReverseWithPolicyChecks()
     {
-        var play = new SessionPlay(Steps(3, WithRollback)).Ready().Succeed().Succeed();
-        var from = play.Events.Count;
+        var scenario = new SessionScenario(Steps(3, WithRollback)).AssignWorker().SucceedStep().SucceedStep();
+        var eventCount = scenario.Events.Count;
 
-        play.Fail();
-        play.State.ShouldBe(SessionState.Rollback);
-        play.End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0);
+        scenario.FailStep();
+        scenario.State.ShouldBe(SessionState.Rollback);
+        scenario.FinishStep(StepOutcome.Succeeded, 0).FinishStep(StepOutcome.Succeeded, 0).FinishStep(StepOutcome.Succeeded, 0);
 
-        play.State.ShouldBe(SessionState.Failed);
-        play.It.Reason.ShouldBe(SessionReason.RolledBack);
-        play.It.Steps.ShouldAllBe(s => s.State == StepState.RolledBack);
-        play.Events.OfType<RollbackCompleted>().Select(e => e.Step).ShouldBe([3, 2, 1]);
-        play.Events.Skip(from).OfType<PolicyDecided>().Where(e => e.IsRollback).Select(e => e.Step).ShouldBe([3, 2, 1]);
+        scenario.State.ShouldBe(SessionState.Failed);
+        scenario.Current.Reason.ShouldBe(SessionReason.RolledBack);
+        scenario.Current.Steps.ShouldAllBe(s => s.State == StepState.RolledBack);
+        scenario.Events.OfType<RollbackCompleted>().Select(e => e.Step).ShouldBe([3, 2, 1]);
+        scenario.Events.Skip(eventCount).OfType<PolicyDecided>().Where(e => e.IsRollback).Select(e => e.Step).ShouldBe([3, 2, 1]);
     }
 
     /// <summary>Covers a command that was lost in transit and resent (found by the simulator, seed 70008871).</summary>
     [Fact]
-    public void CommandArrivesLate_TheStepHasItsWholeTimeFromItsStart()
+    public void StepTimeout_CommandArrivesLate_CountsFromStepStart()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
-        var patience = play.It.Run!.ResultBy - play.Now;
-        play.Now += patience - TimeSpan.FromSeconds(1);
-        play.Tell(play.Started()).ShouldBeOfType<SessionDecision.Accepted>();
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
+        var resultTimeout = scenario.Current.Run!.ResultBy - scenario.Now;
+        scenario.Now += resultTimeout - TimeSpan.FromSeconds(1);
+        scenario.ReportFrame(scenario.CreateStepStarted()).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.TimePasses(patience - TimeSpan.FromSeconds(1)).ShouldNotBeOfType<SessionDecision.Accepted>();
-        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.AdvanceTime(resultTimeout - TimeSpan.FromSeconds(1)).ShouldNotBeOfType<SessionDecision.Accepted>();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.It.Reason.ShouldBe(SessionReason.TimedOut);
+        scenario.Current.Reason.ShouldBe(SessionReason.TimedOut);
     }
 
     /// <summary>
@@ -73,229 +74,230 @@ public class SessionFailureTests
     /// 70008871).
     /// </summary>
     [Fact]
-    public void CancelledBeforeItsStartIsKnown_TheRunMayActForItsWholeTimeFromNow()
+    public void Cancel_BeforeStepStartReported_TracksOrphanForFullTimeout()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
-        var patience = play.It.Run!.ResultBy - play.Now;
-        play.Now += TimeSpan.FromSeconds(40);
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
+        var resultTimeout = scenario.Current.Run!.ResultBy - scenario.Now;
+        scenario.Now += TimeSpan.FromSeconds(40);
 
-        play.Ask(new CancelSession("no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.ExecuteCommand(new CancelSession("no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.It.Orphans.ShouldHaveSingleItem().Until.ShouldBe(play.Now + patience);
+        scenario.Current.Orphans.ShouldHaveSingleItem().Until.ShouldBe(scenario.Now + resultTimeout);
     }
 
     /// <summary>
     /// A failed attempt's changes remain, regardless of the next attempt's state (found by the simulator's model, seeds 97 and 199).
     /// </summary>
     [Fact]
-    public void AnAttemptFailed_TheRetryIsAwaited_RollbackTakesBackWhatItDid()
+    public void Rollback_RetryPending_UndoesFailedAttempt()
     {
-        var play = new SessionPlay(Steps(1, s => WithRollback(s) with { MaxRetries = 1, RetryBackoffSeconds = 5 })).Ready().Fail();
-        play.It.Steps[0].State.ShouldBe(StepState.Pending);
+        var scenario = new SessionScenario(Steps(1, s => WithRollback(s) with { MaxRetries = 1, RetryBackoffSeconds = 5 })).AssignWorker().FailStep();
+        scenario.Current.Steps[0].State.ShouldBe(StepState.Pending);
 
-        play.Ask(new RollBackSession(null, "no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
-        play.State.ShouldBe(SessionState.Rollback);
-        play.End(StepOutcome.Succeeded, 0);
+        scenario.ExecuteCommand(new RollBackSession(null, "no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.State.ShouldBe(SessionState.Rollback);
+        scenario.FinishStep(StepOutcome.Succeeded, 0);
 
-        play.State.ShouldBe(SessionState.Failed);
-        play.It.Steps[0].State.ShouldBe(StepState.RolledBack);
-        play.It.Steps[0].MayHaveActed.ShouldBeFalse();
+        scenario.State.ShouldBe(SessionState.Failed);
+        scenario.Current.Steps[0].State.ShouldBe(StepState.RolledBack);
+        scenario.Current.Steps[0].MayHaveActed.ShouldBeFalse();
     }
 
     [Fact]
-    public void AnAttemptFailed_TheRetryIsRejected_RollbackTakesBackWhatItDid()
+    public void Rollback_RetryRejected_UndoesFailedAttempt()
     {
         var plan = Steps(1, s => WithRollback(s) with { MaxRetries = 1, BlastRadius = BlastRadius.Medium });
-        var play = new SessionPlay(plan).Ready().Fail();
-        play.Vote(false);
-        play.State.ShouldBe(SessionState.Paused);
+        var scenario = new SessionScenario(plan).AssignWorker().FailStep();
+        scenario.CastVote(false);
+        scenario.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(new GiveDirective(DirectiveKind.Rollback, "no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Rollback, "no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.State.ShouldBe(SessionState.Rollback);
+        scenario.State.ShouldBe(SessionState.Rollback);
     }
 
     [Fact]
-    public void RollbackFails_PausesForAHuman()
+    public void Rollback_Fails_PausesSession()
     {
-        var play = new SessionPlay(Steps(1, WithRollback)).Ready().Fail().End(StepOutcome.Failed, 1);
+        var scenario = new SessionScenario(Steps(1, WithRollback)).AssignWorker().FailStep().FinishStep(StepOutcome.Failed, 1);
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Reason.ShouldBe(SessionReason.RollbackFailed);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Reason.ShouldBe(SessionReason.RollbackFailed);
     }
 
     [Fact]
-    public void C13_RollbackDeniedByPolicy_IsNotRunAndPauses()
+    public void C13_Rollback_DeniedByPolicy_PausesWithoutRunning()
     {
-        var play = new SessionPlay(Steps(1, s => WithRollback(s) with { RollbackDecision = Denied })).Ready().Fail();
+        var scenario = new SessionScenario(Steps(1, s => WithRollback(s) with { RollbackDecision = Denied })).AssignWorker().FailStep();
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Run.ShouldBeNull();
-        play.Last<RollbackCompleted>().Outcome.ShouldBe(StepOutcome.NotRun);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Run.ShouldBeNull();
+        scenario.GetLastEvent<RollbackCompleted>().Outcome.ShouldBe(StepOutcome.NotRun);
     }
 
     [Fact]
-    public void LowBlastStepWithRetries_Fails_RunsAgainAfterBackoffWithoutAGate()
+    public void AutomaticRetry_LowBlastRadius_RunsAfterBackoffWithoutApproval()
     {
-        var play = new SessionPlay(Steps(1, s => s with { MaxRetries = 1, RetryBackoffSeconds = 5 })).Ready().Fail();
+        var scenario = new SessionScenario(Steps(1, s => s with { MaxRetries = 1, RetryBackoffSeconds = 5 })).AssignWorker().FailStep();
 
-        play.It.Run.ShouldBeNull();
-        play.TimePasses(TimeSpan.FromSeconds(4)).ShouldBeOfType<SessionDecision.NoOp>();
-        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
-        play.It.Run!.Key.Attempt.ShouldBe(2);
-        play.Fail().State.ShouldBe(SessionState.Failed);
-        play.Events.OfType<StepRetrying>().ShouldHaveSingleItem();
+        scenario.Current.Run.ShouldBeNull();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(4)).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.Current.Run!.Key.Attempt.ShouldBe(2);
+        scenario.FailStep().State.ShouldBe(SessionState.Failed);
+        scenario.Events.OfType<StepRetrying>().ShouldHaveSingleItem();
     }
 
     [Fact]
-    public void MediumBlastStepWithRetries_Fails_AsksAHumanEvenWhereTheGateWasAutomatic()
+    public void AutomaticRetry_MediumBlastRadius_RequiresHumanApproval()
     {
-        var play = new SessionPlay(Steps(1, s => s with { MaxRetries = 1, BlastRadius = BlastRadius.Medium }).AutomaticAt(1)).Ready().Fail();
+        var scenario = new SessionScenario(Steps(1, s => s with { MaxRetries = 1, BlastRadius = BlastRadius.Medium }).WithAutomaticGatesAt(1))
+            .AssignWorker().FailStep();
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.OpenApproval!.Request.Attempts.ShouldBe([2]);
-        play.Vote(true);
-        play.It.Run.ShouldBeNull("the backoff still runs");
-        play.TimePasses(TimeSpan.FromSeconds(5));
-        play.It.Run!.Key.Attempt.ShouldBe(2);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.OpenApproval!.Request.Attempts.ShouldBe([2]);
+        scenario.CastVote(true);
+        scenario.Current.Run.ShouldBeNull("the backoff still runs");
+        scenario.AdvanceTime(TimeSpan.FromSeconds(5));
+        scenario.Current.Run!.Key.Attempt.ShouldBe(2);
     }
 
     [Fact]
-    public void C01_ApprovedStepFails_DirectiveRetry_NeedsAFreshApproval()
+    public void C01_RetryDirective_ApprovedStepFailed_RequiresNewApproval()
     {
-        var play = new SessionPlay(Steps(1, s => s with { BlastRadius = BlastRadius.Medium, OnFailure = OnFailure.Pause }).GatedAt(1))
-            .Ready()
-            .Vote(true)
-            .Fail();
+        var scenario = new SessionScenario(Steps(1, s => s with { BlastRadius = BlastRadius.Medium, OnFailure = OnFailure.Pause }).WithGatesAt(1))
+            .AssignWorker()
+            .CastVote(true)
+            .FailStep();
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.Vote(false);
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "and again") { Actor = Operator });
-        play.State.ShouldBe(SessionState.WaitingForApproval, "a rejected retry is never approved by rules");
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.CastVote(false);
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "and again") { Actor = Operator });
+        scenario.State.ShouldBe(SessionState.WaitingForApproval, "a rejected retry is never approved by rules");
     }
 
     [Fact]
-    public void OneDecisionCoveredAll_AStepRunsAgain_IsAskedOfThoseWhomThatStepNeeds_ForItsOwnReasons()
+    public void RetryDirective_StepOfSharedGate_UsesStepsOwnQuorum()
     {
-        var plan = Steps(3, s => s with { OnFailure = OnFailure.Pause, Quorum = $"{(s.Number == 1 ? 2 : 1)} of approver" }).GatedOver(1, 1, 2, 3);
+        var plan = Steps(3, s => s with { OnFailure = OnFailure.Pause, Quorum = $"{(s.Number == 1 ? 2 : 1)} of approver" }).WithSharedGate(1, 1, 2, 3);
         plan = plan with { Gates = [plan.Gates[0] with { Quorum = "2 of approver", Rules = [new("gate.two-key", "Step 1 needs two approvals")] }] };
-        var play = new SessionPlay(plan).Ready().Vote(true).Succeed().Fail();
+        var scenario = new SessionScenario(plan).AssignWorker().CastVote(true).SucceedStep().FailStep();
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "it is back") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "it is back") { Actor = Operator });
 
-        var asked = play.Last<ApprovalRequested>();
-        asked.StepNumbers.ShouldBe([2]);
-        asked.Quorum.ShouldBe("1 of approver");
-        asked.Rules.ShouldHaveSingleItem().Id.ShouldBe("retry.asked-again");
-        play.Vote(true).Succeed().Succeed().State.ShouldBe(SessionState.Completed, "step 3 was decided at first");
+        var request = scenario.GetLastEvent<ApprovalRequested>();
+        request.StepNumbers.ShouldBe([2]);
+        request.Quorum.ShouldBe("1 of approver");
+        request.Rules.ShouldHaveSingleItem().Id.ShouldBe("retry.asked-again");
+        scenario.CastVote(true).SucceedStep().SucceedStep().State.ShouldBe(SessionState.Completed, "step 3 was decided at first");
     }
 
     [Fact]
-    public void SuccessClaimedWithAnotherExitCode_IsAFailure()
+    public void StepResult_SuccessWithUnexpectedExitCode_FailsStep()
     {
-        var play = new SessionPlay(Steps(1)).Ready().End(StepOutcome.Succeeded, 3);
+        var scenario = new SessionScenario(Steps(1)).AssignWorker().FinishStep(StepOutcome.Succeeded, 3);
 
-        play.It.Steps[0].Reason.ShouldBe(StepReason.ExitCode);
-        play.State.ShouldBe(SessionState.Failed);
+        scenario.Current.Steps[0].Reason.ShouldBe(StepReason.ExitCode);
+        scenario.State.ShouldBe(SessionState.Failed);
     }
 
     [Fact]
-    public void WorkerLostMidStep_WithRollback_RollsBackOnAnotherWorkerThenPausesAlsoInDev()
+    public void WorkerLostMidStep_WithRollback_RollsBackOnOtherWorkerThenPauses()
     {
-        var play = new SessionPlay(Steps(2, WithRollback)).Ready();
-        play.Tell(play.Started());
+        var scenario = new SessionScenario(Steps(2, WithRollback)).AssignWorker();
+        scenario.ReportFrame(scenario.CreateStepStarted());
 
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
 
-        play.It.Steps[0].ShouldSatisfyAllConditions(
+        scenario.Current.Steps[0].ShouldSatisfyAllConditions(
             s => s.State.ShouldBe(StepState.Failed), s => s.Reason.ShouldBe(StepReason.WorkerLost), s => s.Outcome.ShouldBe(StepOutcome.Unknown));
-        play.State.ShouldBe(SessionState.Rollback);
-        play.It.Placement.Kind.ShouldBe(PlacementKind.Seeking);
-        play.Ready(WorkerB).End(StepOutcome.Succeeded, 0);
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Reason.ShouldBe(SessionReason.WorkerLost);
-        play.Events.OfType<StepStarted>().ShouldHaveSingleItem("nothing ran again by itself");
+        scenario.State.ShouldBe(SessionState.Rollback);
+        scenario.Current.Placement.Kind.ShouldBe(PlacementKind.Seeking);
+        scenario.AssignWorker(WorkerB).FinishStep(StepOutcome.Succeeded, 0);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Reason.ShouldBe(SessionReason.WorkerLost);
+        scenario.Events.OfType<StepStarted>().ShouldHaveSingleItem("nothing ran again by itself");
     }
 
     [Fact]
-    public void WorkerLostMidStep_WithoutRollback_PausesAndRetryGoesToANewFence()
+    public void WorkerLostMidStep_WithoutRollback_PausesAndRetriesWithNewFence()
     {
-        var play = new SessionPlay(Steps(2)).Ready();
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
+        var scenario = new SessionScenario(Steps(2)).AssignWorker();
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
-        play.State.ShouldBe(SessionState.Queued);
-        play.Ready(WorkerB);
-        play.It.Run!.Key.ShouldBe(new(AssignmentId.ForSession(Number, 2), 1, 2, false));
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
+        scenario.State.ShouldBe(SessionState.Queued);
+        scenario.AssignWorker(WorkerB);
+        scenario.Current.Run!.Key.ShouldBe(new(AssignmentId.ForSession(TestSessionId, 2), 1, 2, false));
     }
 
     [Fact]
-    public void RollbackAfterLoss_DirectiveRetry_RunsWhatWasUndoneAgainFromItsFirstStep()
+    public void RetryDirective_AfterWorkerLossRollback_RerunsUndoneSteps()
     {
-        var play = new SessionPlay(Steps(2, WithRollback)).Ready().Succeed();
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.Ready(WorkerB).End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0);
-        play.State.ShouldBe(SessionState.Paused);
+        var scenario = new SessionScenario(Steps(2, WithRollback)).AssignWorker().SucceedStep();
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.AssignWorker(WorkerB).FinishStep(StepOutcome.Succeeded, 0).FinishStep(StepOutcome.Succeeded, 0);
+        scenario.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
 
-        play.It.Run!.Key.Step.ShouldBe(1);
-        play.Succeed().Succeed().State.ShouldBe(SessionState.Completed);
+        scenario.Current.Run!.Key.Step.ShouldBe(1);
+        scenario.SucceedStep().SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void ResultOverdue_WorkerSilent_TimesOutFencedOffAndPaused()
+    public void StepTimeout_WorkerSilent_PausesAndReleasesWorker()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
 
-        play.TimePasses(TimeSpan.FromSeconds(89)).ShouldBeOfType<SessionDecision.NoOp>();
-        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(89)).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Reason.ShouldBe(SessionReason.TimedOut);
-        play.It.Placement.HasWorker.ShouldBeFalse();
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Reason.ShouldBe(SessionReason.TimedOut);
+        scenario.Current.Placement.HasWorker.ShouldBeFalse();
     }
 
     [Fact]
-    public void WorkerThatStoodStill_AndSoLostItsHostToo_DoesNotSayThatTheStepFailed()
+    public void LateResult_ConnectionToHostLost_LeavesOutcomeUnknown()
     {
-        var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
-        var result = play.Result(StepOutcome.Failed, null, StepReason.ConnectionLost);
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.State.ShouldBe(SessionState.Paused);
+        var scenario = new SessionScenario(Plan(WithThreeHosts(Step(1)))).AssignWorker();
+        var result = scenario.CreateResult(StepOutcome.Failed, null, StepReason.ConnectionLost);
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.State.ShouldBe(SessionState.Paused);
 
-        play.Tell(result);
+        scenario.ReportFrame(result);
 
-        play.Last<WorkerRecovered>().Outcome.ShouldBe(StepOutcome.Unknown);
-        play.It.Steps[0].Outcome.ShouldBe(StepOutcome.Unknown);
-        play.It.Detail!.ShouldContain("the outcome on the host is unknown");
+        scenario.GetLastEvent<WorkerRecovered>().Outcome.ShouldBe(StepOutcome.Unknown);
+        scenario.Current.Steps[0].Outcome.ShouldBe(StepOutcome.Unknown);
+        scenario.Current.Detail!.ShouldContain("the outcome on the host is unknown");
     }
 
     [Fact]
-    public void WorkerLostWhileWaitingForApproval_Recovered_KeepsItsAssignment()
+    public void WorkerLostDuringApproval_Reconnects_KeepsAssignment()
     {
-        var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
-        var assignment = play.Assignment;
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker();
+        var assignment = scenario.Assignment;
 
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, assignment));
-        play.Do(new SessionInput.WorkerReconnected(WorkerA, assignment));
-        play.Vote(true);
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, assignment));
+        scenario.ApplyInput(new SessionInput.WorkerReconnected(WorkerA, assignment));
+        scenario.CastVote(true);
 
-        play.It.Run!.Key.Assignment.ShouldBe(assignment);
-        play.Names().ShouldContain("worker.recovered");
+        scenario.Current.Run!.Key.Assignment.ShouldBe(assignment);
+        scenario.GetEventTypes().ShouldContain("worker.recovered");
     }
 
     [Fact]
-    public void WorkerLostWhileWaitingForApproval_Approved_AnotherWorkerIsAskedForAnew()
+    public void WorkerLostDuringApproval_NewWorker_RequiresNewApproval()
     {
-        var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker();
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
 
-        play.Vote(true).State.ShouldBe(SessionState.Queued);
-        play.Ready(WorkerB).State.ShouldBe(SessionState.WaitingForApproval);
-        play.Vote(true).Succeed().State.ShouldBe(SessionState.Completed);
+        scenario.CastVote(true).State.ShouldBe(SessionState.Queued);
+        scenario.AssignWorker(WorkerB).State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.CastVote(true).SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 }

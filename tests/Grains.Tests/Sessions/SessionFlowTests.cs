@@ -5,19 +5,19 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
 public class SessionFlowTests
 {
     [Fact]
-    public void ThreeSteps_AllSucceed_CompletesWithTheContractsEventsInOrder()
+    public void Session_AllStepsSucceed_CompletesWithEventsInOrder()
     {
-        var play = new SessionPlay(Steps(3)).Ready().Succeed().Succeed().Succeed();
+        var scenario = new SessionScenario(Steps(3)).AssignWorker().SucceedStep().SucceedStep().SucceedStep();
 
-        play.State.ShouldBe(SessionState.Completed);
-        play.Names()
+        scenario.State.ShouldBe(SessionState.Completed);
+        scenario.GetEventTypes()
             .ShouldBe([
                 "session.created",
                 "session.queued",
@@ -33,31 +33,31 @@ public class SessionFlowTests
                 "execution.step.completed",
                 "session.completed",
             ]);
-        play.It.Steps.ShouldAllBe(s => s.State == StepState.Succeeded && s.Outcome == StepOutcome.Succeeded);
-        play.It.Placement.Kind.ShouldBe(PlacementKind.None);
+        scenario.Current.Steps.ShouldAllBe(s => s.State == StepState.Succeeded && s.Outcome == StepOutcome.Succeeded);
+        scenario.Current.Placement.Kind.ShouldBe(PlacementKind.None);
     }
 
     [Fact]
-    public void EveryMove_SaysFromWhereAndTheChainHolds()
+    public void StateTransitions_FullSession_EachStartsFromPreviousState()
     {
-        var play = new SessionPlay(Steps(2).GatedAt(1)).Ready().Vote(true).Succeed().Succeed();
+        var scenario = new SessionScenario(Steps(2).WithGatesAt(1)).AssignWorker().CastVote(true).SucceedStep().SucceedStep();
 
-        SessionState? before = null;
-        foreach (var moving in play.Events.OfType<MovingEvent>().Where(e => e.To is not null))
+        SessionState? previousState = null;
+        foreach (var transition in scenario.Events.OfType<MovingEvent>().Where(e => e.To is not null))
         {
-            moving.From.ShouldBe(before);
-            before = moving.To;
+            transition.From.ShouldBe(previousState);
+            previousState = transition.To;
         }
 
-        before.ShouldBe(SessionState.Completed);
+        previousState.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void PlanWithDeniedStep_Create_RefusedWithRules()
+    public void Create_PlanWithDeniedStep_IsRefusedWithRules()
     {
-        var play = new SessionPlay(Plan(Step(1, s => s with { Decision = Denied })), create: false);
+        var scenario = new SessionScenario(Plan(Step(1, s => s with { Decision = Denied })), create: false);
 
-        var refused = play.Ask(
+        var refused = scenario.ExecuteCommand(
                 new CreateSession
                 {
                     Actor = Operator,
@@ -72,109 +72,109 @@ public class SessionFlowTests
     }
 
     [Fact]
-    public void AutomaticGate_StepReached_ResolvesByRuleWithoutWaiting()
+    public void AutomaticGate_StepReached_ApprovesWithoutWaiting()
     {
-        var play = new SessionPlay(Steps(1).AutomaticAt(1)).Ready();
+        var scenario = new SessionScenario(Steps(1).WithAutomaticGatesAt(1)).AssignWorker();
 
-        var resolved = play.Last<ApprovalResolved>();
+        var resolved = scenario.GetLastEvent<ApprovalResolved>();
         resolved.Automatic.ShouldBeTrue();
         resolved.Rules.ShouldHaveSingleItem().Id.ShouldBe("auto.confidence");
-        play.State.ShouldBe(SessionState.Executing);
-        play.Events.ShouldNotContain(e => e is ApprovalRequested);
-        SessionViewBuilder.BuildSessionView(play.It).Approvals.ShouldBeEmpty("nobody was asked");
+        scenario.State.ShouldBe(SessionState.Executing);
+        scenario.Events.ShouldNotContain(e => e is ApprovalRequested);
+        SessionViewBuilder.BuildSessionView(scenario.Current).Approvals.ShouldBeEmpty("nobody was asked");
     }
 
     [Fact]
-    public void PausedInTheQueue_Resume_WaitsForAWorkerBeforeAnyoneIsAsked()
+    public void Resume_PausedWhileQueued_GetsWorkerBeforeRequestingApproval()
     {
-        var play = new SessionPlay(Steps(1).GatedAt(1));
-        play.Ask(new PauseSession("wait") { Actor = Operator });
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1));
+        scenario.ExecuteCommand(new PauseSession("wait") { Actor = Operator });
 
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "go") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "go") { Actor = Operator });
 
-        play.State.ShouldBe(SessionState.Queued);
-        play.It.Placement.Kind.ShouldBe(PlacementKind.Seeking);
-        play.Ready().State.ShouldBe(SessionState.WaitingForApproval);
-        play.Vote(true).Succeed().State.ShouldBe(SessionState.Completed);
+        scenario.State.ShouldBe(SessionState.Queued);
+        scenario.Current.Placement.Kind.ShouldBe(PlacementKind.Seeking);
+        scenario.AssignWorker().State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.CastVote(true).SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void PhaseGate_OneDecision_CoversAllItsSteps()
+    public void PhaseGate_OneApproval_CoversAllSteps()
     {
-        var play = new SessionPlay(Steps(3).GatedOver(1, 1, 2, 3)).Ready();
+        var scenario = new SessionScenario(Steps(3).WithSharedGate(1, 1, 2, 3)).AssignWorker();
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.Steps.ShouldAllBe(s => s.State == StepState.AwaitingApproval);
-        play.Vote(true).Succeed().Succeed().Succeed();
-        play.State.ShouldBe(SessionState.Completed);
-        play.Events.OfType<ApprovalRequested>().ShouldHaveSingleItem();
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.Steps.ShouldAllBe(s => s.State == StepState.AwaitingApproval);
+        scenario.CastVote(true).SucceedStep().SucceedStep().SucceedStep();
+        scenario.State.ShouldBe(SessionState.Completed);
+        scenario.Events.OfType<ApprovalRequested>().ShouldHaveSingleItem();
     }
 
     [Fact]
-    public void FinalGate_AfterLastStep_AskedOnceBeforeCompleted()
+    public void FinalGate_AfterLastStep_RequiresApprovalToComplete()
     {
-        var play = new SessionPlay(Steps(2).GatedOver(3, 2)).Ready().Succeed().Succeed();
+        var scenario = new SessionScenario(Steps(2).WithSharedGate(3, 2)).AssignWorker().SucceedStep().SucceedStep();
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.Steps[1].State.ShouldBe(StepState.Succeeded);
-        play.Vote(true).State.ShouldBe(SessionState.Completed);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.Steps[1].State.ShouldBe(StepState.Succeeded);
+        scenario.CastVote(true).State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void VerdictRequireApprovalWithoutGate_StepReached_AsksAllTheSame()
+    public void RequireApprovalVerdict_NoPlannedGate_StillRequestsApproval()
     {
         var step = Step(1, s => s with { Decision = Allowed with { Verdict = Verdict.RequireApproval } });
 
-        var play = new SessionPlay(Plan(step)).Ready();
+        var scenario = new SessionScenario(Plan(step)).AssignWorker();
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
     }
 
     [Fact]
-    public void Rejection_PausesAndRetryAsksAnew()
+    public void Rejection_ThenRetry_RequestsNewApproval()
     {
-        var play = new SessionPlay(Steps(2).GatedAt(1)).Ready().Vote(false);
-        var first = play.It.Approvals[0];
+        var scenario = new SessionScenario(Steps(2).WithGatesAt(1)).AssignWorker().CastVote(false);
+        var first = scenario.Current.Approvals[0];
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Reason.ShouldBe(SessionReason.Rejected);
-        play.It.Steps[0].ShouldSatisfyAllConditions(
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Reason.ShouldBe(SessionReason.Rejected);
+        scenario.Current.Steps[0].ShouldSatisfyAllConditions(
             s => s.State.ShouldBe(StepState.Failed), s => s.Reason.ShouldBe(StepReason.Rejected), s => s.Outcome.ShouldBe(StepOutcome.NotRun));
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.OpenApproval!.Id.ShouldNotBe(first.Id);
-        play.It.OpenApproval.Request.Digest.ShouldNotBe(first.Request.Digest);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.OpenApproval!.Id.ShouldNotBe(first.Id);
+        scenario.Current.OpenApproval.Request.Digest.ShouldNotBe(first.Request.Digest);
     }
 
     [Fact]
-    public void Rejection_Resume_GoesOnWithTheNextStepThroughItsOwnGate()
+    public void Rejection_ThenResume_RequestsApprovalForNextStep()
     {
-        var play = new SessionPlay(Steps(2).GatedOver(1, 1, 2)).Ready().Vote(false);
+        var scenario = new SessionScenario(Steps(2).WithSharedGate(1, 1, 2)).AssignWorker().CastVote(false);
 
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "skip it") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "skip it") { Actor = Operator });
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.OpenApproval!.Request.StepNumbers.ShouldBe([2]);
-        play.Vote(true).Succeed().State.ShouldBe(SessionState.Completed);
-        play.Events.OfType<StepStarted>().ShouldHaveSingleItem().Step.ShouldBe(2);
-        play.It.Detail.ShouldBe("step 1 was rejected; the run continued without it");
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.OpenApproval!.Request.StepNumbers.ShouldBe([2]);
+        scenario.CastVote(true).SucceedStep().State.ShouldBe(SessionState.Completed);
+        scenario.Events.OfType<StepStarted>().ShouldHaveSingleItem().Step.ShouldBe(2);
+        scenario.Current.Detail.ShouldBe("step 1 was rejected; the run continued without it");
     }
 
     [Fact]
-    public void SlaBreach_Escalates_SessionKeepsWaitingAndSuccessorDecides()
+    public void Approval_SlaBreached_EscalatesToSuccessor()
     {
-        var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
-        var first = play.It.OpenApproval!.Id;
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker();
+        var first = scenario.Current.OpenApproval!.Id;
 
-        play.See(ApprovalState.Expired, "sla", []);
+        scenario.ApplyApprovalUpdate(ApprovalState.Expired, "sla", []);
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.Last<ApprovalExpired>().Successor.ShouldBe(play.It.OpenApproval!.Id);
-        play.It.OpenApproval.Request.EscalatedFrom.ShouldBe(first);
-        play.It.OpenApproval.Request.Rules.ShouldBe(play.It.Approvals[0].Request.Rules, "the successor says why people are asked, too");
-        var late = play.Ask(
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.GetLastEvent<ApprovalExpired>().Successor.ShouldBe(scenario.Current.OpenApproval!.Id);
+        scenario.Current.OpenApproval.Request.EscalatedFrom.ShouldBe(first);
+        scenario.Current.OpenApproval.Request.Rules.ShouldBe(scenario.Current.Approvals[0].Request.Rules, "the successor says why people are asked, too");
+        var late = scenario.ExecuteCommand(
                 new DecideStep
                 {
                     Actor = Operator,
@@ -185,19 +185,19 @@ public class SessionFlowTests
             )
             .ShouldBeOfType<SessionDecision.Refused>();
         late.Refusal.Code.ShouldBe("approval_expired");
-        late.Refusal.Extra["successor"].ShouldBe(play.It.OpenApproval.Id.Value);
-        play.Vote(true).State.ShouldBe(SessionState.Executing);
+        late.Refusal.Extra["successor"].ShouldBe(scenario.Current.OpenApproval.Id.Value);
+        scenario.CastVote(true).State.ShouldBe(SessionState.Executing);
     }
 
     [Fact]
-    public void NobodyAnswers_PeopleAreAskedLessAndLess_ButEachDay()
+    public void Approval_RepeatedlyExpires_DoublesSlaUpToOneDay()
     {
-        var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker();
         var waits = new List<TimeSpan>();
-        for (var asked = 0; asked < 12; asked++)
+        for (var i = 0; i < 12; i++)
         {
-            waits.Add(play.It.OpenApproval!.Request.ExpiresAt - play.It.OpenApproval.Request.RequestedAt);
-            play.See(ApprovalState.Expired, "sla", []);
+            waits.Add(scenario.Current.OpenApproval!.Request.ExpiresAt - scenario.Current.OpenApproval.Request.RequestedAt);
+            scenario.ApplyApprovalUpdate(ApprovalState.Expired, "sla", []);
         }
 
         waits.Take(3).ShouldBe([waits[0], waits[0] * 2, waits[0] * 4]);
@@ -205,43 +205,43 @@ public class SessionFlowTests
     }
 
     [Fact]
-    public void SameTaskSeenTwice_VotesAreTakenOnce()
+    public void ApprovalUpdate_ReceivedTwice_RecordsVoteOnce()
     {
-        var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker();
         var vote = new ApprovalVote("anna", "approver", true, null, T0) { Held = ["approver"] };
 
-        play.See(ApprovalState.Notified, null, [vote]);
-        play.See(ApprovalState.Notified, null, [vote]);
+        scenario.ApplyApprovalUpdate(ApprovalState.Notified, null, [vote]);
+        scenario.ApplyApprovalUpdate(ApprovalState.Notified, null, [vote]);
 
-        play.Events.OfType<ApprovalVoted>().ShouldHaveSingleItem();
-        play.Events.OfType<ApprovalNotified>().ShouldHaveSingleItem();
+        scenario.Events.OfType<ApprovalVoted>().ShouldHaveSingleItem();
+        scenario.Events.OfType<ApprovalNotified>().ShouldHaveSingleItem();
     }
 
     [Fact]
-    public void C01_C02_GateDigest_DiffersBySessionStepAttemptAndWorker()
+    public void C01_C02_ComputeApprovalDigest_AnyInputDiffers_ChangesDigest()
     {
-        var one = new SessionPlay(Steps(2).GatedAt(1)).Ready().It;
+        var session = new SessionScenario(Steps(2).WithGatesAt(1)).AssignWorker().Current;
 
         string[] digests =
         [
-            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1], [1], "w"),
-            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1], [2], "w"),
-            ApprovalGateEvaluator.ComputeApprovalDigest(one, [2], [1], "w"),
-            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1, 2], [1, 1], "w"),
-            ApprovalGateEvaluator.ComputeApprovalDigest(one with { Id = new(8) }, [1], [1], "w"),
-            ApprovalGateEvaluator.ComputeApprovalDigest(one with { Tenant = new("other") }, [1], [1], "w"),
-            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1], [1], "w2"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session, [1], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session, [1], [2], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session, [2], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session, [1, 2], [1, 1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session with { Id = new(8) }, [1], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session with { Tenant = new("other") }, [1], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(session, [1], [1], "w2"),
         ];
 
         digests.Distinct().Count().ShouldBe(digests.Length);
     }
 
     [Fact]
-    public void NextAssignment_AfterApprovals_NamesItsOwnFence()
+    public void Assignment_FirstAttempt_UsesFenceOne()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
 
-        play.It.Placement.Assignment.ShouldBe(AssignmentId.ForSession(Number, 1));
-        play.Last<SessionAssigned>().Attempt.ShouldBe(1);
+        scenario.Current.Placement.Assignment.ShouldBe(AssignmentId.ForSession(TestSessionId, 1));
+        scenario.GetLastEvent<SessionAssigned>().Attempt.ShouldBe(1);
     }
 }

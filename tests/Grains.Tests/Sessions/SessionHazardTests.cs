@@ -1,287 +1,287 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
 public class SessionHazardTests
 {
     [Fact]
-    public void A06_ResultThreeTimesAlsoAfterTheEnd_AppliedOnceAndAnsweredAsDuplicate()
+    public void A06_StepResult_RepeatedAfterCompletion_IsAppliedOnce()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
-        var result = play.Result();
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
+        var result = scenario.CreateResult();
 
-        play.Tell(result).ShouldBeOfType<SessionDecision.Accepted>();
-        play.State.ShouldBe(SessionState.Completed);
-        var events = play.Events.Count;
-        play.Tell(result, WorkerA).ShouldBeOfType<SessionDecision.NoOp>().Code.ShouldBe("duplicate");
-        play.Tell(result, WorkerA).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.ReportFrame(result).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.State.ShouldBe(SessionState.Completed);
+        var eventCount = scenario.Events.Count;
+        scenario.ReportFrame(result, WorkerA).ShouldBeOfType<SessionDecision.NoOp>().Code.ShouldBe("duplicate");
+        scenario.ReportFrame(result, WorkerA).ShouldBeOfType<SessionDecision.NoOp>();
 
-        play.Events.Count.ShouldBe(events);
+        scenario.Events.Count.ShouldBe(eventCount);
     }
 
     [Fact]
-    public void C02_WorkerChangesAfterTheApproval_IsAskedForAgain()
+    public void C02_Approval_WorkerChanges_IsRequestedAgain()
     {
-        var play = new SessionPlay(Steps(2).GatedAt(1)).Ready();
-        var first = play.It.OpenApproval!;
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.Vote(true);
-        play.State.ShouldBe(SessionState.Queued);
-        play.Ready(WorkerB);
+        var scenario = new SessionScenario(Steps(2).WithGatesAt(1)).AssignWorker();
+        var first = scenario.Current.OpenApproval!;
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.CastVote(true);
+        scenario.State.ShouldBe(SessionState.Queued);
+        scenario.AssignWorker(WorkerB);
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.OpenApproval!.Request.Digest.ShouldNotBe(first.Request.Digest);
-        play.Last<ApprovalRequested>().Rules[0].Id.ShouldBe("approval.worker-changed");
-        play.Events.OfType<PolicyDecided>().ShouldBeEmpty("nothing ran on the old approval");
-        play.Vote(true, "bert");
-        play.It.Run!.Key.Step.ShouldBe(1);
-        ApprovalGateEvaluator.GetCoveringApprovals(play.It, 1, 1).ShouldBe([play.It.Approvals[^1].Id]);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.OpenApproval!.Request.Digest.ShouldNotBe(first.Request.Digest);
+        scenario.GetLastEvent<ApprovalRequested>().Rules[0].Id.ShouldBe("approval.worker-changed");
+        scenario.Events.OfType<PolicyDecided>().ShouldBeEmpty("nothing ran on the old approval");
+        scenario.CastVote(true, "bert");
+        scenario.Current.Run!.Key.Step.ShouldBe(1);
+        ApprovalGateEvaluator.GetCoveringApprovals(scenario.Current, 1, 1).ShouldBe([scenario.Current.Approvals[^1].Id]);
     }
 
     [Fact]
-    public void C02_PhaseApproved_WorkerLostInTheMiddle_TheRestIsAskedForAgain()
+    public void C02_PhaseApproval_WorkerLostMidPhase_IsRequestedForRemainingSteps()
     {
-        var play = new SessionPlay(Steps(3).GatedOver(1, 1, 2, 3)).Ready().Vote(true).Succeed();
-        play.It.Run!.Key.Step.ShouldBe(2);
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.State.ShouldBe(SessionState.Paused);
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "go on") { Actor = Operator });
-        play.Ready(WorkerB);
+        var scenario = new SessionScenario(Steps(3).WithSharedGate(1, 1, 2, 3)).AssignWorker().CastVote(true).SucceedStep();
+        scenario.Current.Run!.Key.Step.ShouldBe(2);
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "go on") { Actor = Operator });
+        scenario.AssignWorker(WorkerB);
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.It.OpenApproval!.Request.StepNumbers.ShouldBe([2, 3]);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Current.OpenApproval!.Request.StepNumbers.ShouldBe([2, 3]);
     }
 
     [Fact]
-    public void A07_ResultOfAnotherStepOrOfACancelledSession_RefusedAndNothingChanges()
+    public void A07_StepResult_WrongStepOrCancelledSession_IsRefused()
     {
-        var play = new SessionPlay(Steps(3)).Ready().Succeed();
+        var scenario = new SessionScenario(Steps(3)).AssignWorker().SucceedStep();
 
-        Refusal(play.Tell(play.Result() with { StepNumber = 3 })).ShouldBe("stale_assignment");
-        Refusal(play.Tell(play.Result() with { Attempt = 2 })).ShouldBe("stale_assignment");
-        Refusal(play.Tell(play.Result() with { StepNumber = 99 })).ShouldBe("stale_assignment");
-        var running = play.Result();
-        play.Ask(new CancelSession("stop") { Actor = Operator });
-        var events = play.Events.Count;
-        Refusal(play.Tell(running, WorkerA)).ShouldBe("stale_assignment");
+        GetRefusalCode(scenario.ReportFrame(scenario.CreateResult() with { StepNumber = 3 })).ShouldBe("stale_assignment");
+        GetRefusalCode(scenario.ReportFrame(scenario.CreateResult() with { Attempt = 2 })).ShouldBe("stale_assignment");
+        GetRefusalCode(scenario.ReportFrame(scenario.CreateResult() with { StepNumber = 99 })).ShouldBe("stale_assignment");
+        var running = scenario.CreateResult();
+        scenario.ExecuteCommand(new CancelSession("stop") { Actor = Operator });
+        var eventCount = scenario.Events.Count;
+        GetRefusalCode(scenario.ReportFrame(running, WorkerA)).ShouldBe("stale_assignment");
 
-        play.Events.Count.ShouldBe(events);
-        play.State.ShouldBe(SessionState.Cancelled);
+        scenario.Events.Count.ShouldBe(eventCount);
+        scenario.State.ShouldBe(SessionState.Cancelled);
     }
 
     [Fact]
-    public void D03_AnotherWorkerReports_Refused()
+    public void D03_StepResult_FromAnotherWorker_IsRefused()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
 
-        Refusal(play.Tell(play.Result(), WorkerB)).ShouldBe("stale_assignment");
-        play.State.ShouldBe(SessionState.Executing);
+        GetRefusalCode(scenario.ReportFrame(scenario.CreateResult(), WorkerB)).ShouldBe("stale_assignment");
+        scenario.State.ShouldBe(SessionState.Executing);
     }
 
     [Fact]
-    public void B01_NoAckInFiveSeconds_QueuedAgainWithTheNextAttemptAndTheLateAckRefused()
+    public void B01_Assignment_NoAckInFiveSeconds_RequeuesAndRefusesLateAck()
     {
-        var play = new SessionPlay(Steps(1)).Offer();
-        var late = play.Ack();
+        var scenario = new SessionScenario(Steps(1)).OfferWorker();
+        var lateAck = scenario.CreateAck();
 
-        play.TimePasses(TimeSpan.FromMilliseconds(4999)).ShouldBeOfType<SessionDecision.NoOp>();
-        play.TimePasses(TimeSpan.FromMilliseconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.AdvanceTime(TimeSpan.FromMilliseconds(4999)).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.AdvanceTime(TimeSpan.FromMilliseconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.State.ShouldBe(SessionState.Queued);
-        play.Last<SessionAssignmentFailed>().Reason.ShouldBe(AssignmentFailure.NoAck);
-        Refusal(play.Tell(late, WorkerA)).ShouldBe("stale_assignment");
-        play.Now += TimeSpan.FromSeconds(5);
-        play.Offer().Last<SessionAssigned>().Attempt.ShouldBe(2);
+        scenario.State.ShouldBe(SessionState.Queued);
+        scenario.GetLastEvent<SessionAssignmentFailed>().Reason.ShouldBe(AssignmentFailure.NoAck);
+        GetRefusalCode(scenario.ReportFrame(lateAck, WorkerA)).ShouldBe("stale_assignment");
+        scenario.Now += TimeSpan.FromSeconds(5);
+        scenario.OfferWorker().GetLastEvent<SessionAssigned>().Attempt.ShouldBe(2);
     }
 
     [Fact]
-    public void B02_ThreeAttemptsWithFiveAndFifteenSecondsBetween_ThenFailedAssignmentAndNeverAFourth()
+    public void B02_Assignment_ThreeAttemptsWithBackoffFail_FailsSession()
     {
-        var play = new SessionPlay(Steps(1));
+        var scenario = new SessionScenario(Steps(1));
         foreach (var wait in new[] { 5, 15 })
         {
-            play.Offer().TimePasses(TimeSpan.FromSeconds(5));
-            play.It.Placement.NextTryAt.ShouldBe(play.Now + TimeSpan.FromSeconds(wait));
-            play.Do(new SessionInput.WorkerOffered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<SessionDecision.NoOp>("it is too early");
-            play.Now += TimeSpan.FromSeconds(wait);
+            scenario.OfferWorker().AdvanceTime(TimeSpan.FromSeconds(5));
+            scenario.Current.Placement.NextTryAt.ShouldBe(scenario.Now + TimeSpan.FromSeconds(wait));
+            scenario.ApplyInput(new SessionInput.WorkerOffered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<SessionDecision.NoOp>("it is too early");
+            scenario.Now += TimeSpan.FromSeconds(wait);
         }
 
-        play.Offer().TimePasses(TimeSpan.FromSeconds(5));
+        scenario.OfferWorker().AdvanceTime(TimeSpan.FromSeconds(5));
 
-        play.State.ShouldBe(SessionState.Failed);
-        play.It.Reason.ShouldBe(SessionReason.FailedAssignment);
-        play.It.AssignmentRetries.ShouldBe(3);
-        play.Events.OfType<SessionAssigned>().Count().ShouldBe(3);
-        play.Do(new SessionInput.WorkerOffered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.State.ShouldBe(SessionState.Failed);
+        scenario.Current.Reason.ShouldBe(SessionReason.FailedAssignment);
+        scenario.Current.AssignmentRetries.ShouldBe(3);
+        scenario.Events.OfType<SessionAssigned>().Count().ShouldBe(3);
+        scenario.ApplyInput(new SessionInput.WorkerOffered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<SessionDecision.NoOp>();
     }
 
     [Fact]
-    public void LastAttemptFailsInPreflight_EndsAsPreflightFailed()
+    public void Assignment_LastAttemptFailsPreflight_EndsAsPreflightFailed()
     {
-        var play = new SessionPlay(Steps(1), options: Options with { AssignmentAttempts = 1 }).Offer();
+        var scenario = new SessionScenario(Steps(1), options: Options with { AssignmentAttempts = 1 }).OfferWorker();
 
-        play.Tell(play.Preflight(ok: false));
+        scenario.ReportFrame(scenario.CreatePreflight(ok: false));
 
-        play.It.Reason.ShouldBe(SessionReason.PreflightFailed);
-        play.It.Detail.ShouldStartWith("assignment_error: pre-flight");
+        scenario.Current.Reason.ShouldBe(SessionReason.PreflightFailed);
+        scenario.Current.Detail.ShouldStartWith("assignment_error: pre-flight");
     }
 
     [Fact]
-    public void NoWorkerForHalfAnHour_FailsWithoutUsingAnAttempt()
+    public void Assignment_NoWorkerFor30Minutes_FailsWithoutUsingAttempt()
     {
-        var play = new SessionPlay(Steps(1));
+        var scenario = new SessionScenario(Steps(1));
 
-        play.TimePasses(TimeSpan.FromMinutes(30));
+        scenario.AdvanceTime(TimeSpan.FromMinutes(30));
 
-        play.It.Reason.ShouldBe(SessionReason.FailedAssignment);
-        play.It.AssignmentRetries.ShouldBe(0);
+        scenario.Current.Reason.ShouldBe(SessionReason.FailedAssignment);
+        scenario.Current.AssignmentRetries.ShouldBe(0);
     }
 
     [Fact]
-    public void AckWithoutPreflight_WaitsLongerThanTheAck()
+    public void Assignment_AckedWithoutPreflight_TimesOutAfterSixtySeconds()
     {
-        var play = new SessionPlay(Steps(1)).Offer();
-        var acked = play.Now;
+        var scenario = new SessionScenario(Steps(1)).OfferWorker();
+        var ackedAt = scenario.Now;
 
-        play.TimePasses(TimeSpan.FromSeconds(30), acked).ShouldBeOfType<SessionDecision.NoOp>();
-        play.TimePasses(TimeSpan.FromSeconds(30), acked).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(30), ackedAt).ShouldBeOfType<SessionDecision.NoOp>();
+        scenario.AdvanceTime(TimeSpan.FromSeconds(30), ackedAt).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.Last<SessionAssignmentFailed>().Reason.ShouldBe(AssignmentFailure.AssignmentError);
+        scenario.GetLastEvent<SessionAssignmentFailed>().Reason.ShouldBe(AssignmentFailure.AssignmentError);
     }
 
     [Fact]
-    public void B05_ZombieUnderAnOldFence_IsRefusedAndWhatItTellsOnlySettlesTheUnknown()
+    public void B05_LateResult_OldFence_OnlyResolvesUnknownOutcome()
     {
-        var play = new SessionPlay(Steps(2)).Ready();
-        var zombie = play.Result();
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
+        var scenario = new SessionScenario(Steps(2)).AssignWorker();
+        var lateResult = scenario.CreateResult();
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
 
-        play.Tell(zombie, WorkerA).ShouldBeOfType<SessionDecision.LateResultRecorded>();
+        scenario.ReportFrame(lateResult, WorkerA).ShouldBeOfType<SessionDecision.LateResultRecorded>();
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Steps[0].Outcome.ShouldBe(StepOutcome.Succeeded);
-        play.It.Steps[0].State.ShouldBe(StepState.Failed);
-        play.Tell(zombie, WorkerA).ShouldBeOfType<SessionDecision.NoOp>("it was taken once");
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Steps[0].Outcome.ShouldBe(StepOutcome.Succeeded);
+        scenario.Current.Steps[0].State.ShouldBe(StepState.Failed);
+        scenario.ReportFrame(lateResult, WorkerA).ShouldBeOfType<SessionDecision.NoOp>("it was taken once");
     }
 
     [Fact]
-    public void B05_SessionMovedOn_ZombieChangesNothing()
+    public void B05_LateResult_SessionReassigned_IsRefused()
     {
-        var play = new SessionPlay(Steps(2)).Ready();
-        var zombie = play.Result();
-        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
-        play.Ready(WorkerB);
-        var events = play.Events.Count;
+        var scenario = new SessionScenario(Steps(2)).AssignWorker();
+        var lateResult = scenario.CreateResult();
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
+        scenario.AssignWorker(WorkerB);
+        var eventCount = scenario.Events.Count;
 
-        Refusal(play.Tell(zombie, WorkerA)).ShouldBe("stale_assignment");
+        GetRefusalCode(scenario.ReportFrame(lateResult, WorkerA)).ShouldBe("stale_assignment");
 
-        play.Events.Count.ShouldBe(events);
+        scenario.Events.Count.ShouldBe(eventCount);
     }
 
     [Fact]
-    public void OutputWithAGap_RefusedWithWhatIsStoredAndDuplicatesDropped()
+    public void StepOutput_SequenceGap_IsRefusedWithLastAckedSequence()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
-        play.Tell(play.Output(1)).AckedStreamSeq.ShouldBe(1);
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
+        scenario.ReportFrame(scenario.CreateOutput(1)).AckedStreamSeq.ShouldBe(1);
 
-        var gap = play.Tell(play.Output(3));
-        Refusal(gap).ShouldBe("out_of_order");
+        var gap = scenario.ReportFrame(scenario.CreateOutput(3));
+        GetRefusalCode(gap).ShouldBe("out_of_order");
         gap.AckedStreamSeq.ShouldBe(1);
-        play.Tell(play.Output(1)).ShouldBeOfType<SessionDecision.NoOp>().AckedStreamSeq.ShouldBe(1);
-        Refusal(play.Tell(play.Result() with { LastStreamSeq = 2 })).ShouldBe("out_of_order");
-        play.Tell(play.Output(2)).ShouldBeOfType<SessionDecision.Accepted>();
-        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.ReportFrame(scenario.CreateOutput(1)).ShouldBeOfType<SessionDecision.NoOp>().AckedStreamSeq.ShouldBe(1);
+        GetRefusalCode(scenario.ReportFrame(scenario.CreateResult() with { LastStreamSeq = 2 })).ShouldBe("out_of_order");
+        scenario.ReportFrame(scenario.CreateOutput(2)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.ReportFrame(scenario.CreateResult()).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.It.Steps[0].OutputBytes.ShouldBe(4);
+        scenario.Current.Steps[0].OutputBytes.ShouldBe(4);
     }
 
     [Fact]
-    public void ResultWithItsOutputInside_StoresItInPieces()
+    public void StepResult_InlineOutput_IsStoredInChunks()
     {
-        var play = new SessionPlay(Steps(1)).Ready();
+        var scenario = new SessionScenario(Steps(1)).AssignWorker();
 
-        play.Tell(play.Result() with { Stdout = new string('a', 70_000), Stderr = "oops" });
+        scenario.ReportFrame(scenario.CreateResult() with { Stdout = new string('a', 70_000), Stderr = "oops" });
 
-        play.Events.OfType<StepOutput>()
+        scenario.Events.OfType<StepOutput>()
             .Select(e => (e.StreamSeq, e.ChunkType, e.Data.Length))
             .ShouldBe([(1, "stdout", 32768), (2, "stdout", 32768), (3, "stdout", 4464), (4, "stderr", 4)]);
-        play.It.Steps[0].OutputBytes.ShouldBe(70_004);
+        scenario.Current.Steps[0].OutputBytes.ShouldBe(70_004);
     }
 
     [Fact]
-    public void A08_CancelAgainstResult_WhoeverIsFirstWinsAndNothingFollowsTheEnd()
+    public void A08_Cancel_RacesStepResult_FirstOneWins()
     {
-        var cancelled = new SessionPlay(Steps(1)).Ready();
-        var result = cancelled.Result();
-        cancelled.Ask(new CancelSession("stop") { Actor = Operator });
-        cancelled.Tell(result, WorkerA);
+        var cancelled = new SessionScenario(Steps(1)).AssignWorker();
+        var result = cancelled.CreateResult();
+        cancelled.ExecuteCommand(new CancelSession("stop") { Actor = Operator });
+        cancelled.ReportFrame(result, WorkerA);
         cancelled.Events[^1].ShouldBeOfType<SessionCancelled>();
 
-        var completed = new SessionPlay(Steps(1)).Ready().Succeed();
-        Refusal(completed.Ask(new CancelSession("stop") { Actor = Operator })).ShouldBe("already_ended");
+        var completed = new SessionScenario(Steps(1)).AssignWorker().SucceedStep();
+        GetRefusalCode(completed.ExecuteCommand(new CancelSession("stop") { Actor = Operator })).ShouldBe("already_ended");
         completed.Events[^1].ShouldBeOfType<SessionCompleted>();
     }
 
     [Fact]
-    public void Pause_WhileAStepRuns_TakesEffectAfterItAndResumeGoesOn()
+    public void Pause_StepRunning_TakesEffectAfterStep()
     {
-        var play = new SessionPlay(Steps(2)).Ready();
-        play.Ask(new PauseSession("lunch") { Actor = Operator });
-        play.State.ShouldBe(SessionState.Executing);
+        var scenario = new SessionScenario(Steps(2)).AssignWorker();
+        scenario.ExecuteCommand(new PauseSession("lunch") { Actor = Operator });
+        scenario.State.ShouldBe(SessionState.Executing);
 
-        play.Succeed().State.ShouldBe(SessionState.Paused);
-        play.It.Reason.ShouldBeNull();
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "back") { Actor = Operator });
-        play.Succeed().State.ShouldBe(SessionState.Completed);
+        scenario.SucceedStep().State.ShouldBe(SessionState.Paused);
+        scenario.Current.Reason.ShouldBeNull();
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "back") { Actor = Operator });
+        scenario.SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
     public void Pause_WhileQueued_ResumeQueuesAgain()
     {
-        var play = new SessionPlay(Steps(1));
-        play.Ask(new PauseSession("wait") { Actor = Operator });
-        play.State.ShouldBe(SessionState.Paused);
+        var scenario = new SessionScenario(Steps(1));
+        scenario.ExecuteCommand(new PauseSession("wait") { Actor = Operator });
+        scenario.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "go") { Actor = Operator });
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "go") { Actor = Operator });
 
-        play.State.ShouldBe(SessionState.Queued);
-        play.It.StartedAt.ShouldBeNull();
-        play.Ready().Succeed().State.ShouldBe(SessionState.Completed);
+        scenario.State.ShouldBe(SessionState.Queued);
+        scenario.Current.StartedAt.ShouldBeNull();
+        scenario.AssignWorker().SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void ManualRollback_WhileAStepRuns_StopsItFirst()
+    public void ManualRollback_StepRunning_StopsStepFirst()
     {
-        var play = new SessionPlay(Steps(2, WithRollback)).Ready().Succeed();
-        play.Ask(new RollBackSession(null, "undo") { Actor = Operator });
-        play.State.ShouldBe(SessionState.Executing);
-        play.It.Run!.Stop.ShouldNotBeNull();
+        var scenario = new SessionScenario(Steps(2, WithRollback)).AssignWorker().SucceedStep();
+        scenario.ExecuteCommand(new RollBackSession(null, "undo") { Actor = Operator });
+        scenario.State.ShouldBe(SessionState.Executing);
+        scenario.Current.Run!.Stop.ShouldNotBeNull();
 
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, null, StepReason.Cancelled));
 
-        play.State.ShouldBe(SessionState.Rollback);
-        play.End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0);
-        play.It.Reason.ShouldBe(SessionReason.RolledBack);
-        play.State.ShouldBe(SessionState.Failed);
+        scenario.State.ShouldBe(SessionState.Rollback);
+        scenario.FinishStep(StepOutcome.Succeeded, 0).FinishStep(StepOutcome.Succeeded, 0);
+        scenario.Current.Reason.ShouldBe(SessionReason.RolledBack);
+        scenario.State.ShouldBe(SessionState.Failed);
     }
 
     [Fact]
-    public void ManualRollback_OfOneStep_ThenPaused()
+    public void ManualRollback_SingleStep_PausesAfterwards()
     {
-        var play = new SessionPlay(Steps(3, WithRollback).GatedAt(3)).Ready().Succeed().Succeed();
-        play.State.ShouldBe(SessionState.WaitingForApproval);
+        var scenario = new SessionScenario(Steps(3, WithRollback).WithGatesAt(3)).AssignWorker().SucceedStep().SucceedStep();
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
 
-        play.Ask(new RollBackSession(1, "undo the first") { Actor = Operator });
-        play.End(StepOutcome.Succeeded, 0);
+        scenario.ExecuteCommand(new RollBackSession(1, "undo the first") { Actor = Operator });
+        scenario.FinishStep(StepOutcome.Succeeded, 0);
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Steps.Select(s => s.State).ShouldBe([StepState.RolledBack, StepState.Succeeded, StepState.Pending]);
-        Refusal(play.Ask(new RollBackSession(9, "?") { Actor = Operator })).ShouldBe("no_such_step");
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Steps.Select(s => s.State).ShouldBe([StepState.RolledBack, StepState.Succeeded, StepState.Pending]);
+        GetRefusalCode(scenario.ExecuteCommand(new RollBackSession(9, "?") { Actor = Operator })).ShouldBe("no_such_step");
     }
 
-    private static string Refusal(SessionDecision decision) => decision.ShouldBeOfType<SessionDecision.Refused>().Refusal.Code;
+    private static string GetRefusalCode(SessionDecision decision) => decision.ShouldBeOfType<SessionDecision.Refused>().Refusal.Code;
 }

@@ -2,8 +2,8 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.HostsGiven;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.HostStepTestData;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 using static Cavra.Actors.Sessions.StepState;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -12,165 +12,166 @@ namespace Cavra.Actors.Grains.Sessions;
 public class SessionPauseTests
 {
     [Fact]
-    public void PausedBetweenHosts_NoFurtherOneBegins_AndTheRunGoesOnWithThoseThatAreLeft()
+    public void Pause_BetweenHosts_ResumesWithRemainingHosts()
     {
-        var play = new SessionPlay(Plan(OnHosts(Step(1))).GatedAt(1)) { StopsBetweenHosts = true }.Ready().Vote(true);
-        Told(play, 1, ("web-1", Succeeded, StepOutcome.Succeeded), ("web-2", Running, null));
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hold.ShouldBeFalse();
+        var scenario = new SessionScenario(Plan(WithThreeHosts(Step(1))).WithGatesAt(1)) { StopsBetweenHosts = true }.AssignWorker().CastVote(true);
+        ReportHostProgress(scenario, 1, ("web-1", Succeeded, StepOutcome.Succeeded), ("web-2", Running, null));
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hold.ShouldBeFalse();
 
-        play.Ask(Pause(PauseAt.Step)).ShouldBeOfType<SessionDecision.Accepted>();
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hold.ShouldBeTrue();
-        SessionViewBuilder.BuildSessionView(play.It).Stopping.ShouldBe(new("look first", "web-2 is finishing; web-3 will not start"));
-        Told(play, 2, ("web-2", Succeeded, StepOutcome.Succeeded));
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Step)).ShouldBeOfType<SessionDecision.Accepted>();
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hold.ShouldBeTrue();
+        SessionViewBuilder.BuildSessionView(scenario.Current).Stopping.ShouldBe(new("look first", "web-2 is finishing; web-3 will not start"));
+        ReportHostProgress(scenario, 2, ("web-2", Succeeded, StepOutcome.Succeeded));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, null, StepReason.Cancelled)).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe("look first; remaining hosts: web-3");
-        play.Last<SessionPaused>().CausedBy.ShouldBe(Operator.Subject, "the worker's report only made it possible");
-        SessionViewBuilder.BuildSessionView(play.It).Stopping.ShouldBeNull();
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
-        var command = SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Detail.ShouldBe("look first; remaining hosts: web-3");
+        scenario.GetLastEvent<SessionPaused>().CausedBy.ShouldBe(Operator.Subject, "the worker's report only made it possible");
+        SessionViewBuilder.BuildSessionView(scenario.Current).Stopping.ShouldBeNull();
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        var command = SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!);
         command.Hosts.ShouldBe(["web-3"]);
         command.ApprovalToken.ShouldNotBeNull("what was approved for all hosts counts for the rest of them");
-        Told(play, 1, ("web-3", Succeeded, StepOutcome.Succeeded));
-        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
-        play.State.ShouldBe(SessionState.Completed);
+        ReportHostProgress(scenario, 1, ("web-3", Succeeded, StepOutcome.Succeeded));
+        scenario.ReportFrame(scenario.CreateResult()).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void PausedBetweenHosts_AnotherWorkerGoesOn_PeopleAreAskedAgain()
+    public void Pause_ResumedOnAnotherWorker_RequiresNewApproval()
     {
-        var play = new SessionPlay(Plan(OnHosts(Step(1))).GatedAt(1)) { StopsBetweenHosts = true }.Ready().Vote(true);
-        Told(play, 1, ("web-1", Succeeded, StepOutcome.Succeeded));
-        play.Ask(Pause(PauseAt.Step));
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
-        play.Do(new SessionInput.WorkerReleaseRequested(WorkerA, play.Assignment, IsStopping: false)).ShouldBeOfType<SessionDecision.Accepted>();
+        var scenario = new SessionScenario(Plan(WithThreeHosts(Step(1))).WithGatesAt(1)) { StopsBetweenHosts = true }.AssignWorker().CastVote(true);
+        ReportHostProgress(scenario, 1, ("web-1", Succeeded, StepOutcome.Succeeded));
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Step));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, null, StepReason.Cancelled));
+        scenario.ApplyInput(new SessionInput.WorkerReleaseRequested(WorkerA, scenario.Assignment, IsStopping: false))
+            .ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator });
-        play.Ready(WorkerB);
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator });
+        scenario.AssignWorker(WorkerB);
 
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.Vote(true);
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.CastVote(true);
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
     }
 
     [Fact]
-    public void OlderWorker_IsSaidToFinishItsStep_AndIsSentNothing()
+    public void Pause_OlderWorker_ReportsThatStepFinishesOnAllHosts()
     {
-        var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
-        Told(play, 1, ("web-1", Running, null));
+        var scenario = new SessionScenario(Plan(WithThreeHosts(Step(1)))).AssignWorker();
+        ReportHostProgress(scenario, 1, ("web-1", Running, null));
 
-        play.Ask(Pause(PauseAt.Host));
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Host));
 
-        SessionViewBuilder.BuildSessionView(play.It).Stopping!.Effect.ShouldBe(
+        SessionViewBuilder.BuildSessionView(scenario.Current).Stopping!.Effect.ShouldBe(
             "worker-a cannot pause partway through a step's hosts, so the step will first finish on all hosts, including web-2 and web-3");
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hold.ShouldBeFalse();
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hold.ShouldBeFalse();
     }
 
     [Fact]
-    public void HostFailsWhileTheRunIsToPause_PeopleDecide_InPlaceOfTheRunbooksRollback()
+    public void Pause_HostFailsWhilePending_PausesInsteadOfRollingBack()
     {
-        var step = OnHosts(WithRollback(Step(1))) with { Rollout = new Rollout(1, 3, 0), OnFailure = OnFailure.Rollback };
-        var play = new SessionPlay(Plan(step)) { StopsBetweenHosts = true }.Ready();
-        play.Ask(Pause(PauseAt.Step));
-        Told(play, 1, ("web-1", Failed, StepOutcome.Failed));
+        var step = WithThreeHosts(WithRollback(Step(1))) with { Rollout = new Rollout(1, 3, 0), OnFailure = OnFailure.Rollback };
+        var scenario = new SessionScenario(Plan(step)) { StopsBetweenHosts = true }.AssignWorker();
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Step));
+        ReportHostProgress(scenario, 1, ("web-1", Failed, StepOutcome.Failed));
 
-        play.Tell(play.Result(StepOutcome.Failed, 1) with { Detail = "failed on 1 of 3 hosts" });
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, 1) with { Detail = "failed on 1 of 3 hosts" });
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe("look first; step 1 failed on 1 of 3 hosts");
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Detail.ShouldBe("look first; step 1 failed on 1 of 3 hosts");
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
     }
 
     [Fact]
-    public void StoppedNow_TheCommandIsEnded_NothingIsRolledBack_AndTheRestWaits()
+    public void PauseNow_StepRunning_InterruptsWithoutRollback()
     {
-        var play = new SessionPlay(Plan(OnHosts(WithRollback(Step(1))))) { StopsBetweenHosts = true }.Ready();
-        Told(play, 1, ("web-1", Succeeded, StepOutcome.Succeeded), ("web-2", Running, null));
-        play.Ask(Pause(PauseAt.Step));
+        var scenario = new SessionScenario(Plan(WithThreeHosts(WithRollback(Step(1))))) { StopsBetweenHosts = true }.AssignWorker();
+        ReportHostProgress(scenario, 1, ("web-1", Succeeded, StepOutcome.Succeeded), ("web-2", Running, null));
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Step));
 
-        play.Ask(Pause(PauseAt.Now)).ShouldBeOfType<SessionDecision.Accepted>("a pause may become more urgent");
-        play.It.Run!.Stop!.Pauses.ShouldBeTrue();
-        SessionViewBuilder.BuildSessionView(play.It).Stopping!.Effect.ShouldBe("stopping on web-2; web-3 will not start");
-        Told(play, 2, ("web-2", Failed, StepOutcome.Failed));
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Now)).ShouldBeOfType<SessionDecision.Accepted>("a pause may become more urgent");
+        scenario.Current.Run!.Stop!.Pauses.ShouldBeTrue();
+        SessionViewBuilder.BuildSessionView(scenario.Current).Stopping!.Effect.ShouldBe("stopping on web-2; web-3 will not start");
+        ReportHostProgress(scenario, 2, ("web-2", Failed, StepOutcome.Failed));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, null, StepReason.Cancelled));
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe("look first; remaining hosts: web-2 and web-3; the step was interrupted and will run again on web-2");
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Detail.ShouldBe("look first; remaining hosts: web-2 and web-3; the step was interrupted and will run again on web-2");
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
     }
 
     [Fact]
-    public void StoppedNow_ButMayStillRunThere_GoesOnWithAllThatIsLeft_AndSaysWhereToLookFirst()
+    public void PauseNow_HostOutcomeUnknown_WarnsThatStepMayStillRun()
     {
-        var play = new SessionPlay(Plan(OnHosts(WithRollback(Step(1))))) { StopsBetweenHosts = true }.Ready();
-        Told(play, 1, ("web-1", Running, null));
-        play.Ask(Pause(PauseAt.Now));
-        Told(play, 2, ("web-1", Failed, StepOutcome.Unknown));
+        var scenario = new SessionScenario(Plan(WithThreeHosts(WithRollback(Step(1))))) { StopsBetweenHosts = true }.AssignWorker();
+        ReportHostProgress(scenario, 1, ("web-1", Running, null));
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Now));
+        ReportHostProgress(scenario, 2, ("web-1", Failed, StepOutcome.Unknown));
 
-        play.Tell(play.Result(StepOutcome.Unknown, null, StepReason.Cancelled));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Unknown, null, StepReason.Cancelled));
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe(
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Detail.ShouldBe(
             "look first; the step was interrupted and will run again on web-1. It may still be running on web-1, so check there first");
-        play.Last<SessionPaused>().CausedBy.ShouldBe(Operator.Subject);
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
-        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
+        scenario.GetLastEvent<SessionPaused>().CausedBy.ShouldBe(Operator.Subject);
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
     }
 
     [Fact]
-    public void StoppedNow_TheWorkerSaysNothing_PausesWithoutARollback()
+    public void PauseNow_WorkerSilent_PausesWithoutRollback()
     {
-        var play = new SessionPlay(Steps(1, WithRollback)).Ready();
-        play.Ask(Pause(PauseAt.Now));
+        var scenario = new SessionScenario(Steps(1, WithRollback)).AssignWorker();
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Now));
 
-        play.TimePasses(play.Options.StopTimeout).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.AdvanceTime(scenario.Options.StopTimeout).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.Events.OfType<RollbackStarted>().ShouldBeEmpty();
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Events.OfType<RollbackStarted>().ShouldBeEmpty();
     }
 
     [Fact]
-    public void StopBecomesARollback_WhileTheCommandEnds()
+    public void PauseNow_RollbackRequestedWhileStopping_RollsBack()
     {
-        var play = new SessionPlay(Steps(1, WithRollback)).Ready();
-        play.Ask(Pause(PauseAt.Now));
+        var scenario = new SessionScenario(Steps(1, WithRollback)).AssignWorker();
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Now));
 
-        play.Ask(new RollBackSession(null, "undo") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
+        scenario.ExecuteCommand(new RollBackSession(null, "undo") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, null, StepReason.Cancelled));
 
-        play.State.ShouldBe(SessionState.Rollback);
+        scenario.State.ShouldBe(SessionState.Rollback);
     }
 
     [Fact]
-    public void Group_PausedAfterTheHost_ItsStepsAreDoneFirst()
+    public void PauseAtHost_RollingGroup_FinishesCurrentHostFirst()
     {
-        var play = new SessionPlay(TwoForEachHost()).Ready();
+        var scenario = new SessionScenario(CreateTwoHostRollingPlan()).AssignWorker();
 
-        play.Ask(Pause(PauseAt.Host));
-        SessionViewBuilder.BuildSessionView(play.It).Stopping!.Effect.ShouldBe("web-1 is finishing all steps first; web-2 will not start");
-        play.Succeed();
-        play.It.Run!.Key.Step.ShouldBe(2, "web-1 is not left half done");
-        play.Succeed();
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Host));
+        SessionViewBuilder.BuildSessionView(scenario.Current).Stopping!.Effect.ShouldBe("web-1 is finishing all steps first; web-2 will not start");
+        scenario.SucceedStep();
+        scenario.Current.Run!.Key.Step.ShouldBe(2, "web-1 is not left half done");
+        scenario.SucceedStep();
 
-        play.State.ShouldBe(SessionState.Paused);
-        play.It.Cursor.ShouldBe(3);
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.Current.Cursor.ShouldBe(3);
     }
 
     [Fact]
-    public void Group_PausedAtAStep_StopsInTheMiddleOfTheHost()
+    public void PauseAtStep_RollingGroup_PausesAfterCurrentStep()
     {
-        var play = new SessionPlay(TwoForEachHost()).Ready();
+        var scenario = new SessionScenario(CreateTwoHostRollingPlan()).AssignWorker();
 
-        play.Ask(Pause(PauseAt.Step));
-        play.Succeed();
+        scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Step));
+        scenario.SucceedStep();
 
-        play.State.ShouldBe(SessionState.Paused);
+        scenario.State.ShouldBe(SessionState.Paused);
     }
 
-    private static SessionPlan TwoForEachHost() => Steps(4) with { Rounds = [new("all", 1, 2, ["web-1"]), new("all", 3, 4, ["web-2"])] };
+    private static SessionPlan CreateTwoHostRollingPlan() => Steps(4) with { Rounds = [new("all", 1, 2, ["web-1"]), new("all", 3, 4, ["web-2"])] };
 
-    private static PauseSession Pause(PauseAt when) => new("look first") { Actor = Operator, When = when };
+    private static PauseSession CreatePauseCommand(PauseAt pauseAt) => new("look first") { Actor = Operator, When = pauseAt };
 }

@@ -2,88 +2,88 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Tests policy changes during a session. Remaining steps are evaluated again before they are dispatched.</summary>
 public class SessionPolicyChangeTests
 {
-    private static PolicyData Data(string effect) =>
+    private static PolicyData CreatePolicy(string effect) =>
         PolicyData.Load(
             $"version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: [{{id: new.rule, effect: {effect}, reason: Echo has become dangerous., programs: [echo]}}]\n",
             out _
         )!;
 
     [Fact]
-    public void C02_RuleThatDenies_StopsTheStepThatIsStillToRun()
+    public void C02_PolicyChange_NewDenyRule_FailsRemainingStep()
     {
-        var play = new SessionPlay(Steps(2)).Ready();
-        play.Policy = Data("deny");
-        play.Succeed();
-        play.State.ShouldBe(SessionState.Failed);
-        play.Last<SessionFailed>().Reason.ShouldBe(SessionReason.PolicyDenied);
-        var decided = play.Last<PolicyDecided>();
-        (decided.Step, decided.Verdict, decided.Revision).ShouldBe((2, Verdict.Deny, play.Policy.Revision));
+        var scenario = new SessionScenario(Steps(2)).AssignWorker();
+        scenario.Policy = CreatePolicy("deny");
+        scenario.SucceedStep();
+        scenario.State.ShouldBe(SessionState.Failed);
+        scenario.GetLastEvent<SessionFailed>().Reason.ShouldBe(SessionReason.PolicyDenied);
+        var decided = scenario.GetLastEvent<PolicyDecided>();
+        (decided.Step, decided.Verdict, decided.Revision).ShouldBe((2, Verdict.Deny, scenario.Policy.Revision));
         decided.Rules.ShouldContain(r => r.Id == "new.rule");
-        play.Last<StepFailed>().Detail.ShouldNotBeNull().ShouldMatch("Echo has become dangerous.*Start a new run");
+        scenario.GetLastEvent<StepFailed>().Detail.ShouldNotBeNull().ShouldMatch("Echo has become dangerous.*Start a new run");
     }
 
     [Theory]
     [InlineData("two_keys", false)]
     [InlineData("approval", false)]
     [InlineData("two_keys", true)]
-    public void C02_RuleThatAsksForMoreThanWasAgreedTo_StopsTheStep(string effect, bool gated)
+    public void C02_PolicyChange_StricterApprovalRule_FailsStep(string effect, bool gated)
     {
-        var play = new SessionPlay(
-            gated ? Plan(Step(1), Step(2, s => s with { Decision = s.Decision with { Verdict = Verdict.RequireApproval } })).GatedAt(2) : Steps(2)
-        ).Ready();
-        play.Policy = Data(effect);
-        play.Succeed();
-        play.State.ShouldBe(SessionState.Failed);
-        play.Last<StepFailed>().Reason.ShouldBe(StepReason.PolicyDenied);
-        play.Events.OfType<ApprovalRequested>().ShouldBeEmpty();
+        var scenario = new SessionScenario(
+            gated ? Plan(Step(1), Step(2, s => s with { Decision = s.Decision with { Verdict = Verdict.RequireApproval } })).WithGatesAt(2) : Steps(2)
+        ).AssignWorker();
+        scenario.Policy = CreatePolicy(effect);
+        scenario.SucceedStep();
+        scenario.State.ShouldBe(SessionState.Failed);
+        scenario.GetLastEvent<StepFailed>().Reason.ShouldBe(StepReason.PolicyDenied);
+        scenario.Events.OfType<ApprovalRequested>().ShouldBeEmpty();
     }
 
     [Fact]
-    public void C02_ApprovalGivenUnderTheOldRules_DoesNotCarryStricterOnes()
+    public void C02_PolicyChange_DuringApproval_InvalidatesWeakerApproval()
     {
-        var play = new SessionPlay(
-            Plan(Step(1, s => s with { Decision = s.Decision with { Verdict = Verdict.RequireApproval } })).GatedAt(1)
-        ).Ready();
-        play.State.ShouldBe(SessionState.WaitingForApproval);
-        play.Policy = Data("two_keys");
-        play.Vote(approved: true);
-        play.State.ShouldBe(SessionState.Failed);
-        play.Events.OfType<StepStarted>().ShouldBeEmpty();
+        var scenario = new SessionScenario(
+            Plan(Step(1, s => s with { Decision = s.Decision with { Verdict = Verdict.RequireApproval } })).WithGatesAt(1)
+        ).AssignWorker();
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.Policy = CreatePolicy("two_keys");
+        scenario.CastVote(approved: true);
+        scenario.State.ShouldBe(SessionState.Failed);
+        scenario.Events.OfType<StepStarted>().ShouldBeEmpty();
     }
 
     [Fact]
-    public void RulesThatAskForNoMore_ChangeNothing()
+    public void PolicyChange_NoStricterThanPlan_CompletesSession()
     {
-        var play = new SessionPlay(
+        var scenario = new SessionScenario(
             Plan(
                     Step(1, s => s with { Decision = s.Decision with { Verdict = Verdict.RequireApproval } }),
                     Step(2, s => s with { Decision = s.Decision with { Verdict = Verdict.RequireApproval } })
                 )
-                .GatedAt(2)
-        ).Ready();
-        play.Vote(approved: true);
-        play.Policy = Data("approval");
-        play.Succeed();
-        play.Vote(approved: true);
-        play.Succeed();
-        play.State.ShouldBe(SessionState.Completed);
+                .WithGatesAt(2)
+        ).AssignWorker();
+        scenario.CastVote(approved: true);
+        scenario.Policy = CreatePolicy("approval");
+        scenario.SucceedStep();
+        scenario.CastVote(approved: true);
+        scenario.SucceedStep();
+        scenario.State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
-    public void C13_RollbackIsJudgedAgainToo()
+    public void C13_PolicyChange_NewDenyRule_BlocksRollback()
     {
-        var play = new SessionPlay(Plan(Step(1, WithRollback))).Ready();
-        play.Policy = Data("deny");
-        play.Fail();
-        play.State.ShouldBe(SessionState.Paused);
-        play.Last<RollbackCompleted>().Reason.ShouldBe(StepReason.PolicyDenied);
-        play.Last<RollbackCompleted>().Detail.ShouldNotBeNull().ShouldContain("Echo has become dangerous.");
+        var scenario = new SessionScenario(Plan(Step(1, WithRollback))).AssignWorker();
+        scenario.Policy = CreatePolicy("deny");
+        scenario.FailStep();
+        scenario.State.ShouldBe(SessionState.Paused);
+        scenario.GetLastEvent<RollbackCompleted>().Reason.ShouldBe(StepReason.PolicyDenied);
+        scenario.GetLastEvent<RollbackCompleted>().Detail.ShouldNotBeNull().ShouldContain("Echo has become dangerous.");
     }
 }

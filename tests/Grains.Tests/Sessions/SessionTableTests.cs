@@ -5,55 +5,59 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
 public class SessionTableTests
 {
-    private static IEnumerable<(string Name, Func<SessionPlay> Make)> Situations =>
+    private static IEnumerable<(string Name, Func<SessionScenario> Make)> Situations =>
         [
             ("queued", () => new(Steps(3, WithRollback))),
             ("queued, after a failed assignment", () =>
-                Then(new SessionPlay(Steps(3, WithRollback)).Offer(), p => p.TimePasses(TimeSpan.FromSeconds(5)))
+                ApplyAction(new SessionScenario(Steps(3, WithRollback)).OfferWorker(), p => p.AdvanceTime(TimeSpan.FromSeconds(5)))
             ),
-            ("assigning a worker", () => new SessionPlay(Steps(3, WithRollback)).Offer()),
-            ("a step runs", () => new SessionPlay(Steps(3, WithRollback)).Ready().Succeed()),
+            ("assigning a worker", () => new SessionScenario(Steps(3, WithRollback)).OfferWorker()),
+            ("a step runs", () => new SessionScenario(Steps(3, WithRollback)).AssignWorker().SucceedStep()),
             ("a step is to be stopped for a rollback", () =>
-                Then(new SessionPlay(Steps(3, WithRollback)).Ready(), p => p.Ask(new RollBackSession(null, "undo") { Actor = Operator }))
+                ApplyAction(new SessionScenario(Steps(3, WithRollback)).AssignWorker(),
+                    p => p.ExecuteCommand(new RollBackSession(null, "undo") { Actor = Operator }))
             ),
-            ("between a failure and its retry", () => new SessionPlay(Steps(3, s => s with { MaxRetries = 1 })).Ready().Fail()),
+            ("between a failure and its retry", () => new SessionScenario(Steps(3, s => s with { MaxRetries = 1 })).AssignWorker().FailStep()),
             ("the next step waits for its targets", () =>
-                new SessionPlay(Steps(3, s => WithRollback(s) with { Targets = s.Number == 2 ? ["host:db-1"] : [] })).Ready().Succeed()
+                new SessionScenario(Steps(3, s => WithRollback(s) with { Targets = s.Number == 2 ? ["host:db-1"] : [] })).AssignWorker().SucceedStep()
             ),
-            ("a gate is open", () => new SessionPlay(Steps(3, WithRollback).GatedAt(2)).Ready().Succeed()),
-            ("the final gate is open", () => new SessionPlay(Steps(1).GatedOver(2, 1)).Ready().Succeed()),
+            ("a gate is open", () => new SessionScenario(Steps(3, WithRollback).WithGatesAt(2)).AssignWorker().SucceedStep()),
+            ("the final gate is open", () => new SessionScenario(Steps(1).WithSharedGate(2, 1)).AssignWorker().SucceedStep()),
             ("paused by an operator", () =>
-                Then(new SessionPlay(Steps(3, WithRollback).GatedAt(2)).Ready().Succeed(), p => p.Ask(new PauseSession("x") { Actor = Operator }))
+                ApplyAction(new SessionScenario(Steps(3, WithRollback).WithGatesAt(2)).AssignWorker().SucceedStep(),
+                    p => p.ExecuteCommand(new PauseSession("x") { Actor = Operator }))
             ),
-            ("a manual step asks", () => new SessionPlay(Steps(3, s => s.Number == 2 ? Manual(s) : WithRollback(s))).Ready().Succeed()),
+            ("a manual step asks", () => new SessionScenario(Steps(3, s => s.Number == 2 ? AsManualStep(s) : WithRollback(s))).AssignWorker().SucceedStep()),
             ("a person is to take step 2 back", () =>
-                Then(
-                    new SessionPlay(Steps(3, s => s.Number == 2 ? ManualBothWays(s) : WithRollback(s))).Ready().Succeed(),
-                    p => p.Ask(new AnswerStep { Actor = Operator, StepNumber = 2, Answer = "yes" })
-                ).Fail().Succeed()
+                ApplyAction(
+                    new SessionScenario(Steps(3, s => s.Number == 2 ? AsManualWithManualRollback(s) : WithRollback(s))).AssignWorker().SucceedStep(),
+                    p => p.ExecuteCommand(new AnswerStep { Actor = Operator, StepNumber = 2, Answer = "yes" })
+                ).FailStep().SucceedStep()
             ),
-            ("paused after a rejection", () => new SessionPlay(Steps(3, WithRollback).GatedAt(2)).Ready().Succeed().Vote(false)),
+            ("paused after a rejection", () => new SessionScenario(Steps(3, WithRollback).WithGatesAt(2)).AssignWorker().SucceedStep().CastVote(false)),
             ("paused after a lost worker", () =>
-                Then(new SessionPlay(Steps(3)).Ready(), p => p.Do(new SessionInput.WorkerDisconnected(WorkerA, p.Assignment)))
+                ApplyAction(
+                    new SessionScenario(Steps(3)).AssignWorker(), p => p.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, p.Assignment)))
             ),
-            ("a rollback runs", () => new SessionPlay(Steps(3, WithRollback)).Ready().Succeed().Fail()),
+            ("a rollback runs", () => new SessionScenario(Steps(3, WithRollback)).AssignWorker().SucceedStep().FailStep()),
             ("a rollback waits for a worker", () =>
-                Then(new SessionPlay(Steps(3, WithRollback)).Ready(), p => p.Do(new SessionInput.WorkerDisconnected(WorkerA, p.Assignment)))
+                ApplyAction(new SessionScenario(Steps(3, WithRollback)).AssignWorker(),
+                    p => p.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, p.Assignment)))
             ),
-            ("completed", () => new SessionPlay(Steps(1)).Ready().Succeed()),
-            ("failed", () => new SessionPlay(Steps(1)).Ready().Fail()),
-            ("cancelled", () => Then(new SessionPlay(Steps(1)).Ready(), p => p.Ask(new CancelSession("x") { Actor = Operator }))),
+            ("completed", () => new SessionScenario(Steps(1)).AssignWorker().SucceedStep()),
+            ("failed", () => new SessionScenario(Steps(1)).AssignWorker().FailStep()),
+            ("cancelled", () => ApplyAction(new SessionScenario(Steps(1)).AssignWorker(), p => p.ExecuteCommand(new CancelSession("x") { Actor = Operator }))),
         ];
 
-    private static IEnumerable<(string Name, Func<SessionPlay, SessionInput> Make)> Inputs =>
+    private static IEnumerable<(string Name, Func<SessionScenario, SessionInput> Make)> Inputs =>
     [
-        ("create", p => new SessionInput.CommandReceived(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = p.It.Plan })),
+        ("create", p => new SessionInput.CommandReceived(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = p.Current.Plan })),
         ("vote on step 2", _ => new SessionInput.CommandReceived(new DecideStep { Actor = Operator, StepNumber = 2, Approved = true })),
         ("vote on step 9", _ => new SessionInput.CommandReceived(new DecideStep { Actor = Operator, StepNumber = 9, Approved = true })),
         ("pause", _ => new SessionInput.CommandReceived(new PauseSession("x") { Actor = Operator })),
@@ -68,63 +72,63 @@ public class SessionTableTests
         ("directive rollback", _ => new SessionInput.CommandReceived(new GiveDirective(DirectiveKind.Rollback, "x") { Actor = Operator })),
         ("directive cancel", _ => new SessionInput.CommandReceived(new GiveDirective(DirectiveKind.Cancel, "x") { Actor = Operator })),
         ("a worker is offered", _ => new SessionInput.WorkerOffered(WorkerB, TransportChannel.Websocket)),
-        ("ACK", p => Told(p, p.Ack())),
-        ("worker says no", p => Told(p, p.Ack(false))),
-        ("pre-flight good", p => Told(p, p.Preflight())),
-        ("pre-flight bad", p => Told(p, p.Preflight(false))),
-        ("step started", p => Told(p, p.Started())),
-        ("next output", p => Told(p, p.Output((p.It.Run?.LastStreamSeq ?? 0) + 1))),
-        ("output with a gap", p => Told(p, p.Output((p.It.Run?.LastStreamSeq ?? 0) + 2))),
-        ("result good", p => Told(p, p.Result())),
-        ("result bad", p => Told(p, p.Result(StepOutcome.Failed, 1))),
-        ("result unknown", p => Told(p, p.Result(StepOutcome.Unknown, null))),
-        ("result under another fence", p => Told(p, p.Result() with { AssignmentId = AssignmentId.ForSession(Number, 9) })),
-        ("a lease began", p => Told(p, Lease(p, revoked: false))),
-        ("a lease ended", p => Told(p, Lease(p, revoked: true))),
-        ("task approved", p => Task(p, ApprovalState.Approved, null, true)),
-        ("task rejected", p => Task(p, ApprovalState.Rejected, null, false)),
-        ("task's SLA breached", p => Task(p, ApprovalState.Expired, "sla", null)),
-        ("worker gone", p => new SessionInput.WorkerDisconnected(p.It.Placement.Worker ?? WorkerA, p.Assignment)),
-        ("worker back", p => new SessionInput.WorkerReconnected(p.It.Placement.Worker ?? WorkerA, p.Assignment)),
-        ("worker stops", p => new SessionInput.WorkerReleaseRequested(p.It.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: true)),
-        ("its place is needed", p => new SessionInput.WorkerReleaseRequested(p.It.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: false)),
-        ("its targets are free", p => Free(p)),
+        ("ACK", p => CreateFrameInput(p, p.CreateAck())),
+        ("worker says no", p => CreateFrameInput(p, p.CreateAck(false))),
+        ("pre-flight good", p => CreateFrameInput(p, p.CreatePreflight())),
+        ("pre-flight bad", p => CreateFrameInput(p, p.CreatePreflight(false))),
+        ("step started", p => CreateFrameInput(p, p.CreateStepStarted())),
+        ("next output", p => CreateFrameInput(p, p.CreateOutput((p.Current.Run?.LastStreamSeq ?? 0) + 1))),
+        ("output with a gap", p => CreateFrameInput(p, p.CreateOutput((p.Current.Run?.LastStreamSeq ?? 0) + 2))),
+        ("result good", p => CreateFrameInput(p, p.CreateResult())),
+        ("result bad", p => CreateFrameInput(p, p.CreateResult(StepOutcome.Failed, 1))),
+        ("result unknown", p => CreateFrameInput(p, p.CreateResult(StepOutcome.Unknown, null))),
+        ("result under another fence", p => CreateFrameInput(p, p.CreateResult() with { AssignmentId = AssignmentId.ForSession(TestSessionId, 9) })),
+        ("a lease began", p => CreateFrameInput(p, CreateLeaseFrame(p, revoked: false))),
+        ("a lease ended", p => CreateFrameInput(p, CreateLeaseFrame(p, revoked: true))),
+        ("task approved", p => CreateApprovalInput(p, ApprovalState.Approved, null, true)),
+        ("task rejected", p => CreateApprovalInput(p, ApprovalState.Rejected, null, false)),
+        ("task's SLA breached", p => CreateApprovalInput(p, ApprovalState.Expired, "sla", null)),
+        ("worker gone", p => new SessionInput.WorkerDisconnected(p.Current.Placement.Worker ?? WorkerA, p.Assignment)),
+        ("worker back", p => new SessionInput.WorkerReconnected(p.Current.Placement.Worker ?? WorkerA, p.Assignment)),
+        ("worker stops", p => new SessionInput.WorkerReleaseRequested(p.Current.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: true)),
+        ("its place is needed", p => new SessionInput.WorkerReleaseRequested(p.Current.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: false)),
+        ("its targets are free", p => FreeTargets(p)),
         ("an hour passes", p => new SessionInput.TimePassed(null)),
     ];
 
-    private static SessionInput.TargetLocksChecked Free(SessionPlay play)
+    private static SessionInput.TargetLocksChecked FreeTargets(SessionScenario scenario)
     {
-        play.Targets = new() { Taken = true };
+        scenario.Targets = new() { Taken = true };
         return new();
     }
 
     [Fact]
-    public void A01_EverySituation_EveryInput_IsWhatThePageSays() =>
-        GeneratedDocument.Difference("tests/Grains.Tests/Snapshots/session-states.md", Page()).ShouldBeNull();
+    public void A01_HandleInput_EveryStateAndInput_MatchesSnapshot() =>
+        GeneratedDocument.CompareOrWrite("tests/Grains.Tests/Snapshots/session-states.md", RenderTransitionTable()).ShouldBeNull();
 
     [Fact]
-    public void A01_EveryState_IsAmongTheSituations() =>
+    public void A01_Situations_ComparedToEnum_CoverEveryState() =>
         Situations.Select(s => s.Make().State).Distinct().Order().ShouldBe(Enum.GetValues<SessionState>().Order());
 
     [Fact]
-    public void A01_EverySituation_EveryInput_KeepsTheInvariants()
+    public void A01_HandleInput_EveryStateAndInput_PreservesInvariants()
     {
-        foreach (var (situation, make) in Situations)
+        foreach (var (situation, createScenario) in Situations)
         {
-            foreach (var (name, input) in Inputs)
+            foreach (var (name, createInput) in Inputs)
             {
-                var play = make();
-                var before = play.Events.Count;
-                play.Do(Later(play, name, input(play)));
-                SessionInvariants.Check(play, $"{name} in {situation}");
-                play.Do(Later(play, name, input(play)));
-                SessionInvariants.Check(play, $"{name} twice in {situation}");
-                play.Events.Count.ShouldBeGreaterThanOrEqualTo(before);
+                var scenario = createScenario();
+                var eventCount = scenario.Events.Count;
+                scenario.ApplyInput(AdvanceClockIfNeeded(scenario, name, createInput(scenario)));
+                SessionInvariants.AssertAllInvariants(scenario, $"{name} in {situation}");
+                scenario.ApplyInput(AdvanceClockIfNeeded(scenario, name, createInput(scenario)));
+                SessionInvariants.AssertAllInvariants(scenario, $"{name} twice in {situation}");
+                scenario.Events.Count.ShouldBeGreaterThanOrEqualTo(eventCount);
             }
         }
     }
 
-    private static string Page()
+    private static string RenderTransitionTable()
     {
         var page = new StringBuilder();
         page.Append("# ExecutionSession: transitions by state and input\n\n");
@@ -133,73 +137,73 @@ public class SessionTableTests
             "Plans have three steps with rollbacks in dev unless noted. Each row shows the events, the resulting state and its reason.\n"
         );
         page.Append("`-` means no change; a code is an error.\n");
-        foreach (var (situation, make) in Situations)
+        foreach (var (situation, createScenario) in Situations)
         {
-            page.Append($"\n## {situation} (`{Wire(make().State)}`)\n\n| input | events | state after |\n|---|---|---|\n");
-            foreach (var (name, input) in Inputs)
+            page.Append($"\n## {situation} (`{ToWireName(createScenario().State)}`)\n\n| input | events | state after |\n|---|---|---|\n");
+            foreach (var (name, createInput) in Inputs)
             {
-                var play = make();
-                var from = play.Events.Count;
-                var decision = play.Do(Later(play, name, input(play)));
-                page.Append($"| {name} | {What(play, from, decision)} | {After(play)} |\n");
+                var scenario = createScenario();
+                var startIndex = scenario.Events.Count;
+                var decision = scenario.ApplyInput(AdvanceClockIfNeeded(scenario, name, createInput(scenario)));
+                page.Append($"| {name} | {FormatEventsCell(scenario, startIndex, decision)} | {FormatStateCell(scenario)} |\n");
             }
         }
 
         return page.ToString();
     }
 
-    private static string What(SessionPlay play, int from, SessionDecision decision) => decision switch
+    private static string FormatEventsCell(SessionScenario scenario, int startIndex, SessionDecision decision) => decision switch
     {
         SessionDecision.Refused refused => $"refused `{refused.Refusal.Code}`",
         SessionDecision.ForwardVote ballot => $"the task `{ballot.Approval}` judges",
         SessionDecision.NoOp noOp => $"- ({noOp.Code})",
-        SessionDecision.LateResultRecorded => string.Join(", ", play.Names(from)) + "; refused `stale_assignment`",
-        _ when play.Events.Count == from => "-",
-        _ => string.Join(", ", play.Names(from)),
+        SessionDecision.LateResultRecorded => string.Join(", ", scenario.GetEventTypes(startIndex)) + "; refused `stale_assignment`",
+        _ when scenario.Events.Count == startIndex => "-",
+        _ => string.Join(", ", scenario.GetEventTypes(startIndex)),
     };
 
-    private static string After(SessionPlay play) => play.It.Reason is { } reason ? $"{Wire(play.State)} ({Wire(reason)})" : Wire(play.State);
+    private static string FormatStateCell(SessionScenario scenario) => scenario.Current.Reason is { } reason ? $"{ToWireName(scenario.State)} ({ToWireName(reason)})" : ToWireName(scenario.State);
 
-    private static string Wire<T>(T value)
+    private static string ToWireName<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
-    private static SessionInput Later(SessionPlay play, string name, SessionInput input)
+    private static SessionInput AdvanceClockIfNeeded(SessionScenario scenario, string name, SessionInput input)
     {
-        if (name.StartsWith("an hour", StringComparison.Ordinal)) play.Now += TimeSpan.FromHours(1);
+        if (name.StartsWith("an hour", StringComparison.Ordinal)) scenario.Now += TimeSpan.FromHours(1);
         return input;
     }
 
-    private static LeaseFrame Lease(SessionPlay play, bool revoked) => new()
+    private static LeaseFrame CreateLeaseFrame(SessionScenario scenario, bool revoked) => new()
     {
-        SessionId = Number,
-        AssignmentId = play.Assignment,
-        StepNumber = play.It.Run?.Key.Step ?? 1,
-        Attempt = play.It.Run?.Key.Attempt ?? 1,
-        IsRollback = play.It.Run?.Key.IsRollback ?? false,
+        SessionId = TestSessionId,
+        AssignmentId = scenario.Assignment,
+        StepNumber = scenario.Current.Run?.Key.Step ?? 1,
+        Attempt = scenario.Current.Run?.Key.Attempt ?? 1,
+        IsRollback = scenario.Current.Run?.Key.IsRollback ?? false,
         LeaseId = "lease-1",
         CredentialId = "cred-db",
         TtlS = 300,
         Revoked = revoked,
     };
 
-    private static SessionInput.FrameReceived Told(SessionPlay play, SessionFrame frame) =>
-        new(play.It.Placement.Worker ?? play.It.Former?.Placement.Worker ?? WorkerA, frame);
+    private static SessionInput.FrameReceived CreateFrameInput(SessionScenario scenario, SessionFrame frame) =>
+        new(scenario.Current.Placement.Worker ?? scenario.Current.Former?.Placement.Worker ?? WorkerA, frame);
 
-    private static SessionInput.ApprovalUpdated Task(SessionPlay play, ApprovalState state, string? reason, bool? approved)
+    private static SessionInput.ApprovalUpdated CreateApprovalInput(SessionScenario scenario, ApprovalState state, string? reason, bool? approved)
     {
-        if (play.It.Approvals.IsEmpty) return new SessionInput.ApprovalUpdated(Foreign(state, reason));
-        var votes = (play.It.OpenApproval ?? play.It.Approvals[^1]).Votes;
+        if (scenario.Current.Approvals.IsEmpty) return new SessionInput.ApprovalUpdated(CreateUnrelatedApproval(state, reason));
+        var votes = (scenario.Current.OpenApproval ?? scenario.Current.Approvals[^1]).Votes;
         return new SessionInput.ApprovalUpdated(
-            play.Task(state, reason, approved is { } yes ? [.. votes, new("anna", "approver", yes, null, play.Now)] : votes)
+            scenario.CreateApproval(state, reason, approved is { } isApproved ? [.. votes, new("anna", "approver", isApproved, null, scenario.Now)] : votes)
         );
     }
 
-    private static Approval Foreign(ApprovalState state, string? reason) => new()
+    private static Approval CreateUnrelatedApproval(ApprovalState state, string? reason) => new()
     {
         Request = new()
         {
             ApprovalId = new("appr-7-9"),
-            Session = Number,
+            Session = TestSessionId,
             Tenant = Demo,
             TicketId = "INC-1",
             RunbookId = "rb-test",
@@ -218,9 +222,9 @@ public class SessionTableTests
         Reason = reason,
     };
 
-    private static SessionPlay Then(SessionPlay play, Action<SessionPlay> act)
+    private static SessionScenario ApplyAction(SessionScenario scenario, Action<SessionScenario> action)
     {
-        act(play);
-        return play;
+        action(scenario);
+        return scenario;
     }
 }

@@ -1,7 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.SessionGiven;
+using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -9,52 +9,52 @@ namespace Cavra.Actors.Grains.Sessions;
 public class StaleAnswerTests
 {
     [Fact]
-    public void Answer_MeetsTheRollbackQuestionOfTheSameStep_IsRefused()
+    public void AnswerStep_StaleIdWhileRollbackQuestionOpen_IsRefused()
     {
-        var play = new SessionPlay(Plan(ManualBothWays(Step(1)), WithRollback(Step(2))));
-        var stale = CouldNot(play);
-        play.Ask(stale with { CouldNot = null, Answer = "yes", Values = stale.Values.Add("host", "web-2") }).ShouldBeOfType<SessionDecision.Accepted>();
-        play.Ready().Fail().Succeed();
+        var scenario = new SessionScenario(Plan(AsManualWithManualRollback(Step(1)), WithRollback(Step(2))));
+        var stale = CreateFailureAnswer(scenario);
+        scenario.ExecuteCommand(stale with { CouldNot = null, Answer = "yes", Values = stale.Values.Add("host", "web-2") }).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.AssignWorker().FailStep().SucceedStep();
 
-        var refusal = play.Try(stale).ShouldBeOfType<SessionDecision.Refused>().Refusal;
+        var refusal = scenario.EvaluateCommand(stale).ShouldBeOfType<SessionDecision.Refused>().Refusal;
 
         refusal.Code.ShouldBe("no_question");
         refusal.Detail.ShouldContain("(olga answered it)");
         refusal.Detail.ShouldContain("for the rollback of step 1");
-        play.Try(CouldNot(play)).ShouldBeOfType<SessionDecision.Accepted>();
+        scenario.EvaluateCommand(CreateFailureAnswer(scenario)).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     [Fact]
-    public void Answer_MeetsTheSameQuestionAfterARetry_IsRefused()
+    public void AnswerStep_StaleIdAfterRetry_IsRefused()
     {
-        var play = new SessionPlay(Plan(Manual(Step(1)) with { OnFailure = OnFailure.Pause }));
-        var stale = CouldNot(play);
-        play.Ask(stale);
-        SessionViewBuilder.BuildSessionView(play.It).QuestionId.ShouldBeNull();
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
+        var scenario = new SessionScenario(Plan(AsManualStep(Step(1)) with { OnFailure = OnFailure.Pause }));
+        var stale = CreateFailureAnswer(scenario);
+        scenario.ExecuteCommand(stale);
+        SessionViewBuilder.BuildSessionView(scenario.Current).QuestionId.ShouldBeNull();
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
 
-        play.Try(stale).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("no_question");
-        play.Try(stale with { QuestionId = null }).ShouldBeOfType<SessionDecision.Accepted>("clients that send no question id keep working");
+        scenario.EvaluateCommand(stale).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("no_question");
+        scenario.EvaluateCommand(stale with { QuestionId = null }).ShouldBeOfType<SessionDecision.Accepted>("clients that send no question id keep working");
     }
 
     [Fact]
-    public void Notification_OfAQuestion_LinksToThatQuestion()
+    public void BuildOutboxRows_OpenQuestion_LinksToQuestionId()
     {
-        var play = new SessionPlay(Plan(Manual(Step(1))));
+        var scenario = new SessionScenario(Plan(AsManualStep(Step(1))));
 
-        var notice = SessionAuditAndOutboxBuilder.BuildOutboxRows(play.It, 1, play.Events, []).ShouldHaveSingleItem();
+        var notification = SessionAuditAndOutboxBuilder.BuildOutboxRows(scenario.Current, 1, scenario.Events, []).ShouldHaveSingleItem();
 
-        using var payload = JsonDocument.Parse(notice.PayloadJson);
-        payload.RootElement.GetProperty("link").GetString().ShouldBe($"/executions/7?step=1&question={SessionViewBuilder.BuildSessionView(play.It).QuestionId}");
+        using var payload = JsonDocument.Parse(notification.PayloadJson);
+        payload.RootElement.GetProperty("link").GetString().ShouldBe($"/executions/7?step=1&question={SessionViewBuilder.BuildSessionView(scenario.Current).QuestionId}");
     }
 
-    private static AnswerStep CouldNot(SessionPlay play) =>
+    private static AnswerStep CreateFailureAnswer(SessionScenario scenario) =>
         new()
         {
             Actor = Operator,
             StepNumber = 1,
             CouldNot = "no access",
             QuestionId =
-            SessionViewBuilder.BuildSessionView(play.It).QuestionId.ShouldNotBeNull()
+            SessionViewBuilder.BuildSessionView(scenario.Current).QuestionId.ShouldNotBeNull()
         };
 }

@@ -7,5 +7,5 @@ internal sealed class SpecTable : Dictionary<string, Func<VirtualCluster, Task>>
 {
     public TheoryData<string> Rows => [.. Keys];
 
-    public void Play(string row) => VirtualCluster.Play(this[row]);
+    public void RunRow(string row) => VirtualCluster.RunScenario(this[row]);
 }

@@ -1,12 +1,12 @@
 using Cavra.Actors.Domain.Workers;
-using static Cavra.Actors.Grains.Workers.WorkerGiven;
+using static Cavra.Actors.Grains.Workers.WorkerTestData;
 
 namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>Asserts the invariants that hold for every worker after any command.</summary>
 internal static class WorkerInvariants
 {
-    public static void Check(WorkerStatus status, string context)
+    public static void AssertAllInvariants(WorkerStatus status, string context)
     {
         status.RunningCount.ShouldBe(status.Slots.Values.Count(p => p.IsRunning), context);
         status.WaitingCount.ShouldBe(status.Slots.Values.Count(p => p.IsWaiting), context);
@@ -23,7 +23,7 @@ internal static class WorkerInvariants
     }
 
     /// <summary>Asserts that no deadline is still due after a tick, which would make the timer fire in a busy loop.</summary>
-    public static void CheckTick(WorkerStatus status, DateTimeOffset now, string context)
+    public static void AssertNothingDueAfterTick(WorkerStatus status, DateTimeOffset now, string context)
     {
         var due = WorkerMachine.GetNextDeadline(status, Timing);
         (due is null || due > now).ShouldBeTrue($"due {due:O} at {now:O}: {context}");

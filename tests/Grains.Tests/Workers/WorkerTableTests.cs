@@ -2,7 +2,7 @@ using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Workers;
-using static Cavra.Actors.Grains.Workers.WorkerGiven;
+using static Cavra.Actors.Grains.Workers.WorkerTestData;
 
 namespace Cavra.Actors.Grains.Workers;
 
@@ -12,24 +12,24 @@ public class WorkerTableTests
 
     private static IEnumerable<(string Name, WorkerCommand Command)> Commands =>
     [
-        ("register", new WorkerCommand.Register(Registration(), Now)),
-        ("register, other certificate", new WorkerCommand.Register(Registration("key-2"), Now)),
-        ("heartbeat", new WorkerCommand.Heartbeat(Beat(), Now)),
-        ("heartbeat, errored", new WorkerCommand.Heartbeat(Beat(WorkerState.Errored), Now)),
+        ("register", new WorkerCommand.Register(CreateRegistration(), Now)),
+        ("register, other certificate", new WorkerCommand.Register(CreateRegistration("key-2"), Now)),
+        ("heartbeat", new WorkerCommand.Heartbeat(CreateHeartbeat(), Now)),
+        ("heartbeat, errored", new WorkerCommand.Heartbeat(CreateHeartbeat(WorkerState.Errored), Now)),
         ("time passes", new WorkerCommand.Tick(Now)),
         ("channel opens", new WorkerCommand.OpenChannel("c2", TransportChannel.Websocket, Now)),
         ("pong", new WorkerCommand.ChannelAlive("c1", 3, Now)),
         ("channel closes", new WorkerCommand.CloseChannel("c1", Now)),
         ("an old channel closes", new WorkerCommand.CloseChannel("c0", Now)),
-        ("reserve", new WorkerCommand.ReserveSlot(Place(Second, 2), Now)),
-        ("reserve again", new WorkerCommand.ReserveSlot(Place(First, 1), Now)),
-        ("frame down", new WorkerCommand.UseSlot(new(2), Second, EndsAssignment: false, Now)),
-        ("last frame down", new WorkerCommand.UseSlot(new(2), Second, EndsAssignment: true, Now)),
-        ("release", new WorkerCommand.ReleaseSlot(First, OnlyUnused: false, Now)),
-        ("give back", new WorkerCommand.ReleaseSlot(First, OnlyUnused: true, Now)),
-        ("step runs", new WorkerCommand.MarkRunning(First, true, Now)),
-        ("step ended", new WorkerCommand.MarkRunning(First, false, Now)),
-        ("waits for a person", new WorkerCommand.MarkWaiting(First, true, Now)),
+        ("reserve", new WorkerCommand.ReserveSlot(CreateReservation(SecondAssignment, 2), Now)),
+        ("reserve again", new WorkerCommand.ReserveSlot(CreateReservation(FirstAssignment, 1), Now)),
+        ("frame down", new WorkerCommand.UseSlot(new(2), SecondAssignment, EndsAssignment: false, Now)),
+        ("last frame down", new WorkerCommand.UseSlot(new(2), SecondAssignment, EndsAssignment: true, Now)),
+        ("release", new WorkerCommand.ReleaseSlot(FirstAssignment, OnlyUnused: false, Now)),
+        ("give back", new WorkerCommand.ReleaseSlot(FirstAssignment, OnlyUnused: true, Now)),
+        ("step runs", new WorkerCommand.MarkRunning(FirstAssignment, true, Now)),
+        ("step ended", new WorkerCommand.MarkRunning(FirstAssignment, false, Now)),
+        ("waits for a person", new WorkerCommand.MarkWaiting(FirstAssignment, true, Now)),
         ("drain", new WorkerCommand.Drain("maintenance", Now)),
         ("undrain", new WorkerCommand.Undrain(Now)),
         ("unregister", new WorkerCommand.Unregister(Now)),
@@ -37,24 +37,24 @@ public class WorkerTableTests
     ];
 
     [Fact]
-    public void EverySituation_EveryCommand_IsWhatThePageSays() =>
-        GeneratedDocument.Difference("tests/Grains.Tests/Snapshots/worker-states.md", Page()).ShouldBeNull();
+    public void HandleCommand_EveryStateAndCommand_MatchesSnapshot() =>
+        GeneratedDocument.CompareOrWrite("tests/Grains.Tests/Snapshots/worker-states.md", RenderTransitionTable()).ShouldBeNull();
 
     [Fact]
-    public void EverySituation_EveryCommand_LeavesAWorkerThatHoldsItsInvariants()
+    public void HandleCommand_EveryStateAndCommand_PreservesInvariants()
     {
         foreach (var (situation, status) in Situations)
         {
             foreach (var (name, command) in Commands)
             {
                 var next = WorkerMachine.ApplyEvents(status, WorkerMachine.HandleCommand(status, command, Timing).Events);
-                WorkerInvariants.Check(next, $"{name} in {situation}");
+                WorkerInvariants.AssertAllInvariants(next, $"{name} in {situation}");
             }
         }
     }
 
     [Fact]
-    public void EverySituation_SameCommandTwice_SecondTimeTheStateStays()
+    public void HandleCommand_SameCommandTwice_IsIdempotent()
     {
         foreach (var (situation, status) in Situations)
         {
@@ -70,7 +70,7 @@ public class WorkerTableTests
         }
     }
 
-    private static string Page()
+    private static string RenderTransitionTable()
     {
         var page = new StringBuilder();
         page.Append("# AgentWorker: transitions by state and command\n\n");
@@ -81,7 +81,7 @@ public class WorkerTableTests
         page.Append("resulting state. `-` means no change; a code is an error.\n");
         foreach (var (situation, status) in Situations)
         {
-            page.Append($"\n## {situation} (`{Wire(status.State)}`)\n\n| command | events | state after |\n|---|---|---|\n");
+            page.Append($"\n## {situation} (`{ToWireName(status.State)}`)\n\n| command | events | state after |\n|---|---|---|\n");
             foreach (var (name, command) in Commands)
             {
                 var decision = WorkerMachine.HandleCommand(status, command, Timing);
@@ -91,12 +91,12 @@ public class WorkerTableTests
                     decision.Refusal is { } refusal ? $"refused `{refusal.Code}`{(events.Length > 0 ? ", " + events : "")}"
                     : events.Length > 0 ? events
                     : "-";
-                page.Append($"| {name} | {cell} | `{Wire(after.State)}` |\n");
+                page.Append($"| {name} | {cell} | `{ToWireName(after.State)}` |\n");
             }
         }
 
         return page.ToString();
     }
 
-    private static string Wire(WorkerState state) => state.ToString().ToLowerInvariant();
+    private static string ToWireName(WorkerState state) => state.ToString().ToLowerInvariant();
 }

@@ -38,7 +38,8 @@ public sealed class EgressGuardTests
     [InlineData("fd00:ec2::254")]
     [InlineData("fc00::1")]
     [InlineData("ff02::1")]
-    public void D10_InnerAddress_IsNotPublic(string address) => EgressAddressClassifier.IsPublic(IPAddress.Parse(address)).ShouldBeFalse();
+    public void D10_IsPublic_InternalAddress_ReturnsFalse(string address) =>
+        EgressAddressClassifier.IsPublic(IPAddress.Parse(address)).ShouldBeFalse();
 
     [Theory]
     [InlineData("8.8.8.8")]
@@ -46,7 +47,7 @@ public sealed class EgressGuardTests
     [InlineData("100.128.0.1")]
     [InlineData("2606:4700:4700::1111")]
     [InlineData("64:ff9b::8.8.8.8")]
-    public void PublicAddress_IsPublic(string address) => EgressAddressClassifier.IsPublic(IPAddress.Parse(address)).ShouldBeTrue();
+    public void IsPublic_PublicAddress_ReturnsTrue(string address) => EgressAddressClassifier.IsPublic(IPAddress.Parse(address)).ShouldBeTrue();
 
     [Theory]
     [InlineData("http://127.0.0.1:9/x")]
@@ -56,66 +57,66 @@ public sealed class EgressGuardTests
     [InlineData("http://0x7f.1:9/x")]
     [InlineData("http://localhost:9/x")]
     [InlineData("http://0:9/x")]
-    public async Task D10_UrlToAnInnerAddress_IsRefusedAtConnectTime(string url)
+    public async Task D10_Deliver_UrlToInternalAddress_IsRefusedAtConnectTime(string url)
     {
-        using var client = TestConnectorClient.Create(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
-        var outcome = await client.DeliverAsync(Connector(url), new NotificationRequest("{}"u8.ToArray(), []), default);
+        using var client = TestNotificationClientFactory.Create(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
+        var outcome = await client.DeliverAsync(CreateWebhookSettings(url), new NotificationRequest("{}"u8.ToArray(), []), default);
         outcome.Success.ShouldBeFalse();
         outcome.MayRetry.ShouldBeFalse();
         outcome.Error!.ShouldStartWith("egress refused");
     }
 
     [Fact]
-    public async Task D10_NameThatResolvesToAnInnerAddressAlso_IsRefused()
+    public async Task D10_ResolveAllowedAddresses_AnyAddressInternal_Throws()
     {
-        var guard = Guard([], [IPAddress.Parse("8.8.8.8"), IPAddress.Parse("10.0.0.1")]);
+        var guard = CreateGuard([], [IPAddress.Parse("8.8.8.8"), IPAddress.Parse("10.0.0.1")]);
         await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("hooks.example", 443), default));
-        (await Guard([], [IPAddress.Parse("8.8.8.8")]).ResolveAllowedAddressesAsync(new("hooks.example", 443), default)).ShouldHaveSingleItem();
+        (await CreateGuard([], [IPAddress.Parse("8.8.8.8")]).ResolveAllowedAddressesAsync(new("hooks.example", 443), default)).ShouldHaveSingleItem();
     }
 
     [Fact]
-    public async Task D10_DnsRebind_WhatWasJudgedIsWhatIsConnectedTo()
+    public async Task D10_Deliver_DnsRebinding_ConnectsToValidatedAddress()
     {
         // The first lookup returns an allowed address. Later lookups return a forbidden one.
-        await using var receiver = await StandInReceiver.Start();
+        await using var receiver = await NotificationProviderStandIn.StartAsync();
         var port = new Uri(receiver.Address).Port;
         var lookups = 0;
         var guard = new EgressGuard([receiver.Target], (_, _) =>
             Task.FromResult<IPAddress[]>([lookups++ == 0 ? IPAddress.Loopback : IPAddress.Parse("127.0.0.2")])
         );
-        (await Send(guard, port)).Success.ShouldBeTrue();
+        (await SendToRebindingHostAsync(guard, port)).Success.ShouldBeTrue();
         lookups.ShouldBe(1, "there is no second lookup between judging and connecting");
-        (await Send(guard, port)).Error!.ShouldStartWith("egress refused");
-        receiver.All.Count.ShouldBe(1);
+        (await SendToRebindingHostAsync(guard, port)).Error!.ShouldStartWith("egress refused");
+        receiver.Requests.Count.ShouldBe(1);
 
-        static async Task<DeliveryOutcome> Send(EgressGuard guard, int port)
+        static async Task<DeliveryOutcome> SendToRebindingHostAsync(EgressGuard guard, int port)
         {
-            using var client = TestConnectorClient.Create(guard, TimeSpan.FromSeconds(5), TimeProvider.System);
-            return await client.DeliverAsync(Connector($"http://rebind.example:{port}/"), new NotificationRequest("{}"u8.ToArray(), []), default);
+            using var client = TestNotificationClientFactory.Create(guard, TimeSpan.FromSeconds(5), TimeProvider.System);
+            return await client.DeliverAsync(CreateWebhookSettings($"http://rebind.example:{port}/"), new NotificationRequest("{}"u8.ToArray(), []), default);
         }
     }
 
     [Fact]
-    public async Task D10_RedirectToAnInnerHost_IsNotFollowed()
+    public async Task D10_Deliver_RedirectToInternalHost_IsNotFollowed()
     {
-        await using var inner = await StandInReceiver.Start();
-        await using var outer = await StandInReceiver.Start();
-        foreach (var status in new[] { 301, 302, 303, 307, 308 }) outer.Answer(status, ("Location", inner.Address + "/latest/meta-data/"));
-        using var client = TestConnectorClient.Create(new EgressGuard([outer.Target]), TimeSpan.FromSeconds(5), TimeProvider.System);
+        await using var inner = await NotificationProviderStandIn.StartAsync();
+        await using var outer = await NotificationProviderStandIn.StartAsync();
+        foreach (var status in new[] { 301, 302, 303, 307, 308 }) outer.EnqueueResponse(status, ("Location", inner.Address + "/latest/meta-data/"));
+        using var client = TestNotificationClientFactory.Create(new EgressGuard([outer.Target]), TimeSpan.FromSeconds(5), TimeProvider.System);
         for (var n = 0; n < 5; n++)
         {
-            var outcome = await client.DeliverAsync(Connector(outer.Address), new NotificationRequest("{}"u8.ToArray(), []), default);
+            var outcome = await client.DeliverAsync(CreateWebhookSettings(outer.Address), new NotificationRequest("{}"u8.ToArray(), []), default);
             (outcome.Success, outcome.MayRetry).ShouldBe((false, false));
             outcome.Error!.ShouldContain("redirect");
         }
 
-        inner.All.ShouldBeEmpty();
+        inner.Requests.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task AllowedTarget_IsReached_AndNoOtherPort()
+    public async Task ResolveAllowedAddresses_AllowList_RequiresExactHostAndPort()
     {
-        var guard = Guard(["127.0.0.1:9000", "hooks.corp:443"], [IPAddress.Parse("10.0.0.7")]);
+        var guard = CreateGuard(["127.0.0.1:9000", "hooks.corp:443"], [IPAddress.Parse("10.0.0.7")]);
         await guard.ResolveAllowedAddressesAsync(new("127.0.0.1", 9000), default);
         await guard.ResolveAllowedAddressesAsync(new("hooks.corp", 443), default);
         await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("127.0.0.1", 9001), default));
@@ -125,12 +126,12 @@ public sealed class EgressGuardTests
     }
 
     [Fact]
-    public async Task D10_AllowedNameThatTurnsToTheMetadataService_IsRefused() =>
+    public async Task D10_ResolveAllowedAddresses_AllowedNameIsMetadataAddress_Throws() =>
         await Should.ThrowAsync<EgressRefusedException>(() =>
-            Guard(["hooks.corp:80"], [IPAddress.Parse("169.254.169.254")]).ResolveAllowedAddressesAsync(new("hooks.corp", 80), default)
+            CreateGuard(["hooks.corp:80"], [IPAddress.Parse("169.254.169.254")]).ResolveAllowedAddressesAsync(new("hooks.corp", 80), default)
         );
 
-    private static EgressGuard Guard(string[] allowed, IPAddress[] answers) => new([.. allowed], (_, _) => Task.FromResult(answers));
+    private static EgressGuard CreateGuard(string[] allowed, IPAddress[] dnsResults) => new([.. allowed], (_, _) => Task.FromResult(dnsResults));
 
-    private static NotificationProviderSettings Connector(string url) => new() { Name = "c", Type = "webhook", Url = new Uri(url) };
+    private static NotificationProviderSettings CreateWebhookSettings(string url) => new() { Name = "c", Type = "webhook", Url = new Uri(url) };
 }

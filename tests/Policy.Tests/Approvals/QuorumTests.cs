@@ -17,11 +17,11 @@ public sealed class QuorumTests
     [InlineData("(1 of sre or 1 of dba) and 1 of lead", "(1 of sre or 1 of dba) and 1 of lead", 2)]
     [InlineData("1 of a and 1 of b or 3 of c", "1 of a and 1 of b or 3 of c", 2)]
     [InlineData("((2 of x))", "((2 of x))", 2)]
-    public void Expression_Parsed_IsRegularAndKnowsHowManyItNeeds(string text, string regular, int people)
+    public void Parse_ValidExpression_ReturnsNormalizedTextAndMinApprovers(string text, string normalized, int minApprovers)
     {
         var quorum = QuorumExpression.Parse(text);
-        (quorum.Text, quorum.MinApprovers).ShouldBe((regular, people));
-        QuorumExpression.Parse(quorum.Text).Text.ShouldBe(regular);
+        (quorum.Text, quorum.MinApprovers).ShouldBe((normalized, minApprovers));
+        QuorumExpression.Parse(quorum.Text).Text.ShouldBe(normalized);
     }
 
     [Theory]
@@ -43,40 +43,40 @@ public sealed class QuorumTests
         "(1 of a or 1 of b) and (1 of a or 1 of b) and (1 of a or 1 of b) and (1 of a or 1 of b) and (1 of a or 1 of b) and (1 of a or 1 of b)"
     )]
     [InlineData("((((((((((((((((((1 of a))))))))))))))))))")]
-    public void BadExpression_Parsed_SaysWhy(string text)
+    public void TryParse_InvalidExpression_ReturnsError(string text)
     {
         QuorumExpression.TryParse(text, out _, out var problem).ShouldBeFalse();
         problem.ShouldNotBeNullOrWhiteSpace();
     }
 
     [Fact]
-    public void C03_OnePerson_NeverFillsTwoPlaces()
+    public void C03_IsMet_ApproverWithTwoRoles_CountsOnce()
     {
-        var both = new Subject("ann", ["approver", "sre", "dba"]);
+        var sreAndDba = new Subject("ann", ["approver", "sre", "dba"]);
         var quorum = QuorumExpression.Parse("1 of sre and 1 of dba");
-        QuorumEvaluator.IsMet(quorum, [both], "bob").ShouldBeFalse();
-        QuorumEvaluator.IsMet(quorum, [both, both], "bob").ShouldBeFalse();
-        QuorumEvaluator.IsMet(quorum, [both, new Subject("cem", ["approver", "sre"])], "bob").ShouldBeTrue();
-        QuorumEvaluator.IsMet(quorum, [both, new Subject("cem", ["approver", "sre"])], "cem").ShouldBeFalse();
-        QuorumEvaluator.IsMet(QuorumExpression.TwoKeys, [both, both], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsMet(quorum, [sreAndDba], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsMet(quorum, [sreAndDba, sreAndDba], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsMet(quorum, [sreAndDba, new Subject("cem", ["approver", "sre"])], "bob").ShouldBeTrue();
+        QuorumEvaluator.IsMet(quorum, [sreAndDba, new Subject("cem", ["approver", "sre"])], "cem").ShouldBeFalse();
+        QuorumEvaluator.IsMet(QuorumExpression.TwoKeys, [sreAndDba, sreAndDba], "bob").ShouldBeFalse();
     }
 
     [Fact]
-    public void C03_ServiceAccounts_CountAsTheirOwner_AndNeverForTheRequester()
+    public void C03_Quorum_ServiceAccount_CountsAsItsOwner()
     {
         var ann = new Subject("ann", ["approver", "sre"]);
-        var robot = new Subject("svc-ann", ["approver", "dba"]) { Owner = "ann" };
+        var serviceAccount = new Subject("svc-ann", ["approver", "dba"]) { Owner = "ann" };
         var quorum = QuorumExpression.Parse("1 of sre and 1 of dba");
-        QuorumEvaluator.IsSatisfiable(quorum, [ann, robot], "bob").ShouldBeFalse("one person, two places");
-        QuorumEvaluator.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, robot], "bob").ShouldBeTrue();
-        QuorumEvaluator.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, robot], "ann").ShouldBeFalse("the requester through her service account");
-        QuorumEvaluator.CanAdvanceQuorum(QuorumExpression.TwoKeys, [ann], robot, "bob").ShouldBeFalse();
-        QuorumEvaluator.GetEligibleApprovers(quorum, [ann, robot], "ann").ShouldBeEmpty();
-        QuorumEvaluator.GetEligibleApprovers(quorum, [ann, robot], "bob").ShouldBe(["ann", "svc-ann"]);
+        QuorumEvaluator.IsSatisfiable(quorum, [ann, serviceAccount], "bob").ShouldBeFalse("one person, two places");
+        QuorumEvaluator.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, serviceAccount], "bob").ShouldBeTrue();
+        QuorumEvaluator.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, serviceAccount], "ann").ShouldBeFalse("the requester through her service account");
+        QuorumEvaluator.CanAdvanceQuorum(QuorumExpression.TwoKeys, [ann], serviceAccount, "bob").ShouldBeFalse();
+        QuorumEvaluator.GetEligibleApprovers(quorum, [ann, serviceAccount], "ann").ShouldBeEmpty();
+        QuorumEvaluator.GetEligibleApprovers(quorum, [ann, serviceAccount], "bob").ShouldBe(["ann", "svc-ann"]);
     }
 
     [Fact]
-    public void C11_NoApproverRole_IsNoRight()
+    public void C11_Quorum_UserWithoutApproverRole_IsNotEligible()
     {
         var quorum = QuorumExpression.Parse("1 of sre");
         QuorumEvaluator.IsSatisfiable(quorum, [new Subject("ann", ["sre"])], "bob").ShouldBeFalse();
@@ -85,7 +85,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Votes_Counted_OnlyAdvanceWhereTheyFit()
+    public void CanAdvanceQuorum_Vote_CountsOnlyForUnmetRole()
     {
         var quorum = QuorumExpression.Parse("1 of sre and 1 of dba");
         var ann = new Subject("ann", ["approver", "sre"]);
@@ -100,7 +100,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Matching_AgainstBruteForce_AgreesOnEverySmallCase()
+    public void IsMet_SmallRandomCases_AgreesWithBruteForce()
     {
         var roles = Gen.SubListOf(Groups);
         var people = roles.Select(r => r.ToArray()).ListOf().Resize(5);
@@ -113,15 +113,16 @@ public sealed class QuorumTests
                 var subjects = c.Who.Select((r, i) => new Subject("p" + i, [.. r])).ToArray();
                 var expression = QuorumExpression.Parse(c.Text);
                 return QuorumEvaluator.IsMet(expression, subjects, "p0")
-                    == BruteForce(expression, [.. subjects.Skip(1).Where(s => s.Roles.Contains("approver"))]);
+                    == IsMetByBruteForce(expression, [.. subjects.Skip(1).Where(s => s.Roles.Contains("approver"))]);
             })
             .Check(Reproducible.Cases(500));
     }
 
     /// <summary>Evaluates the quorum by trying every assignment of people to required roles.</summary>
-    private static bool BruteForce(QuorumExpression quorum, Subject[] people) =>
-        quorum.Alternatives.Any(a => Fill([.. a.SelectMany(c => Enumerable.Repeat(c.Role, c.Count))], people));
+    private static bool IsMetByBruteForce(QuorumExpression quorum, Subject[] people) =>
+        quorum.Alternatives.Any(a => CanFillRoles([.. a.SelectMany(c => Enumerable.Repeat(c.Role, c.Count))], people));
 
-    private static bool Fill(string[] places, Subject[] people) =>
-        places.Length == 0 || people.Any(p => p.Roles.Contains(places[0]) && Fill(places[1..], [.. people.Where(o => o != p)]));
+    private static bool CanFillRoles(string[] requiredRoles, Subject[] people) =>
+        requiredRoles.Length == 0
+            || people.Any(p => p.Roles.Contains(requiredRoles[0]) && CanFillRoles(requiredRoles[1..], [.. people.Where(o => o != p)]));
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Commands;
 /// <summary>Tests which scripts are read-only, which need approval and which are denied.</summary>
 public sealed class ReadOnlyProofTests
 {
-    private const string Kube = "credentials: [kube]";
+    private const string KubeCredential = "credentials: [kube]";
 
     [Theory]
     [InlineData("df -P /srv | awk 'NR > 1 {print $5 / 2}' | sed 's/%//'")]
@@ -23,10 +23,10 @@ public sealed class ReadOnlyProofTests
     [InlineData("echo | openssl s_client -connect web:443 2>/dev/null | openssl x509 -noout -dates")]
     [InlineData("LC_ALL=C TZ=UTC journalctl -u \"$unit\" --since -1h; git -C /srv/app log --oneline -n 5; tar tvf a.tar")]
     [InlineData("find /srv -name \"$pattern\" -mtime -1; systemctl --no-pager status nginx; docker logs --tail 50 web")]
-    [InlineData("kubectl --kubeconfig /run/cavra/credentials/kube get pods", Kube)]
-    [InlineData("export KUBECONFIG=/run/cavra/credentials/kube; kubectl get pods", Kube)]
+    [InlineData("kubectl --kubeconfig /run/cavra/credentials/kube get pods", KubeCredential)]
+    [InlineData("export KUBECONFIG=/run/cavra/credentials/kube; kubectl get pods", KubeCredential)]
     [InlineData("df", "credentials: [{id: a, env: API_TOKEN}]")]
-    public void EverydayRead_InStaging_AsksNobody(string script, string step = "") =>
+    public void Compile_CommonReadInStaging_NeedsNoApproval(string script, string step = "") =>
         GetGate(script, step).Rules.ShouldHaveSingleItem().Id.ShouldBe(RuleHit.ReadOnlyRuleId);
 
     [Theory]
@@ -56,16 +56,16 @@ public sealed class ReadOnlyProofTests
     [InlineData("service --status-all")]
     [InlineData("rpm -qV nginx")]
     [InlineData("diff -l a b")]
-    [InlineData("kubectl --kubeconfig /tmp/x get pods", Kube)]
+    [InlineData("kubectl --kubeconfig /tmp/x get pods", KubeCredential)]
     [InlineData("kubectl --kubeconfig=/run/cavra/credentials/kube get pods")]
     [InlineData("KUBECONFIG=/tmp/x kubectl get pods")]
     [InlineData("IFS=,; ls")]
-    public void ReadWithoutProof_OutsideDev_StartsWithApprovalAndNeedsNoRollback(string script, string step = "")
+    public void Compile_UnprovenReadOutsideDev_RequiresApprovalButNoRollback(string script, string step = "")
     {
         var gate = GetGate(script, step);
         gate.Automatic.ShouldBeFalse();
         gate.Rules.ShouldContain(rule => rule.Id == "gate.unproven-read");
-        PlanFixture.Codes(CreateRequest(EnvironmentProfile.ProdStandard, script, step)).ShouldBeEmpty();
+        PlanFixture.GetProblemCodes(CreateRequest(EnvironmentProfile.ProdStandard, script, step)).ShouldBeEmpty();
     }
 
     [Theory]
@@ -93,8 +93,8 @@ public sealed class ReadOnlyProofTests
     [InlineData("tar If 'touch f' x -t")]
     [InlineData("kubectl -p get patch deploy/web")]
     [InlineData("git branch -C copy")]
-    public void HiddenChange_InStaging_IsDenied(string script) =>
-        PlanFixture.Codes(CreateRequest(EnvironmentProfile.StagingStandard, script, "")).ShouldBe(["policy_denied"]);
+    public void Compile_HiddenChangeInStaging_IsDenied(string script) =>
+        PlanFixture.GetProblemCodes(CreateRequest(EnvironmentProfile.StagingStandard, script, "")).ShouldBe(["policy_denied"]);
 
     [Theory]
     [InlineData("systemctl restart web; ps | awk '{print $1}' > /srv/f", true)]
@@ -102,12 +102,12 @@ public sealed class ReadOnlyProofTests
     [InlineData("sed s/a/b/ \"$(cat mode)\" f", false)]
     [InlineData("action=-delete; find /srv -name '*.log' \"$action\"", false)]
     [InlineData("IFS=,; args=/srv,-delete; find $args", false)]
-    public void ConfidentStep_InStaging_AsksOnlyIfALimitedProgramIsNotProven(string script, bool isAutomatic) =>
+    public void Compile_ConfidentStepInStaging_NeedsApprovalOnlyForUnprovenRead(string script, bool isAutomatic) =>
         GetGate(script, "confidence_score: 1").Automatic.ShouldBe(isAutomatic);
 
     private static CompileRequest CreateRequest(EnvironmentProfile profile, string script, string step) =>
-        PlanFixture.Request(profile, command: JsonSerializer.Serialize(script), step: "shell: true\n" + step, rollback: false);
+        PlanFixture.CreateRequest(profile, command: JsonSerializer.Serialize(script), stepFields: "shell: true\n" + step, rollback: false);
 
     private static PlannedGate GetGate(string script, string step) =>
-        PlanFixture.Plan(CreateRequest(EnvironmentProfile.StagingStandard, script, step)).Gates.First(g => g.StepNumbers.Contains(2));
+        PlanFixture.CompilePlan(CreateRequest(EnvironmentProfile.StagingStandard, script, step)).Gates.First(g => g.StepNumbers.Contains(2));
 }

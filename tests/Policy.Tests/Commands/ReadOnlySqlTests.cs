@@ -23,7 +23,7 @@ public sealed class ReadOnlySqlTests
     [InlineData("mysql", "-e", "show global status where variable_name in ('Uptime'); show create table `a`.b")]
     [InlineData("mysql", "-e", "select @@version, round(sum(data_length) / 1024, 1) 'KB' from information_schema.tables group by table_schema")]
     [InlineData("sqlite3", "a.db", "pragma integrity_check", ".tables", "select * from pragma_table_info('t')")]
-    public void DiagnosticQuery_IsReadOnly(params string[] argv) => IsReadOnly(argv).ShouldBeTrue();
+    public void IsReadOnly_DiagnosticQuery_ReturnsTrue(params string[] argv) => IsReadOnly(argv).ShouldBeTrue();
 
     [Theory]
     [InlineData("mysql", "-e", "select 1--1; drop database shop")]
@@ -42,7 +42,7 @@ public sealed class ReadOnlySqlTests
     [InlineData("psql", "-d", "postgresql://db-1/shop?%6fptions=x", "-c", "select 1")]
     [InlineData("sqlite3", "shop.db", ".'shell' 'touch' 'x' select")]
     [InlineData("sqlite3", "shop.db", "select * from main.\"pragma_optimize\"")]
-    public void OtherSql_IsNotReadOnly(params string[] argv) => IsReadOnly(argv).ShouldBeFalse();
+    public void IsReadOnly_PossibleSideEffects_ReturnsFalse(params string[] argv) => IsReadOnly(argv).ShouldBeFalse();
 
     [Theory]
     [InlineData("mysql", "-e", "select 1--1; drop database shop")]
@@ -53,17 +53,17 @@ public sealed class ReadOnlySqlTests
     [InlineData("psql", "--comm=drop database shop")]
     [InlineData("psql", "-Sc", "-- x\rdrop database shop")]
     [InlineData("psql", "-c", "select 1 as a$b$, '$b$ --'; drop database shop")]
-    public void HiddenDrop_IsSeenByTheDenyRule(params string[] argv) =>
+    public void Evaluate_ObfuscatedDropDatabase_MatchesDenyRule(params string[] argv) =>
         PolicyEvaluator.Evaluate(new() { Profile = EnvironmentProfile.ProdStandard, Command = new() { Argv = [.. argv] } }, PolicyData.Default)
             .Rules.ShouldContain(rule => rule.Id == "sql.drop-database");
 
     [Fact]
-    public void UnprovenQuery_StaysStartableWithApproval() =>
-        PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.StagingStandard, command: "[mysql, -e, 'select report(1)']"))
+    public void Compile_UnprovenQuery_RequiresApproval() =>
+        PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, command: "[mysql, -e, 'select report(1)']"))
             .Gates.First(gate => gate.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
 
     [Fact]
-    public void DeepNesting_IsRejectedWithoutOverflowingTheStack() =>
+    public void IsReadOnly_DeepNesting_ReturnsFalseWithoutStackOverflow() =>
         IsReadOnly(["psql", "-c", $"select {new string('(', 50_000)}1{new string(')', 50_000)}"]).ShouldBeFalse();
 
     [Theory]
@@ -72,8 +72,8 @@ public sealed class ReadOnlySqlTests
     [InlineData("echo psql 'select 1'; psql \"-cselect 1\"", "set -eu\necho psql 'select 1'; psql -q \"-cSET TRANSACTION READ ONLY; select 1\"")]
     [InlineData("sh -c \"mysql -e 'select 1'\"", "sh -c 'mysql -e '\\''START TRANSACTION READ ONLY; select 1'\\'''")]
     [InlineData("timeout 5 sqlite3 a.db 'select 1'", "timeout 5 sqlite3 -readonly a.db 'select 1'")]
-    public void ClientCall_IsRestricted(string typed, string executed) =>
-        ReadOnlySqlClientRewriter.RestrictToReadOnly(AdHocRunbookBuilder.ToStepCommand(typed)).ToString().ShouldBe(executed);
+    public void RestrictToReadOnly_SqlClientCall_AddsReadOnlyMode(string input, string expected) =>
+        ReadOnlySqlClientRewriter.RestrictToReadOnly(AdHocRunbookBuilder.ToStepCommand(input)).ToString().ShouldBe(expected);
 
     [Theory]
     [InlineData("[psql, -c, select 1]", "critical: false", true)]
@@ -82,14 +82,14 @@ public sealed class ReadOnlySqlTests
     [InlineData("[df]", "critical: false", false)]
     [InlineData("[df]", "writable: [/srv]", true)]
     [InlineData("[touch, /srv/a]", "writable: [/srv]", false)]
-    public void Plan_EnforcesReadOnlySteps(string command, string field, bool isEnforced) =>
-        PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, command: command, step: field, rollback: false))
+    public void Compile_ReadOnlyStep_SetsEnforceReadOnly(string command, string field, bool isEnforced) =>
+        PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, command: command, stepFields: field, rollback: false))
             .Steps[1].EnforceReadOnly.ShouldBe(isEnforced);
 
     [Fact]
-    public void HttpGet_WithAMethodOverride_AsksAPerson() =>
-        PlanFixture.Plan(PlanFixture.Request(
-                EnvironmentProfile.DevFlex, command: "[GET, 'https://api-1/a', 'X-HTTP-Method-Override: DELETE']", step: "connector: http", rollback: false))
+    public void Compile_HttpGetWithMethodOverride_RequiresApproval() =>
+        PlanFixture.CompilePlan(PlanFixture.CreateRequest(
+                EnvironmentProfile.DevFlex, command: "[GET, 'https://api-1/a', 'X-HTTP-Method-Override: DELETE']", stepFields: "connector: http", rollback: false))
             .Gates.First(gate => gate.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
 
     private static bool IsReadOnly(string[] argv) =>

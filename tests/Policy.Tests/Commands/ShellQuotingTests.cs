@@ -10,10 +10,10 @@ namespace Cavra.Actors.Commands;
 public sealed class ShellQuotingTests
 {
     private static readonly JsonElement SharedExamples =
-        JsonElement.Parse(File.ReadAllText(Repository.File("src", "Console", "src", "design", "command-lines.json")));
+        JsonElement.Parse(File.ReadAllText(RepositoryPaths.GetPath("src", "Console", "src", "design", "command-lines.json")));
 
     [Fact]
-    public void Command_IsShownAsTheConsoleShowsIt()
+    public void ToString_SharedExamples_MatchesWebConsoleFormat()
     {
         foreach (var example in SharedExamples.EnumerateArray())
             new StepCommand { Argv = [.. ReadArgv(example)] }.ToString().ShouldBe(example.GetProperty("line").GetString());
@@ -23,7 +23,7 @@ public sealed class ShellQuotingTests
     [Theory]
     [InlineData("/bin/bash")]
     [InlineData("/bin/dash")]
-    public async Task CommandLine_RunByARealShell_YieldsTheSameArgv(string shell)
+    public async Task FormatCommand_RunByRealShell_YieldsSameArgv(string shell)
     {
         Assert.SkipUnless(File.Exists(shell), $"{shell} is not installed");
         var random = new Random(1);
@@ -34,12 +34,12 @@ public sealed class ShellQuotingTests
         var folder = Directory.CreateTempSubdirectory("cavra-quoting-");
         try
         {
-            var show = Path.Combine(folder.FullName, ".show");
-            await File.WriteAllTextAsync(show, "#!/bin/sh\nprintf '%s\\0' \"${0##*/}\" \"$@\"\n", TestContext.Current.CancellationToken);
-            File.SetUnixFileMode(show, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+            var scriptPath = Path.Combine(folder.FullName, ".show");
+            await File.WriteAllTextAsync(scriptPath, "#!/bin/sh\nprintf '%s\\0' \"${0##*/}\" \"$@\"\n", TestContext.Current.CancellationToken);
+            File.SetUnixFileMode(scriptPath, UnixFileMode.UserRead | UnixFileMode.UserExecute);
             foreach (var program in commands.Select(argv => argv[0]).Distinct())
-                File.CreateSymbolicLink(Path.Combine(folder.FullName, program), show);
-            var start = new ProcessStartInfo(shell, ["-c", string.Join('\n', commands.Select(ShellQuoting.FormatCommand))])
+                File.CreateSymbolicLink(Path.Combine(folder.FullName, program), scriptPath);
+            var startInfo = new ProcessStartInfo(shell, ["-c", string.Join('\n', commands.Select(ShellQuoting.FormatCommand))])
             {
                 RedirectStandardOutput = true,
                 UseShellExecute = false,
@@ -47,7 +47,7 @@ public sealed class ShellQuotingTests
                 Environment = { ["PATH"] = folder.FullName },
             };
 
-            using var process = Process.Start(start)!;
+            using var process = Process.Start(startInfo)!;
             var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken)
                 .WaitAsync(TimeSpan.FromMinutes(2), TestContext.Current.CancellationToken);
 
@@ -60,9 +60,9 @@ public sealed class ShellQuotingTests
     }
 
     [Fact]
-    public void Preview_IsShownQuoted_AndKeepsTheDigestTextOfEarlierReleases()
+    public void PreviewField_SpecialCharacters_QuotedForDisplayButDigestUnchanged()
     {
-        var step = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, step: "preview: {command: [echo, 'a;b', c d]}")).Steps[2];
+        var step = PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: "preview: {command: [echo, 'a;b', c d]}")).Steps[2];
 
         PlannedStepFields.GetDisplayValues(step).ShouldContain(new NamedValue("preview", "echo 'a;b' 'c d'"));
         StepFieldDefinitions.All.Single(f => f.Name == "preview").GetDigestValues!(step).ShouldBe(["echo a;b 'c d'"]);

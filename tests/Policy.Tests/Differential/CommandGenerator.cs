@@ -7,25 +7,25 @@ namespace Cavra.Actors.Differential;
 internal sealed class CommandGenerator(int seed)
 {
     // These programs block, run until stopped or need a server. The SQL clients have their own test.
-    private static readonly string[] Skipped = ("yes sleep top iotop vmstat iostat mpstat sar pidstat ping ping6 traceroute traceroute6 tracepath "
+    private static readonly string[] SkippedPrograms = ("yes sleep top iotop vmstat iostat mpstat sar pidstat ping ping6 traceroute traceroute6 tracepath "
         + "psql mysql mariadb pg_dump pg_isready sqlite3 dig host nslookup nc kubectl oc docker podman helm redis-cli apt apt-cache lsof findmnt")
         .Split(' ');
 
-    private static readonly string[] Waiting = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
+    private static readonly string[] BlockingOptions = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
 
     private static readonly string[] Programs =
-        [.. ReadOnlyRuleCatalog.AlwaysReadOnly.Concat(ReadOnlyRuleCatalog.All.Keys).Except(Skipped)
+        [.. ReadOnlyRuleCatalog.AlwaysReadOnly.Concat(ReadOnlyRuleCatalog.All.Keys).Except(SkippedPrograms)
             .Where(CommandSandbox.IsInstalled).Order(StringComparer.Ordinal)];
 
-    private static readonly string[] Frequent =
+    private static readonly string[] FrequentPrograms =
         [.. "sed sed sed awk gawk mawk mawk find find tar git git sort uniq xxd diff env timeout".Split(' ').Where(CommandSandbox.IsInstalled)];
 
     private static readonly string[] Values = ["a.txt", "a.txt", "b.txt", "dir", "a.tar", "a.tgz", "a.txt.gz", "out", "1", "2", ".", "HEAD", "a"];
 
-    private static readonly string[] Writing =
+    private static readonly string[] MutatingArguments =
         ["-i", "-delete", "-oout", "-o", "--output=out", "-x", "-l", "-r", "-v", "-C", "--", "-", "If", "tf", "xf", "'touch out'", "-fprint", "-p"];
 
-    private static readonly string[] Computed =
+    private static readonly string[] ComputedArguments =
     [
         "\"$v\"", "$v", "\"./$v\"", "./$v", "\"${v}\"", "\"${v:-a.txt}\"", "\"$(cat option)\"", "$(cat option)", "`cat option`", "*", "./*", "dir/*",
         "-[i]", "{-i,a.txt}", "\"$v\"-i", "\"$@\"", "~", "\"$(cat subscript)\"", "$((1+n))", "\"-$v\"", "''", "\\-i", "-'i'",
@@ -60,34 +60,34 @@ internal sealed class CommandGenerator(int seed)
 
     public string CreateScript()
     {
-        var template = Chance(35) ? "@" : Pick(Constructs);
-        if (Chance(25))
-            template = template.Replace("@", $"{{ {Pick(Constructs)}\n}}", StringComparison.Ordinal);
+        var template = RollPercentChance(35) ? "@" : PickRandom(Constructs);
+        if (RollPercentChance(25))
+            template = template.Replace("@", $"{{ {PickRandom(Constructs)}\n}}", StringComparison.Ordinal);
         var script = string.Concat(template.Select(c => c == '@' ? CreateCall() : c == '%' ? CreateWord() : c.ToString()));
-        return Chance(40) ? "#!/bin/bash\n" + script : script;
+        return RollPercentChance(40) ? "#!/bin/bash\n" + script : script;
     }
 
-    private bool Chance(int percent) => _random.Next(100) < percent;
+    private bool RollPercentChance(int percent) => _random.Next(100) < percent;
 
-    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+    private T PickRandom<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 
-    private IEnumerable<string> Repeat(int max, Func<string> create) => Enumerable.Range(0, _random.Next(max + 1)).Select(_ => create());
+    private IEnumerable<string> GenerateUpTo(int max, Func<string> create) => Enumerable.Range(0, _random.Next(max + 1)).Select(_ => create());
 
-    private string CreateWord() => Pick(Chance(65) ? Values : Chance(50) ? Writing : Computed);
+    private string CreateWord() => PickRandom(RollPercentChance(65) ? Values : RollPercentChance(50) ? MutatingArguments : ComputedArguments);
 
     private string CreateCall()
     {
-        var program = Pick(Chance(65) ? Frequent : Programs);
+        var program = PickRandom(RollPercentChance(65) ? FrequentPrograms : Programs);
         var rule = ReadOnlyRuleCatalog.All.GetValueOrDefault(program);
-        List<string> words = [program, .. program == "tar" && Chance(50) ? [Pick(["tf", "tvf", "tzf", "If", "-tf"]), CreateWord()] : (string[])[]];
+        List<string> words = [program, .. program == "tar" && RollPercentChance(50) ? [PickRandom(["tf", "tvf", "tzf", "If", "-tf"]), CreateWord()] : (string[])[]];
         words.AddRange(rule is null ? [] : CreateOptions(program, rule));
         if (rule is { IsWrapper: true })
             return string.Join(' ', [.. words, .. program == "timeout" ? ["9"] : (string[])[], CreateCall()]);
         if (program == "sed" || program.EndsWith("awk", StringComparison.Ordinal))
-            words.AddRange([program == "sed" ? CreateSed() : CreateAwk(), "a.txt"]);
-        words.AddRange(Repeat(2, program == "find" ? CreateFindTest : CreateWord));
+            words.AddRange([program == "sed" ? CreateSedScript() : CreateAwkProgram(), "a.txt"]);
+        words.AddRange(GenerateUpTo(2, program == "find" ? CreateFindTest : CreateWord));
         // Options after operands, which not every program treats as options.
-        words.AddRange(rule is not null && Chance(15)
+        words.AddRange(rule is not null && RollPercentChance(15)
             ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ReadOnlyProgramRule>.Empty })
             : []);
         return string.Join(' ', words);
@@ -96,19 +96,21 @@ internal sealed class CommandGenerator(int seed)
     private List<string> CreateOptions(string program, ReadOnlyProgramRule rule)
     {
         // The allow-list's broader syntax supplies options that belong to other subcommands.
-        var syntax = Chance(25) ? ReadOnlyCommandCatalog.GetSyntax(program) : rule.Syntax;
-        var options = syntax.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "*").SelectMany(ListForms)
-            .Where(o => program is not ("journalctl" or "dmesg" or "ss") || !Waiting.Any(w => o == w || o == "-" + w)).ToList();
-        List<string> words = [.. options.Count == 0 ? [] : Repeat(2, () => Pick(options).Replace("\0", CreateWord(), StringComparison.Ordinal))];
-        if (rule.Subcommands.Count > 0 && Pick([.. rule.Subcommands.Keys.Order(StringComparer.Ordinal)]) is var verb)
+        var syntax = RollPercentChance(25) ? ReadOnlyCommandCatalog.GetSyntax(program) : rule.Syntax;
+        var options = syntax.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "*").SelectMany(ListOptionSpellings)
+            .Where(o => program is not ("journalctl" or "dmesg" or "ss") || !BlockingOptions.Any(w => o == w || o == "-" + w)).ToList();
+        List<string> words = [.. options.Count == 0
+            ? []
+            : GenerateUpTo(2, () => PickRandom(options).Replace("\0", CreateWord(), StringComparison.Ordinal))];
+        if (rule.Subcommands.Count > 0 && PickRandom([.. rule.Subcommands.Keys.Order(StringComparer.Ordinal)]) is var verb)
             words.AddRange([verb, .. CreateOptions(program, rule.Subcommands[verb])]);
-        else if (syntax.Operands is { } operands && Chance(70))
-            words.AddRange(Pick(operands.Split(',')).Split(' ').Select(word => word is "*" or "..." or "+*" ? CreateWord() : word));
+        else if (syntax.Operands is { } operands && RollPercentChance(70))
+            words.AddRange(PickRandom(operands.Split(',')).Split(' ').Select(word => word is "*" or "..." or "+*" ? CreateWord() : word));
         return words;
     }
 
     /// <summary>Lists the spellings of the options in one table entry. A NUL character is the placeholder for the value.</summary>
-    private static IEnumerable<string> ListForms(string entry) => entry switch
+    private static IEnumerable<string> ListOptionSpellings(string entry) => entry switch
     {
         ['-', .., '='] => [entry + "\0", entry[..^1] + " \0"],
         ['-', .., '?'] => [entry[..^1], entry[..^1] + "=\0", entry[..^1] + " \0"],
@@ -117,15 +119,15 @@ internal sealed class CommandGenerator(int seed)
         _ => entry.Select(letter => $"-{letter}"),
     };
 
-    private string CreateFindTest() => Chance(40) ? CreateWord()
-        : Chance(50) ? Pick([.. FindExpressionAnalyzer.WithoutValue.Order(StringComparer.Ordinal)])
-        : $"{Pick([.. FindExpressionAnalyzer.WithValue.Order(StringComparer.Ordinal)])} {CreateWord()}";
+    private string CreateFindTest() => RollPercentChance(40) ? CreateWord()
+        : RollPercentChance(50) ? PickRandom([.. FindExpressionAnalyzer.WithoutValue.Order(StringComparer.Ordinal)])
+        : $"{PickRandom([.. FindExpressionAnalyzer.WithValue.Order(StringComparer.Ordinal)])} {CreateWord()}";
 
-    private string CreateSed() => $"'{Pick(SedParts)}{string.Concat(Repeat(3, () => Pick([";", "\n", "\n", " ", ""]) + Pick(SedParts)))}'";
+    private string CreateSedScript() => $"'{PickRandom(SedParts)}{string.Concat(GenerateUpTo(3, () => PickRandom([";", "\n", "\n", " ", ""]) + PickRandom(SedParts)))}'";
 
-    private string CreateAwk()
+    private string CreateAwkProgram()
     {
-        string CreatePart() => Chance(8) ? $"x = {Pick([.. AwkProgramClassifier.PureFunctions.Order(StringComparer.Ordinal)])}($1)" : Pick(AwkParts);
-        return $"'{{ {CreatePart()}{string.Concat(Repeat(4, () => Pick(["; ", "\n", " ", " ", " \\\n", ""]) + CreatePart()))}\n}}'";
+        string CreatePart() => RollPercentChance(8) ? $"x = {PickRandom([.. AwkProgramClassifier.PureFunctions.Order(StringComparer.Ordinal)])}($1)" : PickRandom(AwkParts);
+        return $"'{{ {CreatePart()}{string.Concat(GenerateUpTo(4, () => PickRandom(["; ", "\n", " ", " ", " \\\n", ""]) + CreatePart()))}\n}}'";
     }
 }

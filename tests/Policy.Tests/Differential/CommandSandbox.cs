@@ -11,7 +11,7 @@ internal sealed record SandboxCommand(string Script, IReadOnlyCollection<string>
 /// </summary>
 internal static class CommandSandbox
 {
-    private const string Fixture = """
+    private const string SetupScript = """
         set -eu
         mkdir -p /work/dir /work/home && cd /work
         printf 'a 1\nb 2\na 1\n' | tee a.txt b.txt dir/c.log ./-i ./-delete ./-oout > /dev/null
@@ -21,7 +21,7 @@ internal static class CommandSandbox
         """;
 
     // A subshell per script is much cheaper than a new shell. The failing `cd` marks the start of each script in the trace.
-    private const string Driver = """
+    private const string DriverScript = """
         ulimit -f 1024
         for script in "$1"/*; do
           cd "/marker/${script##*/}"
@@ -47,8 +47,9 @@ internal static class CommandSandbox
             if (changes.Count == 0 || commands.Count == 1)
                 return [.. started, .. changes.Take(1).Select(path => $"changed {path}: {commands[0].Script}")];
             var half = commands.Count / 2;
-            List<string> found = [.. await FindViolationsAsync([.. commands.Take(half)]), .. await FindViolationsAsync([.. commands.Skip(half)])];
-            return found.Count > 0 ? found : [$"changed {changes[0]}: a batch that starts with {commands[0].Script}"];
+            List<string> violations = [.. await FindViolationsAsync([.. commands.Take(half)]),
+                .. await FindViolationsAsync([.. commands.Skip(half)])];
+            return violations.Count > 0 ? violations : [$"changed {changes[0]}: a batch that starts with {commands[0].Script}"];
         }
         finally
         {
@@ -66,42 +67,42 @@ internal static class CommandSandbox
             await File.WriteAllTextAsync(Path.Combine(root, "scripts", shell, $"{index}"), command.Script + "\n");
         }
 
-        await RunAsync(root, [], ["dash", "-c", Fixture]);
-        var before = ListFiles(root);
+        await RunInSandboxAsync(root, [], ["dash", "-c", SetupScript]);
+        var before = SnapshotFiles(root);
         var started = new List<string>();
         foreach (var shell in ((string[])["bash", "dash"]).Where(s => Directory.EnumerateFiles(Path.Combine(root, "scripts", s)).Any()))
         {
             var trace = Path.Combine(root, "trace");
-            await RunAsync(root, ["strace", "-f", "-qq", "--seccomp-bpf", "-e", "trace=execve,chdir", "-e", "signal=none", "-o", trace],
-                [shell, "-c", Driver, shell, "/scripts/" + shell]);
-            started.AddRange(FindOtherPrograms(await File.ReadAllLinesAsync(trace), commands, shell, root));
+            await RunInSandboxAsync(root, ["strace", "-f", "-qq", "--seccomp-bpf", "-e", "trace=execve,chdir", "-e", "signal=none", "-o", trace],
+                [shell, "-c", DriverScript, shell, "/scripts/" + shell]);
+            started.AddRange(FindUnexpectedPrograms(await File.ReadAllLinesAsync(trace), commands, shell, root));
         }
 
-        before.SymmetricExceptWith(ListFiles(root));
+        before.SymmetricExceptWith(SnapshotFiles(root));
         return ([.. before], started);
     }
 
-    private static List<string> FindOtherPrograms(string[] trace, IReadOnlyList<SandboxCommand> commands, string shell, string root)
+    private static List<string> FindUnexpectedPrograms(string[] trace, IReadOnlyList<SandboxCommand> commands, string shell, string root)
     {
-        var (found, seen, current) = (new List<string>(), new HashSet<int>(), -1);
+        var (violations, seen, current) = (new List<string>(), new HashSet<int>(), -1);
         foreach (var parts in trace.Select(line => line.Split('"')).Where(parts => parts.Length > 2))
         {
             var name = Path.GetFileName(parts[1]);
             if (parts[1].StartsWith("/marker/", StringComparison.Ordinal))
                 seen.Add(current = int.Parse(name, CultureInfo.InvariantCulture));
             else if (current >= 0 && parts[0].EndsWith("execve(", StringComparison.Ordinal) && !commands[current].Programs.Contains(name))
-                found.Add($"started {name} under {shell}: {commands[current].Script}");
+                violations.Add($"started {name} under {shell}: {commands[current].Script}");
         }
 
         seen.Count.ShouldBe(Directory.GetFiles(Path.Combine(root, "scripts", shell)).Length, "every script must have run");
-        return [.. found.Distinct(StringComparer.Ordinal)];
+        return [.. violations.Distinct(StringComparer.Ordinal)];
     }
 
     /// <summary>
     /// Returns a snapshot of the working folder. <c>git status</c> refreshes the file times cached in the index, so the index is compared
     /// by size only.
     /// </summary>
-    private static HashSet<string> ListFiles(string root) =>
+    private static HashSet<string> SnapshotFiles(string root) =>
     [
         .. new DirectoryInfo(Path.Combine(root, "work")).EnumerateFileSystemInfos("*", new EnumerationOptions
         {
@@ -111,7 +112,7 @@ internal static class CommandSandbox
             + (entry is FileInfo file ? $" {file.Length} {(file.Name == "index" ? 0 : file.LastWriteTimeUtc.Ticks)}" : "")),
     ];
 
-    private static async Task RunAsync(string root, string[] tracer, string[] command)
+    private static async Task RunInSandboxAsync(string root, string[] tracer, string[] command)
     {
         string[] argv =
         [

@@ -14,7 +14,7 @@ public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
     private const int BatchSize = 1_000;
 
     // Helper programs that each listed program always starts internally.
-    private static readonly Dictionary<string, string> Helpers = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> HelperPrograms = new(StringComparer.Ordinal)
     {
         ["tar"] = "gzip bzip2 lbzip2 xz lzma zstd compress",
         ["zcat"] = "gzip",
@@ -27,13 +27,14 @@ public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
     };
 
     [Fact]
-    public async Task GeneratedCommands_ProvenToRead_ChangeNothingAndStartNothingElse()
+    public async Task VerifyCommand_GeneratedReadOnlyCommands_HaveNoSideEffects()
     {
         Assert.SkipUnless(CommandSandbox.IsAvailable, "needs bubblewrap, strace, bash, dash, git and tar");
         var (count, seed) = (ReadSetting("CAVRA_DIFFERENTIAL_COUNT", 400), ReadSetting("CAVRA_DIFFERENTIAL_SEED", 1));
         var (generator, seen, violations, executed) =
             (new CommandGenerator(seed), new HashSet<string>(StringComparer.Ordinal), new List<string>(), 0);
-        var proven = Enumerable.Range(0, count * 20).Select(_ => generator.CreateScript()).Where(seen.Add).Select(Prove).OfType<SandboxCommand>();
+        var proven = Enumerable.Range(0, count * 20).Select(_ => generator.CreateScript()).Where(seen.Add).Select(CreateIfProvenReadOnly)
+            .OfType<SandboxCommand>();
 
         await Parallel.ForEachAsync(proven.Take(count).Chunk(BatchSize), async (batch, _) =>
         {
@@ -63,22 +64,22 @@ public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
     [InlineData("GIT_EXTERNAL_DIFF=echo git diff", "started")]
     [InlineData("git branch -C copy", "changed")]
     [InlineData("xxd a.txt -p", "changed")]
-    public async Task KnownFault_RunInTheSandbox_IsReportedAndNotProven(string script, string violation)
+    public async Task VerifyCommand_KnownSandboxViolation_IsNotProvenReadOnly(string script, string violation)
     {
         Assert.SkipUnless(CommandSandbox.IsAvailable && CommandSandbox.IsInstalled("xxd"), "needs bubblewrap, strace, bash, dash, git, tar and xxd");
         var programs = CommandAnalyzer.Analyze(CreateCommand(script)).Commands.Where(c => c.Origin == CommandOrigin.Script).Select(c => c.Program);
 
-        var found = await CommandSandbox.FindViolationsAsync([new SandboxCommand(script, [.. programs])]);
+        var violations = await CommandSandbox.FindViolationsAsync([new SandboxCommand(script, [.. programs])]);
 
-        found.ShouldContain(text => text.StartsWith(violation, StringComparison.Ordinal));
-        Prove(script).ShouldBeNull();
+        violations.ShouldContain(text => text.StartsWith(violation, StringComparison.Ordinal));
+        CreateIfProvenReadOnly(script).ShouldBeNull();
     }
 
     private static StepCommand CreateCommand(string script) => new() { Argv = [script], Shell = true };
 
-    private static SandboxCommand? Prove(string script) =>
+    private static SandboxCommand? CreateIfProvenReadOnly(string script) =>
         ReadOnlyCommandVerifier.VerifyCommand(CreateCommand(script), DeclaredCredentials.None) is { FailureReason: null } proof
-            ? new SandboxCommand(script, [.. proof.Programs, .. proof.Programs.SelectMany(p => Helpers.GetValueOrDefault(p, p).Split(' '))])
+            ? new SandboxCommand(script, [.. proof.Programs, .. proof.Programs.SelectMany(p => HelperPrograms.GetValueOrDefault(p, p).Split(' '))])
             : null;
 
     private static int ReadSetting(string name, int fallback) =>

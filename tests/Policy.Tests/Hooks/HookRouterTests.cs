@@ -8,33 +8,33 @@ namespace Cavra.Actors.Policy.Tests.Hooks;
 /// <summary>Tests the behavior described under "Rules" in docs/reference/webhooks.md.</summary>
 public class HookRouterTests
 {
-    private static readonly HookRule Disk = new()
+    private static readonly HookRule DiskRule = new()
     {
         Name = "disk",
         When = [new("/labels/alertname") { EqualTo = "DiskFull" }, new("/labels/instance") { Pattern = @"(?<host>[a-z0-9-]+)(:\d+)?" }],
         Ticket = "INC-{{/labels/alertname}}-{{host}}",
         Runbook = "rb-disk-pressure",
         EnvironmentProfile = "dev-flex",
-        Inputs = Inputs("""
+        Inputs = ParseInputs("""
             {"path": "{{/labels/mountpoint}}", "where": ["{{host}}"], "labels": "{{/labels}}", "free": 20, "text": "{{ host }} of {{/severity}}"}
             """),
     };
 
     [Fact]
-    public void FirstRuleThatFits_MakesTheRun_AndTheOthersAreNamed()
+    public void RouteAlert_SeveralRulesMatch_UsesFirstAndListsOthers()
     {
         var other = new HookRule { Name = "any", Ticket = "INC-1" };
 
-        var alert = Route([new() { Name = "never", When = [new("/labels/none") { Exists = true }], Ticket = "x" }, Disk, other]);
+        var alert = RouteSampleAlert([new() { Name = "never", When = [new("/labels/none") { Exists = true }], Ticket = "x" }, DiskRule, other]);
 
         (alert.Rule, alert.AlsoFits.Single(), alert.Problem).ShouldBe(("disk", "any", null));
-        var run = alert.Run.ShouldNotBeNull();
-        (run.TicketId, run.RunbookId, run.EnvironmentProfile).ShouldBe(("INC-DiskFull-web-1", "rb-disk-pressure", EnvironmentProfile.DevFlex));
-        run.InputsJson["path"].ShouldBe("\"/var\"");
-        run.InputsJson["where"].ShouldBe("[\"web-1\"]");
-        run.InputsJson["free"].ShouldBe("20");
-        run.InputsJson["text"].ShouldBe("\"web-1 of critical\"");
-        var labels = JsonElement.Parse(run.InputsJson["labels"]);
+        var session = alert.Run.ShouldNotBeNull();
+        (session.TicketId, session.RunbookId, session.EnvironmentProfile).ShouldBe(("INC-DiskFull-web-1", "rb-disk-pressure", EnvironmentProfile.DevFlex));
+        session.InputsJson["path"].ShouldBe("\"/var\"");
+        session.InputsJson["where"].ShouldBe("[\"web-1\"]");
+        session.InputsJson["free"].ShouldBe("20");
+        session.InputsJson["text"].ShouldBe("\"web-1 of critical\"");
+        var labels = JsonElement.Parse(session.InputsJson["labels"]);
         labels.GetProperty("severity").GetString().ShouldBe("critical", "a pointer alone keeps the value's type");
     }
 
@@ -42,7 +42,7 @@ public class HookRouterTests
     [InlineData("crit)|(?:none", "stored")]
     [InlineData("warn)|(?:none", null)]
     public void RouteAlert_StoredUnbalancedPattern_StillAppliesTheCondition(string pattern, string? expectedRule) =>
-        Route([new() { Name = "stored", Ticket = "INC-1", When = [new("/severity") { Pattern = pattern }] }]).Rule.ShouldBe(expectedRule);
+        RouteSampleAlert([new() { Name = "stored", Ticket = "INC-1", When = [new("/severity") { Pattern = pattern }] }]).Rule.ShouldBe(expectedRule);
 
     [Theory]
     [InlineData("/severity", "equals", true)]
@@ -53,9 +53,9 @@ public class HookRouterTests
     [InlineData("/labels/mountpoint", "one_of", false)]
     [InlineData("/labels/severity", "pattern", true)]
     [InlineData("/summary", "pattern", false)]
-    public void Condition_LooksAtTheWholeValue(string pointer, string test, bool fits)
+    public void RouteAlert_Condition_MatchesWholeValue(string pointer, string conditionKind, bool matches)
     {
-        var condition = test switch
+        var condition = conditionKind switch
         {
             "equals" => new HookCondition(pointer) { EqualTo = "critical" },
             "one_of" => new(pointer) { OneOf = ["page", "critical"] },
@@ -63,19 +63,19 @@ public class HookRouterTests
             _ => new(pointer) { Exists = true },
         };
 
-        Route([new() { Name = "r", When = [condition], Ticket = "INC-1" }]).Problem.ShouldBe(fits ? null : AlertOutcome.NoRule);
+        RouteSampleAlert([new() { Name = "r", When = [condition], Ticket = "INC-1" }]).Problem.ShouldBe(matches ? null : AlertOutcome.NoRule);
     }
 
     [Fact]
-    public void RulesThatNameDifferentEnvironments_StartNothing()
+    public void RouteAlert_ConflictingEnvironmentProfiles_StartsNoSession()
     {
         var prod = new HookRule { Name = "prod", Ticket = "INC-1", EnvironmentProfile = "prod-critical" };
 
-        var alert = Route([Disk, prod]);
+        var alert = RouteSampleAlert([DiskRule, prod]);
 
         (alert.Run, alert.Problem).ShouldBe((null, AlertOutcome.Contradiction));
         alert.Detail.ShouldBe("conflicting environment profiles: rule disk selects dev-flex, but rule prod selects prod-critical");
-        Route([Disk, prod with { EnvironmentProfile = null }]).Run.ShouldNotBeNull();
+        RouteSampleAlert([DiskRule, prod with { EnvironmentProfile = null }]).Run.ShouldNotBeNull();
     }
 
     [Theory]
@@ -83,18 +83,18 @@ public class HookRouterTests
     [InlineData("{{/labels}}", "ticket: the alert has no text value at /labels")]
     [InlineData("{{/annotations/long}}", "1 to 200 characters")]
     [InlineData("{{/annotations/lines}}", "no control characters")]
-    public void TextThatCannotBeATicket_StartsNothing(string ticket, string detail)
+    public void RouteAlert_InvalidTicketId_StartsNoSession(string ticket, string detail)
     {
-        var alert = Route([Disk with { Ticket = ticket }]);
+        var alert = RouteSampleAlert([DiskRule with { Ticket = ticket }]);
 
         (alert.Run, alert.Problem).ShouldBe((null, AlertOutcome.Unmapped));
         alert.Detail.ShouldNotBeNull().ShouldContain(detail);
     }
 
     [Fact]
-    public void TemplateInAnAlert_IsText()
+    public void RouteAlert_TemplateSyntaxInAlert_IsNotExpanded()
     {
-        var alert = Route([Disk with { Inputs = Inputs("""{"path": "{{/annotations/template}}"}""") }]);
+        var alert = RouteSampleAlert([DiskRule with { Inputs = ParseInputs("""{"path": "{{/annotations/template}}"}""") }]);
 
         alert.Run!.InputsJson["path"].ShouldContain("{{/labels/alertname}}");
     }
@@ -112,7 +112,7 @@ public class HookRouterTests
     [InlineData("""{"ticket": "x", "when": [{"pointer": "/a", "pattern": "("}]}""", "rules[0].when[0].pattern")]
     [InlineData("""{"ticket": "x", "when": [{"pointer": "/a", "pattern": "(a)\\1"}]}""", "rules[0].when[0].pattern")]
     [InlineData("""{"ticket": "x", "when": [{"pointer": "/a", "one_of": []}]}""", "rules[0].when[0].one_of")]
-    public void WrongRule_IsNamedByItsField(string json, string field)
+    public void GetValidationErrors_InvalidRule_NamesField(string json, string field)
     {
         var rule = JsonSerializer.Deserialize<HookRule>(json.Insert(1, "\"name\": \"r\", "), Wire.WireJson.Options)!;
 
@@ -120,11 +120,11 @@ public class HookRouterTests
     }
 
     [Fact]
-    public void RulesWithoutNumberOrName_AreRefused()
+    public void GetValidationErrors_NoRulesOrDuplicateNames_ReturnsError()
     {
         HookRouter.GetValidationErrors([]).Single().Field.ShouldBe("rules");
-        HookRouter.GetValidationErrors([Disk, Disk]).Single().Message.ShouldContain("'disk'");
-        HookRouter.GetValidationErrors([Disk]).ShouldBeEmpty();
+        HookRouter.GetValidationErrors([DiskRule, DiskRule]).Single().Message.ShouldContain("'disk'");
+        HookRouter.GetValidationErrors([DiskRule]).ShouldBeEmpty();
     }
 
     [Theory]
@@ -134,31 +134,31 @@ public class HookRouterTests
     [InlineData("/labels/alertname", "pattern", "/labels/alertname is 'DiskFull', but must match crit.*")]
     [InlineData("/labels/none", "exists", "/labels/none is missing, but must be present")]
     [InlineData("/labels/alertname", "absent", "/labels/alertname is 'DiskFull', but must be absent")]
-    public void RuleThatDoesNotFit_NamesTheConditionThatFailed_WithTheAlertsValue(string pointer, string test, string detail)
+    public void ExplainMatches_RuleDoesNotMatch_ReportsConditionAndValue(string pointer, string conditionKind, string detail)
     {
-        var condition = test switch
+        var condition = conditionKind switch
         {
             "equals" => new HookCondition(pointer) { EqualTo = "critical" },
             "one_of" => new(pointer) { OneOf = ["page", "critical"] },
             "pattern" => new(pointer) { Pattern = "crit.*" },
-            _ => new(pointer) { Exists = test == "exists" },
+            _ => new(pointer) { Exists = conditionKind == "exists" },
         };
-        var alert = AlertParser.Parse(HookKind.Alertmanager, JsonElement.Parse(Deliveries.Alertmanager)).Alerts[0];
-        var rules = new HookRouter([Disk, new() { Name = "other", When = [new("/labels/alertname") { Exists = true }, condition], Ticket = "INC-1" }]);
+        var alert = AlertParser.Parse(HookKind.Alertmanager, JsonElement.Parse(SampleWebhookPayloads.Alertmanager)).Alerts[0];
+        var router = new HookRouter([DiskRule, new() { Name = "other", When = [new("/labels/alertname") { Exists = true }, condition], Ticket = "INC-1" }]);
 
-        var trials = rules.ExplainMatches(alert, text => text);
+        var results = router.ExplainMatches(alert, text => text);
 
-        trials.Select(t => (t.Rule, t.Fits, t.Detail)).ShouldBe([("disk", true, null), ("other", false, detail)]);
-        trials[1].Failed.ShouldBe(condition);
+        results.Select(t => (t.Rule, t.Fits, t.Detail)).ShouldBe([("disk", true, null), ("other", false, detail)]);
+        results[1].Failed.ShouldBe(condition);
     }
 
-    private static RoutedAlert Route(ImmutableArray<HookRule> rules)
+    private static RoutedAlert RouteSampleAlert(ImmutableArray<HookRule> rules)
     {
         var annotations = $$"""{"template": "{{"{{/labels/alertname}}"}}", "lines": "a\nb", "long": "{{new string('x', 201)}}", "summary": """;
-        var body = Deliveries.Alertmanager.Replace("""{"summary": """, annotations, StringComparison.Ordinal);
+        var body = SampleWebhookPayloads.Alertmanager.Replace("""{"summary": """, annotations, StringComparison.Ordinal);
         return new HookRouter(rules).RouteAlert(AlertParser.Parse(HookKind.Alertmanager, JsonElement.Parse(body)).Alerts[0], "summary");
     }
 
-    private static ImmutableSortedDictionary<string, JsonElement> Inputs(string json) =>
+    private static ImmutableSortedDictionary<string, JsonElement> ParseInputs(string json) =>
         JsonElement.Parse(json).EnumerateObject().ToImmutableSortedDictionary(i => i.Name, i => i.Value);
 }

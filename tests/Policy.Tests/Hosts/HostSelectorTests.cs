@@ -7,10 +7,10 @@ public sealed class HostSelectorTests
 {
     private static readonly Dictionary<string, InventoryHost> Inventory = new[]
     {
-        Host("web-10", "role=web", "site=fra"), Host("web-2", "role=web", "site=ams"), Host("web-1", "role=web", "site=fra", "group=edge blue"),
-        Host("db-1", "role=db", "site=fra", "group=blue"), Host("plain"),
-        Host("web-9", "role=web") with { Environment = TargetEnvironment.Prod },
-        Host("web-3", "role=web", "site=fra") with { Source = "cmdb", MissingSince = DateTimeOffset.UnixEpoch },
+        CreateHost("web-10", "role=web", "site=fra"), CreateHost("web-2", "role=web", "site=ams"), CreateHost("web-1", "role=web", "site=fra", "group=edge blue"),
+        CreateHost("db-1", "role=db", "site=fra", "group=blue"), CreateHost("plain"),
+        CreateHost("web-9", "role=web") with { Environment = TargetEnvironment.Prod },
+        CreateHost("web-3", "role=web", "site=fra") with { Source = "cmdb", MissingSince = DateTimeOffset.UnixEpoch },
     }.ToDictionary(h => h.Name, StringComparer.Ordinal);
 
     [Theory]
@@ -34,9 +34,9 @@ public sealed class HostSelectorTests
     [InlineData("group!=edge, role=web", "web-2 web-10")]
     [InlineData("all, name!=web-2|plain", "db-1 web-1 web-10")]
     [InlineData("web-*, site=fra", "web-1 web-10")]
-    public void Selector_ThatFits_GivesTheHostsInNaturalOrder(string selector, string names)
+    public void SelectHosts_MatchingSelector_ReturnsHostsInNaturalOrder(string selector, string names)
     {
-        var selection = Select(selector);
+        var selection = SelectDevHosts(selector);
 
         selection.Problem.ShouldBeNull();
         string.Join(' ', selection.Hosts.Select(h => h.Name)).ShouldBe(names);
@@ -48,10 +48,10 @@ public sealed class HostSelectorTests
     [InlineData("w1, web-1, front", "web-1")]
     [InlineData("all, name!=w1", "web-2")]
     [InlineData("name=w1|web-2", "web-1 web-2")]
-    public void OtherNamesOfAHost_SelectIt(string selector, string names)
+    public void SelectHosts_Alias_SelectsHostOnce(string selector, string names)
     {
-        var gone = Host("front") with { Source = "ssh", MissingSince = DateTimeOffset.UnixEpoch };
-        var hosts = new[] { Host("web-1", "alias=w1 front"), Host("web-2"), gone };
+        var missingHost = CreateHost("front") with { Source = "ssh", MissingSince = DateTimeOffset.UnixEpoch };
+        var hosts = new[] { CreateHost("web-1", "alias=w1 front"), CreateHost("web-2"), missingHost };
 
         var selection = HostSelector.SelectHosts(selector, hosts.ToDictionary(h => h.Name, StringComparer.Ordinal), TargetEnvironment.Dev);
 
@@ -76,26 +76,26 @@ public sealed class HostSelectorTests
     [InlineData("role=wbe", "No dev hosts match 'role=wbe'. Did you mean role=web?")]
     [InlineData("site=singapore", "No dev hosts match 'site=singapore'. Known values: ams, fra.")]
     [InlineData("role=db, site=ams", "No dev hosts match all of 'role=db, site=ams', although each label matches at least one host.")]
-    public void Selector_ThatFitsNothing_SaysWhyAndWhatIsNear(string selector, string problem)
+    public void SelectHosts_NoMatch_ReturnsReasonAndSuggestion(string selector, string problem)
     {
-        var selection = Select(selector);
+        var selection = SelectDevHosts(selector);
 
         selection.Problem.ShouldBe(problem);
         selection.Hosts.ShouldBeEmpty();
     }
 
     [Fact]
-    public void EnvironmentWithoutHosts_Select_SaysWhichOnesHaveSome() =>
+    public void SelectHosts_EmptyEnvironment_ListsEnvironmentsWithHosts() =>
         HostSelector.SelectHosts("all", Inventory, TargetEnvironment.Staging).Problem
             .ShouldBe("The inventory has no staging hosts (it has 5 in dev and 1 in prod).");
 
     [Fact]
-    public void MoreThanAThousandHosts_Select_SaysHowMany()
+    public void SelectHosts_MoreThan1000Matches_ReportsCount()
     {
-        var many = Enumerable.Range(0, 1234).Select(n => Host($"n{n}")).ToDictionary(h => h.Name, StringComparer.Ordinal);
+        var inventory = Enumerable.Range(0, 1234).Select(n => CreateHost($"n{n}")).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
-        HostSelector.SelectHosts("all", many, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
-        HostSelector.SelectHosts("n1*, n99*", many, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
+        HostSelector.SelectHosts("all", inventory, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
+        HostSelector.SelectHosts("n1*, n99*", inventory, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
     }
 
     [Theory]
@@ -106,28 +106,28 @@ public sealed class HostSelectorTests
     [InlineData("a>gone gone", "The jump host gone of a is no longer listed by its inventory source cmdb.")]
     [InlineData("a>prod prod", "The jump host prod of a belongs to prod, but a belongs to dev.")]
     [InlineData("a>b b>c c>d d>e e>f f>g g>h h>i i>j j", "Host a is behind more than 8 jump hosts.")]
-    public void JumpHosts_OnTheWay_MustBeUsable(string hosts, string? problem)
+    public void SelectHosts_UnusableJumpHostChain_ReturnsProblem(string hosts, string? problem)
     {
-        var inventory = hosts.Split(' ').Select(text => text.Split('>')).Select(way => Host(way[0]) with
+        var inventory = hosts.Split(' ').Select(text => text.Split('>')).Select(hop => CreateHost(hop[0]) with
         {
-            JumpHost = way.ElementAtOrDefault(1),
-            Environment = way[0] == "prod" ? TargetEnvironment.Prod : TargetEnvironment.Dev,
+            JumpHost = hop.ElementAtOrDefault(1),
+            Environment = hop[0] == "prod" ? TargetEnvironment.Prod : TargetEnvironment.Dev,
             Source = "cmdb",
-            MissingSince = way[0] == "gone" ? DateTimeOffset.UnixEpoch : null,
+            MissingSince = hop[0] == "gone" ? DateTimeOffset.UnixEpoch : null,
         }).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
         HostSelector.SelectHosts("a", inventory, TargetEnvironment.Dev).Problem.ShouldBe(problem);
     }
 
     [Fact]
-    public void HostileText_Select_IsQuotedShortAndWithoutControlCharacters()
+    public void SelectHosts_HostileSelector_TruncatesAndSanitizesMessage()
     {
-        var problem = Select("x\n\u001b[31m" + new string('y', 5000)).Problem!;
+        var problem = SelectDevHosts("x\n\u001b[31m" + new string('y', 5000)).Problem!;
 
         problem.Length.ShouldBeLessThan(200);
         problem.ShouldNotContain("\n");
         problem.ShouldNotContain("\u001b");
-        Select(new string('y', HostSelector.MaxLength + 1)).Problem!.Length.ShouldBeLessThan(200);
+        SelectDevHosts(new string('y', HostSelector.MaxLength + 1)).Problem!.Length.ShouldBeLessThan(200);
     }
 
     [Theory]
@@ -137,16 +137,16 @@ public sealed class HostSelectorTests
     [InlineData("a1", "a1b")]
     [InlineData("a99999999999999999999998", "a99999999999999999999999")]
     [InlineData("1", "a")]
-    public void NaturalOrder_Compare_CountsNumbersAsNumbers(string first, string second)
+    public void NaturalStringComparer_EmbeddedNumbers_ComparesNumerically(string first, string second)
     {
         NaturalStringComparer.Instance.Compare(first, second).ShouldBeLessThan(0);
         NaturalStringComparer.Instance.Compare(second, first).ShouldBeGreaterThan(0);
         NaturalStringComparer.Instance.Compare(first, first).ShouldBe(0);
     }
 
-    private static HostSelection Select(string selector) => HostSelector.SelectHosts(selector, Inventory, TargetEnvironment.Dev);
+    private static HostSelection SelectDevHosts(string selector) => HostSelector.SelectHosts(selector, Inventory, TargetEnvironment.Dev);
 
-    private static InventoryHost Host(string name, params string[] labels) => new()
+    private static InventoryHost CreateHost(string name, params string[] labels) => new()
     {
         Name = name,
         Address = "192.0.2.1",

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Inputs;
 
 public sealed class InputSubstitutionTests
 {
-    private static readonly string[] Evil =
+    private static readonly string[] HostileValues =
     [
         "plain",
         "",
@@ -44,7 +44,7 @@ public sealed class InputSubstitutionTests
     ];
 
     [Fact]
-    public void Values_InArgv_NeverChangeTheNumberOfElementsNorOtherElements()
+    public void SubstituteInputs_AnyValueInArgv_ChangesOnlyTemplates()
     {
         var templates = Gen.Elements("x", "{{inputs.x}}", "a{{inputs.x}}b", "{{ inputs.x }}{{inputs.y}}", "{{.Names}}", "{{")
             .NonEmptyListOf()
@@ -54,7 +54,7 @@ public sealed class InputSubstitutionTests
         {
             var values = new Dictionary<string, string> { ["x"] = c.Value, ["y"] = "Y" };
             var filled = InputSubstitution.SubstituteInputs(new StepCommand { Argv = [.. c.Templates] }, values).Argv;
-            return filled.Length == c.Templates.Length && c.Templates.Zip(filled).All(p => Expected(p.First, c.Value) == p.Second);
+            return filled.Length == c.Templates.Length && c.Templates.Zip(filled).All(p => GetExpectedArgument(p.First, c.Value) == p.Second);
         }).Check(Reproducible.Cases(500));
     }
 
@@ -67,15 +67,15 @@ public sealed class InputSubstitutionTests
     [InlineData("if true; then printf '%s' \"\"{{inputs.x}}\"\"; fi")]
     [InlineData("case x in x) printf '%s' \"{{inputs.x}}\";; esac")]
     [InlineData("v={{inputs.x}}; printf '%s' \"$v\"")]
-    public void C08_EvilValues_InScripts_StayOneWordOfData(string script)
+    public void C08_SubstituteInputs_HostileValueInScript_StaysOneLiteralWord(string script)
     {
         ShellInputBinder.ValidateTemplates(script).ShouldBeNull();
-        foreach (var value in Evil)
+        foreach (var value in HostileValues)
         {
             var command = InputSubstitution.SubstituteInputs(
                 new StepCommand { Argv = [script], Shell = true }, new Dictionary<string, string> { ["x"] = value });
             command.Argv.Length.ShouldBe(1);
-            Run(command).ShouldBe(value, command.Argv[0]);
+            RunAndReadOutput(command).ShouldBe(value, command.Argv[0]);
         }
     }
 
@@ -93,10 +93,11 @@ public sealed class InputSubstitutionTests
     [InlineData("python3 -c \"{{inputs.x}}\"")]
     [InlineData("echo 'unclosed {{inputs.x}}")]
     [InlineData("cavra_input_x=1; echo {{inputs.x}}")]
-    public void C08_TemplatesWhereDataCouldBecomeCode_AreRefused(string script) => ShellInputBinder.ValidateTemplates(script).ShouldNotBeNull();
+    public void C08_ValidateTemplates_InputCouldBecomeCode_ReturnsError(string script) =>
+        ShellInputBinder.ValidateTemplates(script).ShouldNotBeNull();
 
     [Fact]
-    public void Policy_OnFilledScripts_SeesTheValues()
+    public void SubstituteInputs_Script_ExposesValuesToCommandAnalysis()
     {
         var command = InputSubstitution.SubstituteInputs(
             new StepCommand { Argv = ["rm {{inputs.x}} /srv/a"], Shell = true },
@@ -106,12 +107,12 @@ public sealed class InputSubstitutionTests
     }
 
     [Fact]
-    public void Script_WithoutTemplates_StaysAsItIs() =>
+    public void SubstituteInputs_ScriptWithoutTemplates_IsUnchanged() =>
         InputSubstitution
             .SubstituteInputs(new StepCommand { Argv = ["echo '{{.Names}}'"], Shell = true }, new Dictionary<string, string>())
             .Argv.ShouldBe(["echo '{{.Names}}'"]);
 
-    private static string Expected(string template, string value) =>
+    private static string GetExpectedArgument(string template, string value) =>
         template.Replace("{{ inputs.x }}", "{{inputs.x}}", StringComparison.Ordinal).Split("{{inputs.x}}") is var parts
             ? string.Join(value, parts.Select(p => p.Replace("{{inputs.y}}", "Y", StringComparison.Ordinal))) : "";
 
@@ -119,7 +120,7 @@ public sealed class InputSubstitutionTests
     [InlineData("3", "259200")]
     [InlineData("08", "691200")]
     [InlineData("-2", "-172800")]
-    public void Number_InArithmetic_IsComputedWith(string value, string result)
+    public void SubstituteInputs_IntegerInArithmetic_ComputesResult(string value, string result)
     {
         const string Script = "printf %s \"$(( 0-0+{{inputs.days}} * 86400 ))\"";
         ShellInputBinder.ValidateTemplates(Script, name => name == "days").ShouldBeNull();
@@ -127,13 +128,13 @@ public sealed class InputSubstitutionTests
         foreach (var script in new[] { Script, "#!/bin/bash\n" + Script })
         {
             var command = new StepCommand { Argv = [script], Shell = true };
-            Run(InputSubstitution.SubstituteInputs(command, new Dictionary<string, string> { ["days"] = value })).ShouldBe(result);
+            RunAndReadOutput(InputSubstitution.SubstituteInputs(command, new Dictionary<string, string> { ["days"] = value })).ShouldBe(result);
         }
     }
 
-    private static string Run(StepCommand command)
+    private static string RunAndReadOutput(StepCommand command)
     {
-        var start = new ProcessStartInfo(command.ExecArgv[0])
+        var startInfo = new ProcessStartInfo(command.ExecArgv[0])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,
@@ -141,8 +142,8 @@ public sealed class InputSubstitutionTests
             WorkingDirectory = Path.GetTempPath(),
         };
         foreach (var argument in command.ExecArgv.Skip(1))
-            start.ArgumentList.Add(argument);
-        using var process = Process.Start(start)!;
+            startInfo.ArgumentList.Add(argument);
+        using var process = Process.Start(startInfo)!;
         var output = process.StandardOutput.ReadToEnd();
         process.WaitForExit(30_000).ShouldBeTrue();
         process.StandardError.ReadToEnd().ShouldBeEmpty();

@@ -12,8 +12,8 @@ namespace Cavra.Actors.Inputs;
 /// <summary>Tests list inputs: each item becomes a separate argument, regardless of its content.</summary>
 public sealed class ListInputTests
 {
-    private const string Declared = "inputs: [{name: files, type: list}, {name: host, default: web}]";
-    private static readonly string[] Evil =
+    private const string InputDeclarations = "inputs: [{name: files, type: list}, {name: host, default: web}]";
+    private static readonly string[] HostileValues =
     [
         "a b",
         "",
@@ -32,15 +32,15 @@ public sealed class ListInputTests
     [InlineData("""["a b", "-x", 3]""", "ls|-d|a b|-x|3|web")]
     [InlineData("""[]""", "ls|-d|web")]
     [InlineData("\"one\"", "ls|-d|one|web")]
-    public void ListAlone_InArguments_IsOneForEachItem(string json, string expected) =>
-        Plan("[ls, -d, '{{inputs.files}}', '{{inputs.host}}']", json).Steps[1].Command.Argv.ShouldBe(expected.Split('|'));
+    public void Compile_ListAsWholeArgument_ExpandsToOneArgumentPerItem(string json, string expected) =>
+        CompilePlan("[ls, -d, '{{inputs.files}}', '{{inputs.host}}']", json).Steps[1].Command.Argv.ShouldBe(expected.Split('|'));
 
     [Fact]
-    public void List_InAScript_IsAWordForEachItem()
+    public void Compile_ListInScript_ExpandsToOneWordPerItem()
     {
-        var script = Plan("'printf \"%s.\" {{inputs.files}} end'\n    shell: true", JsonSerializer.Serialize(Evil)).Steps[1].Command;
+        var script = CompilePlan("'printf \"%s.\" {{inputs.files}} end'\n    shell: true", JsonSerializer.Serialize(HostileValues)).Steps[1].Command;
 
-        Run(script).ShouldBe(string.Concat(Evil.Append("end").Select(i => i + ".")));
+        RunAndReadOutput(script).ShouldBe(string.Concat(HostileValues.Append("end").Select(i => i + ".")));
     }
 
     [Theory]
@@ -52,14 +52,14 @@ public sealed class ListInputTests
     [InlineData("[sh, -c, '{{inputs.files}}']", "select the program")]
     [InlineData("[GET, 'https://api-1/x', '{{inputs.files}}']\n    connector: http", "cannot use a list input")]
     [InlineData("[ls]\n    targets: ['host:{{inputs.files}}']", "as a whole element")]
-    public void List_WhereItsItemsCannotStand_IsRefusedWhenStored(string command, string problem) =>
-        RunbookLoader.Load(Text(command)).Problems.ShouldHaveSingleItem().Message.ShouldContain(problem);
+    public void Load_ListInUnsupportedPosition_ReportsProblem(string command, string problem) =>
+        RunbookLoader.Load(CreateRunbookYaml(command)).Problems.ShouldHaveSingleItem().Message.ShouldContain(problem);
 
     [Theory]
     [InlineData("""{"a": 1}""", "must be a list")]
     [InlineData("""[["a"]]""", "must be a list")]
     [InlineData("""["ok", "not ok"]""", "item at position 2")]
-    public void Items_ThatDoNotFit_AreRefused(string json, string problem)
+    public void ValidateInputs_InvalidItems_ReportsProblem(string json, string problem)
     {
         var input = new InputDeclaration { Name = "files", Type = InputType.List, Pattern = "[a-z]+" };
 
@@ -75,35 +75,35 @@ public sealed class ListInputTests
     }
 
     [Fact]
-    public void Items_MoreThanAProgramCanTake_AreRefused()
+    public void ValidateInputs_ListExceedsLimits_ReportsProblem()
     {
         var input = new InputDeclaration { Name = "files", Type = InputType.List };
 
-        Problem(1001, 1).ShouldContain("1001 items");
-        Problem(100, 2000).ShouldContain("200000 characters");
+        GetProblem(1001, 1).ShouldContain("1001 items");
+        GetProblem(100, 2000).ShouldContain("200000 characters");
 
-        string Problem(int items, int length) =>
+        string GetProblem(int itemCount, int length) =>
             InputValueValidator
                 .ValidateInputs(
                     [input],
-                    new Dictionary<string, string> { ["files"] = JsonSerializer.Serialize(Enumerable.Repeat(new string('x', length), items)) }
+                    new Dictionary<string, string> { ["files"] = JsonSerializer.Serialize(Enumerable.Repeat(new string('x', length), itemCount)) }
                 )
                 .Problems["files"][0];
     }
 
     [Fact]
-    public void Default_IsAList_AndStaysOneInTheNormalForm()
+    public void Load_ListDefault_RoundTripsThroughCanonicalJson()
     {
         var runbook = RunbookLoader
-            .Load(Text("[ls, '{{inputs.files}}']").Replace("type: list", "type: list, default: [a, b c]", StringComparison.Ordinal))
+            .Load(CreateRunbookYaml("[ls, '{{inputs.files}}']").Replace("type: list", "type: list, default: [a, b c]", StringComparison.Ordinal))
             .Runbook.ShouldNotBeNull();
 
-        var again = RunbookLoader.Load(CanonicalRunbookSerializer.ToJson(runbook), RunbookFormat.Json).Runbook.ShouldNotBeNull();
+        var reloaded = RunbookLoader.Load(CanonicalRunbookSerializer.ToJson(runbook), RunbookFormat.Json).Runbook.ShouldNotBeNull();
 
-        again.Inputs[0].Default.ShouldBe("""["a","b c"]""");
-        CanonicalRunbookSerializer.ComputeDigest(again).ShouldBe(CanonicalRunbookSerializer.ComputeDigest(runbook));
+        reloaded.Inputs[0].Default.ShouldBe("""["a","b c"]""");
+        CanonicalRunbookSerializer.ComputeDigest(reloaded).ShouldBe(CanonicalRunbookSerializer.ComputeDigest(runbook));
         RunbookLoader
-            .Load(Text("[ls]").Replace("default: web", "default: [web]", StringComparison.Ordinal))
+            .Load(CreateRunbookYaml("[ls]").Replace("default: web", "default: [web]", StringComparison.Ordinal))
             .Problems[0]
             .Message.ShouldContain("type list");
     }
@@ -112,16 +112,16 @@ public sealed class ListInputTests
     [InlineData("'b' in inputs.files", true)]
     [InlineData("size(inputs.files) > 2", false)]
     [InlineData("inputs.files.exists(f, f == 'a')", true)]
-    public void Condition_ReadsItsItems(string when, bool runs) =>
-        (Plan($"[ls]\n    when: \"{when}\"", """["a", "b"]""").Steps[1].Omitted is null).ShouldBe(runs);
+    public void Compile_ConditionOnList_EvaluatesItems(string when, bool runs) =>
+        (CompilePlan($"[ls]\n    when: \"{when}\"", """["a", "b"]""").Steps[1].Omitted is null).ShouldBe(runs);
 
     /// <summary>A value that equals the statement separator must not start a new statement.</summary>
     [Theory]
     [InlineData(";")]
     [InlineData("\\;")]
-    public void Value_LikeTheSeparatorOfStatements_StaysAValue(string value)
+    public void Compile_ItemEqualsSqlStatementSeparator_StaysAValue(string value)
     {
-        var command = Plan(
+        var command = CompilePlan(
             "['postgresql://db-1/app', 'SELECT $1, $2', '{{inputs.files}}']\n    connector: sql",
             JsonSerializer.Serialize(new[] { value, "DROP TABLE x" })
         )
@@ -131,27 +131,27 @@ public sealed class ListInputTests
         SqlStepRequest.Parse(command.Argv, out _)!.Statements.ShouldHaveSingleItem().Values.ShouldBe([value, "DROP TABLE x"]);
     }
 
-    private static SessionPlan Plan(string command, string files) =>
+    private static SessionPlan CompilePlan(string command, string filesJson) =>
         PlanCompiler
             .Compile(
                 new CompileRequest
                 {
-                    Runbook = RunbookLoader.Load(Text(command)) is { Runbook: { } runbook }
+                    Runbook = RunbookLoader.Load(CreateRunbookYaml(command)) is { Runbook: { } runbook }
                         ? runbook
-                        : throw new InvalidOperationException(RunbookLoader.Load(Text(command)).Problems[0].ToString()),
+                        : throw new InvalidOperationException(RunbookLoader.Load(CreateRunbookYaml(command)).Problems[0].ToString()),
                     Version = 1,
                     RunbookDigest = "d",
                     Profile = EnvironmentProfile.DevFlex,
                     Policy = PolicyData.Default,
-                    InputsJson = System.Collections.Immutable.ImmutableSortedDictionary<string, string>.Empty.Add("files", files),
+                    InputsJson = System.Collections.Immutable.ImmutableSortedDictionary<string, string>.Empty.Add("files", filesJson),
                 }
             )
             .Plan!;
 
-    private static string Text(string command) => $"""
+    private static string CreateRunbookYaml(string command) => $"""
         runbook_id: rb-list
         title: List
-        {Declared}
+        {InputDeclarations}
         steps:
           - name: Before
             command: [ls]
@@ -159,7 +159,7 @@ public sealed class ListInputTests
             command: {command.Replace("\n", "\n    ", StringComparison.Ordinal).Replace("\n        ", "\n    ", StringComparison.Ordinal)}
         """;
 
-    private static string Run(StepCommand command)
+    private static string RunAndReadOutput(StepCommand command)
     {
         using var process = Process.Start(
             new ProcessStartInfo(command.ExecArgv[0], command.ExecArgv.Skip(1)) { RedirectStandardOutput = true, UseShellExecute = false }

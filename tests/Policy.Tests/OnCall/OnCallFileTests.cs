@@ -26,7 +26,7 @@ public sealed class OnCallFileTests
     [InlineData("'zone': null", "exactly one of rotation, shifts or pagerduty")]
     [InlineData("'shifts': [{'person': 'x', 'from': '2026-01-02T09:00', 'until': '2026-01-01T09:00'}]", "shift 1: until '2026-01-01T09:00' must be")]
     [InlineData("'shifts': [{'person': 'x', 'until': '2026-01-01T09:00'}]", "shift 1: from is missing")]
-    public void InvalidSchedule_IsAnError(string fields, string expected)
+    public void Parse_InvalidSchedule_ReportsError(string fields, string expected)
     {
         var file = Parse($"[{{'name': 'ok', 'tenant': 't', {Rotation}}}, {{'name': 'a', 'tenant': 't', {fields}}}]");
 
@@ -42,21 +42,21 @@ public sealed class OnCallFileTests
     [InlineData("[null]", "schedule 1: null must be an object")]
     [InlineData("[\n{'name' 1}]", "line 2, column 9: invalid JSON")]
     [InlineData("[{'name': 'a', 'tenant': 't', " + Rotation + "}, {'name': 'a', 'tenant': 't', " + Rotation + "}]", "is used twice")]
-    public void InvalidFile_IsAnError(string text, string expected) => Parse(text).Errors.ShouldHaveSingleItem().ShouldContain(expected);
+    public void Parse_InvalidFile_ReportsError(string text, string expected) => Parse(text).Errors.ShouldHaveSingleItem().ShouldContain(expected);
 
     [Theory]
     [InlineData(" demo ", "demo", "surrounding spaces")]
     [InlineData("DEMO", "DEMO", "case-sensitive")]
-    public void SuspiciousTenant_IsAWarning(string written, string read, string expected)
+    public void Parse_SuspiciousTenant_ReportsWarning(string tenant, string parsedTenant, string expected)
     {
-        var file = Parse($"[{{'name': 'a', 'tenant': '{written}', {Rotation}}}]");
+        var file = Parse($"[{{'name': 'a', 'tenant': '{tenant}', {Rotation}}}]");
 
-        file.Schedules.ShouldHaveSingleItem().Tenant.ShouldBe(read);
+        file.Schedules.ShouldHaveSingleItem().Tenant.ShouldBe(parsedTenant);
         file.Warnings.ShouldHaveSingleItem().ShouldContain(expected);
     }
 
     [Fact]
-    public void TimesWithASpaceOrAnOffset_AreRead()
+    public void Parse_TimesWithSpaceOrOffset_ReturnsShift()
     {
         var file = Parse("""
             [{'name': 'a', 'tenant': 't', 'zone': 'Europe/Berlin', // comment

@@ -20,17 +20,17 @@ public sealed class OnCallRotationTests
     [InlineData("2026-04-06T07:00:00Z", "ann")]
     [InlineData("2026-10-26T07:59:59Z", "ann")]
     [InlineData("2026-10-26T08:00:00Z", "bob")]
-    public void Handover_KeepsItsTimeOfDay(string at, string? person)
+    public void GetShiftAt_AcrossDaylightSavingChange_KeepsLocalHandoverTime(string timestamp, string? person)
     {
-        var now = DateTimeOffset.Parse(at, CultureInfo.InvariantCulture);
-        var turn = Weekly.GetShiftAt(now);
-        turn?.Person.ShouldBe(person);
-        (turn is null).ShouldBe(person is null);
-        if (turn is not null) turn.IsActiveAt(now).ShouldBeTrue();
+        var now = DateTimeOffset.Parse(timestamp, CultureInfo.InvariantCulture);
+        var shift = Weekly.GetShiftAt(now);
+        shift?.Person.ShouldBe(person);
+        (shift is null).ShouldBe(person is null);
+        if (shift is not null) shift.IsActiveAt(now).ShouldBeTrue();
     }
 
     [Fact]
-    public void QuorumOfASchedule_CountsWhoeverHasTheDuty()
+    public void IsMet_OnCallQuorum_CountsPersonOnCall()
     {
         var quorum = QuorumExpression.Parse("1 of on-call( payments ) and 1 of sre");
         quorum.Text.ShouldBe("1 of on-call(payments) and 1 of sre");
@@ -43,9 +43,9 @@ public sealed class OnCallRotationTests
     [Theory]
     [InlineData("1 of on-call(", "the name of an on-call schedule")]
     [InlineData("1 of on-call(a", "closing parenthesis")]
-    public void QuorumThatIsCutOff_SaysWhatIsMissing(string text, string problem)
+    public void TryParse_TruncatedOnCallQuorum_ReportsMissingPart(string text, string problem)
     {
-        QuorumExpression.TryParse(text, out _, out var found).ShouldBeFalse();
-        found!.ShouldContain(problem);
+        QuorumExpression.TryParse(text, out _, out var error).ShouldBeFalse();
+        error!.ShouldContain(problem);
     }
 }

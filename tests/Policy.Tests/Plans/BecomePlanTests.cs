@@ -10,12 +10,12 @@ namespace Cavra.Actors.Plans;
 /// <summary>Tests plans whose steps use <c>become</c> to run as another user on their hosts.</summary>
 public sealed class BecomePlanTests
 {
-    private const string Restart = "[systemctl, restart, nginx]";
+    private const string RestartCommand = "[systemctl, restart, nginx]";
 
     [Fact]
-    public void Step_NamesTheAccount_AndItsHostsPassword()
+    public void Compile_BecomeStep_IncludesUserAndSudoCredential()
     {
-        var step = Compile(EnvironmentProfile.ProdStandard, "become: root");
+        var step = CompileStep(EnvironmentProfile.ProdStandard, "become: root");
 
         (step.Become, step.Rollback!.Become).ShouldBe(("root", "root"));
         step.Credentials.Select(c => c.Id).ShouldBe(["cred-key", "cred-sudo"]);
@@ -24,9 +24,9 @@ public sealed class BecomePlanTests
     }
 
     [Fact]
-    public void StepThatStaysWhoItIs_KnowsNothingOfThePassword()
+    public void Compile_StepWithoutBecome_OmitsSudoCredential()
     {
-        var step = Compile(EnvironmentProfile.ProdStandard, "");
+        var step = CompileStep(EnvironmentProfile.ProdStandard, "");
 
         (step.Become, step.Hosts[0].BecomeCredential).ShouldBe((null, null));
         step.Credentials.Select(c => c.Id).ShouldBe(["cred-key"]);
@@ -34,39 +34,40 @@ public sealed class BecomePlanTests
     }
 
     [Fact]
-    public void Account_AndTheWayToIt_AreWhatPeopleApprove()
+    public void Compile_DifferentBecomeUserOrMethod_ChangesDigest()
     {
-        string Digest(string fields, BecomeMethod method = BecomeMethod.Sudo) =>
-            Compile(EnvironmentProfile.ProdStandard, fields, method: method).Digest;
+        string GetDigest(string fields, BecomeMethod method = BecomeMethod.Sudo) =>
+            CompileStep(EnvironmentProfile.ProdStandard, fields, method: method).Digest;
 
-        new[] { Digest(""), Digest("become: root"), Digest("become: postgres"), Digest("become: root", BecomeMethod.Doas) }.ShouldBeUnique();
-        Digest("").ShouldBe(Digest("", BecomeMethod.Doas));
+        new[] { GetDigest(""), GetDigest("become: root"), GetDigest("become: postgres"), GetDigest("become: root", BecomeMethod.Doas) }.ShouldBeUnique();
+        GetDigest("").ShouldBe(GetDigest("", BecomeMethod.Doas));
     }
 
     /// <summary>In this mode, approval normally comes after the steps. A step must still not run as root before it is approved.</summary>
     [Theory]
-    [InlineData("become: root", Restart)]
+    [InlineData("become: root", RestartCommand)]
     [InlineData("", "[sudo, systemctl, restart, nginx]")]
-    public void FinalOnly_AsksBeforeAStepOfAnotherAccount(string fields, string command)
+    public void Compile_PrivilegedStepInFinalOnlyMode_RequiresApprovalFirst(string fields, string command)
     {
-        var plan = Plan(EnvironmentProfile.StagingStandard, fields, command, mode: ValidationMode.FinalOnly);
+        var plan = CompilePlan(EnvironmentProfile.StagingStandard, fields, command, mode: ValidationMode.FinalOnly);
 
         plan.Gates.ShouldContain(g => g.BeforeStep == 2 && !g.Automatic);
     }
 
     [Fact]
-    public void RollbackOfAnotherAccount_IsApprovedWithItsStep()
+    public void Compile_RollbackWithBecome_RequiresStepApproval()
     {
-        var step = Compile(EnvironmentProfile.StagingStandard, "rollback: {command: [systemctl, start, nginx], become: root}", rollback: false);
+        var step = CompileStep(EnvironmentProfile.StagingStandard, "rollback: {command: [systemctl, start, nginx], become: root}", rollback: false);
 
         step.Decision.Verdict.ShouldBe(Verdict.RequireApproval);
         step.Decision.Reason.ShouldStartWith("Its rollback: ");
     }
 
-    private static PlannedStep Compile(EnvironmentProfile profile, string fields, bool rollback = true, BecomeMethod method = BecomeMethod.Sudo) =>
-        Plan(profile, fields, Restart, rollback, method).Steps[1];
+    private static PlannedStep CompileStep(
+        EnvironmentProfile profile, string fields, bool rollback = true, BecomeMethod method = BecomeMethod.Sudo) =>
+        CompilePlan(profile, fields, RestartCommand, rollback, method).Steps[1];
 
-    private static SessionPlan Plan(
+    private static SessionPlan CompilePlan(
         EnvironmentProfile profile, string fields, string command, bool rollback = true, BecomeMethod method = BecomeMethod.Sudo,
         ValidationMode? mode = null)
     {
@@ -81,7 +82,7 @@ public sealed class BecomePlanTests
             BecomeCredential = method == BecomeMethod.Sudo ? "cred-sudo" : null,
             Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
         };
-        var request = PlanFixture.Request(profile, mode, $"hosts: web-1\n{fields}".TrimEnd(), command, rollback: rollback);
+        var request = PlanFixture.CreateRequest(profile, mode, $"hosts: web-1\n{fields}".TrimEnd(), command, rollback: rollback);
         return PlanCompiler.Compile(request with { Hosts = new Dictionary<string, InventoryHost> { ["web-1"] = host } }).Plan.ShouldNotBeNull();
     }
 }

@@ -8,9 +8,9 @@ namespace Cavra.Actors.Plans;
 public sealed class PlanCompilerTests
 {
     [Fact]
-    public void Runbook_Compiled_NumbersStepsAcrossPhasesAndCarriesItsOrigin()
+    public void Compile_Runbook_NumbersStepsAcrossPhases()
     {
-        var plan = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex));
+        var plan = PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex));
 
         plan.Steps.Select(s => (s.Number, s.Phase)).ShouldBe([(1, StepPhase.Precheck), (2, StepPhase.Main), (3, StepPhase.Postcheck)]);
         (plan.RunbookId, plan.RunbookVersion, plan.SandboxProfile).ShouldBe(("rb-test", 3, "dev-flex"));
@@ -20,19 +20,19 @@ public sealed class PlanCompilerTests
     }
 
     [Fact]
-    public void SameRequest_CompiledTwice_GivesTheSamePlan()
+    public void Compile_SameRequestTwice_ReturnsSameDigest()
     {
-        var request = PlanFixture.Request(EnvironmentProfile.StagingStandard, inputs: ("x", "\"a\""), head: "inputs: [{name: x}]");
-        PlanFixture.Plan(request).Digest.ShouldBe(PlanFixture.Plan(request).Digest);
+        var request = PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, inputs: ("x", "\"a\""), runbookFields: "inputs: [{name: x}]");
+        PlanFixture.CompilePlan(request).Digest.ShouldBe(PlanFixture.CompilePlan(request).Digest);
         request.ComputeCacheKey().ShouldBe((request with { }).ComputeCacheKey());
         request.ComputeCacheKey().ShouldNotBe((request with { Profile = EnvironmentProfile.DevFlex }).ComputeCacheKey());
         request.ComputeCacheKey().ShouldNotBe((request with { InputsJson = request.InputsJson.SetItem("x", "\"b\"") }).ComputeCacheKey());
     }
 
     [Fact]
-    public void PlannedStep_DigestComputedAgain_IsTheSame()
+    public void Compile_StepDigests_MatchRecomputedDigests()
     {
-        var plan = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.ProdStandard));
+        var plan = PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard));
         foreach (var step in plan.Steps)
         {
             StepDigest.ComputeForStep(step, StepOrigin.FromPlan(plan)).ShouldBe(step.Digest);
@@ -44,13 +44,13 @@ public sealed class PlanCompilerTests
     }
 
     [Fact]
-    public void Inputs_Compiled_AreWholeElementsOrPartsOfOne()
+    public void Compile_InputWithShellSyntax_StaysWithinOneArgument()
     {
-        var plan = PlanFixture.Plan(
-            PlanFixture.Request(
+        var plan = PlanFixture.CompilePlan(
+            PlanFixture.CreateRequest(
                 EnvironmentProfile.DevFlex,
                 command: "[echo, \"{{inputs.x}}\", \"a={{ inputs.x }};\"]",
-                head: "inputs: [{name: x}]",
+                runbookFields: "inputs: [{name: x}]",
                 inputs: ("x", "\"b; rm -rf / $(id) {{inputs.x}}\"")
             )
         );
@@ -69,17 +69,17 @@ public sealed class PlanCompilerTests
     [InlineData(EnvironmentProfile.ProdStandard, true, "on_failure: pause", OnFailure.Rollback)]
     [InlineData(EnvironmentProfile.ProdStandard, true, "on_failure: fail", OnFailure.Rollback)]
     [InlineData(EnvironmentProfile.ProdCritical, false, "irreversible: true", OnFailure.Pause)]
-    public void OnFailure_Resolved_IsNeverWeakerThanTheProfile(EnvironmentProfile profile, bool rollback, string step, OnFailure expected)
+    public void Compile_OnFailure_IsNeverWeakerThanProfile(EnvironmentProfile profile, bool rollback, string step, OnFailure expected)
     {
-        var plan = PlanFixture.Plan(PlanFixture.Request(profile, step: step, rollback: rollback));
+        var plan = PlanFixture.CompilePlan(PlanFixture.CreateRequest(profile, stepFields: step, rollback: rollback));
         plan.Steps[1].OnFailure.ShouldBe(expected);
         plan.Steps[1].RequiresRollback.ShouldBe(expected == OnFailure.Rollback);
     }
 
     [Fact]
-    public void FailInStaging_Resolved_IsTheAuthorsChoice() =>
+    public void Compile_ExplicitOnFailureFailInStaging_IsKept() =>
         PlanFixture
-            .Plan(PlanFixture.Request(EnvironmentProfile.StagingStandard, step: "on_failure: fail", head: "environments: [staging]"))
+            .CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, stepFields: "on_failure: fail", runbookFields: "environments: [staging]"))
             .Steps[1]
             .OnFailure.ShouldBe(OnFailure.Fail);
 
@@ -88,13 +88,14 @@ public sealed class PlanCompilerTests
     [InlineData("idempotent: true", "[echo, x]", 0)]
     [InlineData("retry: {max_attempts: 2}", "[echo, x]", 2)]
     [InlineData("idempotent: true", "[rm, -r, /tmp/x]", 0)]
-    public void Retries_OfMainSteps_DefaultToNone(string step, string command, int expected) =>
-        PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, step: step, command: command)).Steps[1].MaxRetries.ShouldBe(expected);
+    public void Compile_MainStep_DefaultsToNoRetries(string step, string command, int expected) =>
+        PlanFixture.CompilePlan(
+            PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: step, command: command)).Steps[1].MaxRetries.ShouldBe(expected);
 
     [Fact]
-    public void DestructiveCommand_Compiled_IsFoundByPolicyAndNeedsTwoKeys()
+    public void Compile_DestructiveCommand_RequiresTwoApprovers()
     {
-        var step = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, command: "[rm, -rf, /tmp/x]")).Steps[1];
+        var step = PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, command: "[rm, -rf, /tmp/x]")).Steps[1];
         step.Destructive.ShouldBeTrue();
         step.Decision.TwoKey.ShouldBeTrue();
         step.Decision.Verdict.ShouldBe(Verdict.RequireApproval);
@@ -102,11 +103,11 @@ public sealed class PlanCompilerTests
     }
 
     [Fact]
-    public void DestructiveRollback_Compiled_IsDecidedWithItsStep()
+    public void Compile_DestructiveRollback_RequiresTwoApproversForStep()
     {
         var step = PlanFixture
-            .Plan(
-                PlanFixture.Request(EnvironmentProfile.DevFlex, rollback: false, step: "rollback: {command: [rm, -rf, /tmp/x]}\nconfidence_score: 1")
+            .CompilePlan(
+                PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, rollback: false, stepFields: "rollback: {command: [rm, -rf, /tmp/x]}\nconfidence_score: 1")
             )
             .Steps[1];
         step.Destructive.ShouldBeFalse();
@@ -116,10 +117,10 @@ public sealed class PlanCompilerTests
     }
 
     [Fact]
-    public void IrreversibleStep_InProd_HasItsOwnTwoKeyGateAndIsThePointOfNoReturn()
+    public void Compile_IrreversibleStepInProd_GetsSeparateTwoApproverGate()
     {
-        var plan = PlanFixture.Plan(
-            PlanFixture.Request(EnvironmentProfile.ProdStandard, ValidationMode.PerPhase, "irreversible: true", rollback: false)
+        var plan = PlanFixture.CompilePlan(
+            PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, ValidationMode.PerPhase, "irreversible: true", rollback: false)
         );
         plan.PointOfNoReturn.ShouldBe(2);
         plan.Gates.Select(g => (g.BeforeStep, g.Quorum)).ShouldBe([(1, "1 of approver"), (2, "2 of approver"), (3, "1 of approver")]);
@@ -128,21 +129,21 @@ public sealed class PlanCompilerTests
     [Theory]
     [InlineData("sre", "1 of sre and 1 of approver")]
     [InlineData("2 of sre", "2 of sre")]
-    public void TwoKeyStep_WithItsOwnQuorum_NeverNeedsFewerThanTwoPeople(string quorum, string expected)
+    public void Compile_TwoKeyStepWithCustomQuorum_RequiresAtLeastTwoApprovers(string quorum, string expected)
     {
         var text = quorum.StartsWith('2') ? quorum : "1 of " + quorum;
         PlanFixture
-            .Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, step: $"destructive: true\napproval: {{quorum: {text}}}"))
+            .CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: $"destructive: true\napproval: {{quorum: {text}}}"))
             .Steps[1]
             .Quorum.ShouldBe(expected);
     }
 
     [Fact]
-    public void PolicyEvaluatedAgain_OnThePlannedStep_NeverDeniesWhatThePlanAllows()
+    public void Compile_PlannedStepReevaluated_KeepsTwoKeyDecision()
     {
         foreach (var profile in Enum.GetValues<EnvironmentProfile>())
         {
-            var plan = PlanFixture.Plan(PlanFixture.Request(profile, step: "destructive: true\nblast_radius: high"));
+            var plan = PlanFixture.CompilePlan(PlanFixture.CreateRequest(profile, stepFields: "destructive: true\nblast_radius: high"));
             foreach (var step in plan.Steps)
                 PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(step, profile), PolicyData.Default).TwoKey.ShouldBe(step.Decision.TwoKey);
         }
@@ -155,18 +156,18 @@ public sealed class PlanCompilerTests
     [InlineData("", OnFailure.Rollback)]
     [InlineData("on_failure: fail", OnFailure.Fail)]
     [InlineData("on_failure: continue", OnFailure.Continue)]
-    public void Failure_InDev_UndoesTheStepsBeforeIt(string own, OnFailure expected)
+    public void Compile_EarlierStepHasRollbackInDev_DefaultsToRollback(string onFailureField, OnFailure expected)
     {
-        var runbook = Runbooks.RunbookSamples.Load($$$"""
+        var runbook = Runbooks.RunbookSamples.LoadValid($$$"""
             runbook_id: rb-test
             title: Test
             environments: [dev]
             steps:
               - {name: Drain, command: [echo, drained], rollback: {command: [echo, ready]}}
-              - {name: Restart, command: ["false"]{{{(own.Length > 0 ? ", " + own : "")}}}}
+              - {name: Restart, command: ["false"]{{{(onFailureField.Length > 0 ? ", " + onFailureField : "")}}}}
             """);
 
-        var request = PlanFixture.Request(EnvironmentProfile.DevFlex) with { Runbook = runbook };
-        PlanFixture.Plan(request).Steps[1].OnFailure.ShouldBe(expected);
+        var request = PlanFixture.CreateRequest(EnvironmentProfile.DevFlex) with { Runbook = runbook };
+        PlanFixture.CompilePlan(request).Steps[1].OnFailure.ShouldBe(expected);
     }
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Plans;
 
 internal static class PlanFixture
 {
-    public static readonly Subject[] Directory =
+    public static readonly Subject[] Subjects =
     [
         new("operator", ["operator"]),
         new("approver", ["approver", "sre"]),
@@ -22,30 +22,30 @@ internal static class PlanFixture
     /// Creates a compile request for a runbook with one pre-check, one main step and one post-check. The main step has a rollback by
     /// default.
     /// </summary>
-    public static CompileRequest Request(
+    public static CompileRequest CreateRequest(
         EnvironmentProfile profile,
         ValidationMode? mode = null,
-        string step = "",
+        string stepFields = "",
         string command = "[echo, hello]",
-        string head = "",
+        string runbookFields = "",
         bool rollback = true,
         IReadOnlyDictionary<string, KnownCredential>? credentials = null,
         params (string Name, string Json)[] inputs
     )
     {
-        var runbook = RunbookSamples.Load($"""
+        var runbook = RunbookSamples.LoadValid($"""
             runbook_id: rb-test
             title: Test
-            {head}
+            {runbookFields}
             prechecks:
-              - {Line("name: Before, command: [df], idempotent: true, confidence_score: 0.99")}
+              - {ToFlowMapping("name: Before, command: [df], idempotent: true, confidence_score: 0.99")}
             steps:
               - name: Work
                 command: {command}
                 {(rollback ? "rollback: {command: [echo, back]}" : "")}
-            {string.Join('\n', step.Split('\n').Select(l => "    " + l))}
+            {string.Join('\n', stepFields.Split('\n').Select(l => "    " + l))}
             postchecks:
-              - {Line("name: After, command: [df], confidence_score: 0.99")}
+              - {ToFlowMapping("name: After, command: [df], confidence_score: 0.99")}
             """);
         return new CompileRequest
         {
@@ -60,14 +60,14 @@ internal static class PlanFixture
         };
     }
 
-    public static SessionPlan Plan(CompileRequest request)
+    public static SessionPlan CompilePlan(CompileRequest request)
     {
         var compiled = PlanCompiler.Compile(request);
         compiled.Problems.ShouldBeEmpty();
         return compiled.Plan!;
     }
 
-    public static string[] Codes(CompileRequest request) => [.. PlanCompiler.Compile(request).Problems.Select(p => p.Code)];
+    public static string[] GetProblemCodes(CompileRequest request) => [.. PlanCompiler.Compile(request).Problems.Select(p => p.Code)];
 
-    private static string Line(string fields) => "{" + fields + "}";
+    private static string ToFlowMapping(string fields) => "{" + fields + "}";
 }

@@ -5,21 +5,21 @@ namespace Cavra.Actors.Plans;
 
 public sealed class PlanRefusalTests
 {
-    private static readonly Dictionary<string, KnownCredential> Vault = new()
+    private static readonly Dictionary<string, KnownCredential> Credentials = new()
     {
-        ["cred-dev"] = Known("cred-dev", null),
-        ["cred-db"] = Known("cred-db", "postgres"),
+        ["cred-dev"] = CreateDevCredential("cred-dev", null),
+        ["cred-db"] = CreateDevCredential("cred-db", "postgres"),
     };
 
     [Fact]
-    public void OtherEnvironment_Compiled_IsRefused() =>
-        PlanFixture.Codes(PlanFixture.Request(EnvironmentProfile.ProdStandard, head: "environments: [dev]")).ShouldBe(["environment_not_allowed"]);
+    public void Compile_EnvironmentNotAllowed_ReturnsRefusal() =>
+        PlanFixture.GetProblemCodes(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, runbookFields: "environments: [dev]")).ShouldBe(["environment_not_allowed"]);
 
     [Fact]
-    public void DeniedCommand_InProd_NamesItsRulesBeforeAnythingElse()
+    public void Compile_DeniedCommandInProd_ReportsPolicyDenialFirst()
     {
         var problems = PlanCompiler
-            .Compile(PlanFixture.Request(EnvironmentProfile.ProdStandard, command: "[curl, -X, PURGE, http://x]", rollback: false))
+            .Compile(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, command: "[curl, -X, PURGE, http://x]", rollback: false))
             .Problems;
         problems.Select(p => p.Code).ShouldBe(["policy_denied", "rollback_required"]);
         problems[0].Rules.ShouldContain(r => r.Id == "scope.allow-list");
@@ -27,9 +27,9 @@ public sealed class PlanRefusalTests
     }
 
     [Fact]
-    public void DeniedRollback_InProd_IsRefusedLikeAStep() =>
+    public void Compile_DeniedRollbackInProd_ReturnsPolicyDenied() =>
         PlanFixture
-            .Codes(PlanFixture.Request(EnvironmentProfile.ProdStandard, rollback: false, step: "rollback: {command: [curl, x]}"))
+            .GetProblemCodes(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, rollback: false, stepFields: "rollback: {command: [curl, x]}"))
             .ShouldBe(["policy_denied"]);
 
     [Theory]
@@ -38,37 +38,37 @@ public sealed class PlanRefusalTests
     [InlineData(EnvironmentProfile.ProdStandard, "irreversible: true", false)]
     [InlineData(EnvironmentProfile.StagingStandard, "", false)]
     [InlineData(EnvironmentProfile.DevFlex, "", false)]
-    public void NoRollback_Compiled_IsRefusedWhereItIsMandatory(EnvironmentProfile profile, string step, bool refused) =>
-        PlanFixture.Codes(PlanFixture.Request(profile, command: "[service, web, restart]", step: step, rollback: false)).ShouldBe(refused ? ["rollback_required"] : []);
+    public void Compile_NoRollback_ReturnsRefusalWhereMandatory(EnvironmentProfile profile, string step, bool refused) =>
+        PlanFixture.GetProblemCodes(PlanFixture.CreateRequest(profile, command: "[service, web, restart]", stepFields: step, rollback: false)).ShouldBe(refused ? ["rollback_required"] : []);
 
     [Fact]
-    public void UnknownCredential_Compiled_IsRefused() =>
+    public void Compile_UnknownCredential_ReturnsRefusal() =>
         PlanFixture
-            .Codes(PlanFixture.Request(EnvironmentProfile.DevFlex, step: "credentials: [nope]", credentials: Vault))
+            .GetProblemCodes(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: "credentials: [nope]", credentials: Credentials))
             .ShouldBe(["unknown_credential"]);
 
     [Fact]
-    public void CredentialOfOtherEnvironment_Compiled_IsRefused() =>
+    public void Compile_CredentialFromOtherEnvironment_ReturnsRefusal() =>
         PlanFixture
-            .Codes(PlanFixture.Request(EnvironmentProfile.StagingStandard, step: "credentials: [cred-dev]", credentials: Vault))
+            .GetProblemCodes(PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, stepFields: "credentials: [cred-dev]", credentials: Credentials))
             .ShouldBe(["credential_scope"]);
 
     [Fact]
-    public void CredentialWithoutAValueHere_Compiled_SaysHowToStoreIt() =>
+    public void Compile_CredentialNotSetForEnvironment_ExplainsHowToSetIt() =>
         PlanCompiler
-            .Compile(PlanFixture.Request(EnvironmentProfile.StagingStandard, step: "credentials: [cred-dev]", credentials: Vault))
+            .Compile(PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, stepFields: "credentials: [cred-dev]", credentials: Credentials))
             .Problems.Single(p => p.Code == "credential_scope")
             .Detail.ShouldBe("No staging value is set for credential cred-dev (set for dev). To set one, run: cavra credential put cred-dev --scope staging");
 
     [Fact]
-    public void CredentialWithCapability_Compiled_BindsTheWorkerToIt()
+    public void Compile_CredentialWithCapability_RequiresWorkerCapability()
     {
-        var plan = PlanFixture.Plan(
-            PlanFixture.Request(
+        var plan = PlanFixture.CompilePlan(
+            PlanFixture.CreateRequest(
                 EnvironmentProfile.DevFlex,
-                step: "credentials: [{id: cred-db, env: PGPASSWORD, ttl: 1m}]",
-                credentials: Vault,
-                head: "worker_requirements: {capabilities: [shell]}"
+                stepFields: "credentials: [{id: cred-db, env: PGPASSWORD, ttl: 1m}]",
+                credentials: Credentials,
+                runbookFields: "worker_requirements: {capabilities: [shell]}"
             )
         );
         plan.Requirements.Capabilities.ShouldBe(["postgres", "shell"]);
@@ -83,55 +83,55 @@ public sealed class PlanRefusalTests
     [InlineData("inputs: [{name: x}]", "x", "\"a\\u0000b\"", "inputs.x", null)]
     [InlineData("inputs: [{name: x, max_length: 3}]", "x", "\"abcd\"", "inputs.x", null)]
     [InlineData("inputs: [{name: x, enum: [a, b]}]", "x", "\"c\"", "inputs.x", null)]
-    public void BadInputs_Compiled_AreRefusedByName(string head, string name, string json, string field, string? other)
+    public void Compile_InvalidInputs_ReportsErrorsByInputName(string head, string name, string json, string field, string? otherField)
     {
-        var compiled = PlanCompiler.Compile(PlanFixture.Request(EnvironmentProfile.DevFlex, head: head, inputs: (name, json)));
+        var compiled = PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, runbookFields: head, inputs: (name, json)));
         compiled.Plan.ShouldBeNull();
         var refusal = compiled.Problems.ShouldHaveSingleItem();
         refusal.Code.ShouldBe("inputs_invalid");
-        refusal.Errors.Keys.ShouldBe(other is null ? [field] : [field, other]);
+        refusal.Errors.Keys.ShouldBe(otherField is null ? [field] : [field, otherField]);
     }
 
     [Fact]
-    public void InputThatMakesABadPath_Compiled_IsRefused() =>
+    public void Compile_PathTraversalInWritableInput_ReturnsRefusal() =>
         PlanFixture
-            .Codes(
-                PlanFixture.Request(
+            .GetProblemCodes(
+                PlanFixture.CreateRequest(
                     EnvironmentProfile.DevFlex,
-                    step: "writable: [\"/srv/{{inputs.x}}\"]",
-                    head: "inputs: [{name: x}]",
+                    stepFields: "writable: [\"/srv/{{inputs.x}}\"]",
+                    runbookFields: "inputs: [{name: x}]",
                     inputs: ("x", "\"../etc\"")
                 )
             )
             .ShouldBe(["inputs_invalid"]);
 
     [Fact]
-    public void C05_WeakerModeOrProfile_ForProd_IsRefused()
+    public void C05_Compile_WeakerModeOrProfileForProd_ReturnsRefusal()
     {
-        PlanFixture.Codes(PlanFixture.Request(EnvironmentProfile.ProdStandard, ValidationMode.FinalOnly)).ShouldBe(["validation_mode_not_allowed"]);
-        PlanFixture.Codes(PlanFixture.Request(EnvironmentProfile.DevFlex, head: "environments: [prod]")).ShouldBe(["environment_not_allowed"]);
+        PlanFixture.GetProblemCodes(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, ValidationMode.FinalOnly)).ShouldBe(["validation_mode_not_allowed"]);
+        PlanFixture.GetProblemCodes(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, runbookFields: "environments: [prod]")).ShouldBe(["environment_not_allowed"]);
     }
 
     [Fact]
-    public void QuorumNobodyCanMeet_Judged_IsRefusedWithTheReason()
+    public void BuildPlanReply_UnsatisfiableQuorum_ReturnsRefusalWithReason()
     {
-        var compiled = PlanCompiler.Compile(PlanFixture.Request(EnvironmentProfile.DevFlex, step: "critical: true\napproval: {quorum: 2 of dba}"));
-        var reply = PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Directory);
+        var compiled = PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: "critical: true\napproval: {quorum: 2 of dba}"));
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Subjects);
         reply.Problems.ShouldHaveSingleItem().Code.ShouldBe("quorum_unsatisfiable");
         reply.Problems[0].Detail.ShouldContain("approver2");
     }
 
     [Fact]
-    public void Requester_Judged_IsNeverEligible()
+    public void BuildPlanReply_Requester_IsNeverEligibleApprover()
     {
-        var compiled = PlanCompiler.Compile(PlanFixture.Request(EnvironmentProfile.ProdStandard, step: "destructive: true"));
-        PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Directory).EligiblePerGate[1].ShouldBe(["approver", "approver2", "operator_approver"]);
-        var own = PlanApproverResolver.BuildPlanReply(compiled, "operator_approver", PlanFixture.Directory);
-        own.Problems.ShouldBeEmpty();
-        own.EligiblePerGate[1].ShouldBe(["approver", "approver2"]);
-        PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Directory[..2]).Problems.ShouldHaveSingleItem().Code.ShouldBe("quorum_unsatisfiable");
+        var compiled = PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, stepFields: "destructive: true"));
+        PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Subjects).EligiblePerGate[1].ShouldBe(["approver", "approver2", "operator_approver"]);
+        var approverReply = PlanApproverResolver.BuildPlanReply(compiled, "operator_approver", PlanFixture.Subjects);
+        approverReply.Problems.ShouldBeEmpty();
+        approverReply.EligiblePerGate[1].ShouldBe(["approver", "approver2"]);
+        PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Subjects[..2]).Problems.ShouldHaveSingleItem().Code.ShouldBe("quorum_unsatisfiable");
     }
 
-    private static KnownCredential Known(string id, string? capability) =>
+    private static KnownCredential CreateDevCredential(string id, string? capability) =>
         new(id, ImmutableDictionary<TargetEnvironment, string?>.Empty.Add(TargetEnvironment.Dev, capability));
 }

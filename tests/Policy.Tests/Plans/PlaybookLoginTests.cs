@@ -12,9 +12,9 @@ namespace Cavra.Actors.Policy.Tests.Plans;
 public sealed class PlaybookLoginTests
 {
     [Fact]
-    public void Playbook_AtAHostThatTakesCertificates_SaysWhatTheseAllow()
+    public void Compile_PlaybookOnCertificateHost_ShowsCertificateScope()
     {
-        var plan = PlaybookPlan.Of("timeout: 20m", Hosts(takesCertificate: true)).Plan!;
+        var plan = PlaybookPlanFixture.CompilePlaybook("timeout: 20m", CreateInventory(usesCertificate: true)).Plan!;
 
         PlannedStepFields.GetDisplayValues(plan.Steps[0]).Single(f => f.Name == "login").Value
             .ShouldStartWith("with certificates that allow any command as deploy on these hosts for the duration of the step (at most 20m)");
@@ -22,13 +22,14 @@ public sealed class PlaybookLoginTests
     }
 
     [Fact]
-    public void LongPlaybook_IsRefusedThere_WithWhatToDoInstead()
+    public void Compile_LongPlaybookOnCertificateHost_ReturnsRefusalWithFix()
     {
-        PlaybookPlan.Of("timeout: 2h", Hosts(takesCertificate: true)).Problems.Single().Detail
+        PlaybookPlanFixture.CompilePlaybook("timeout: 2h", CreateInventory(usesCertificate: true)).Problems.Single().Detail
             .ShouldContain("Set the step's timeout to at most 1h, or use a stored key for web-1");
-        PlaybookPlan.Of("timeout: 2h", Hosts(takesCertificate: false)).Problems.ShouldBeEmpty();
+        PlaybookPlanFixture.CompilePlaybook("timeout: 2h", CreateInventory(usesCertificate: false)).Problems.ShouldBeEmpty();
     }
 
-    private static Dictionary<string, InventoryHost> Hosts(bool takesCertificate) => SampleInventory.Of(TargetEnvironment.Dev).Values
-        .Select(h => takesCertificate ? h with { Certificate = true, KeyCredential = null } : h).ToDictionary(h => h.Name, StringComparer.Ordinal);
+    private static Dictionary<string, InventoryHost> CreateInventory(bool usesCertificate) =>
+        SampleInventory.ForEnvironment(TargetEnvironment.Dev).Values
+        .Select(h => usesCertificate ? h with { Certificate = true, KeyCredential = null } : h).ToDictionary(h => h.Name, StringComparer.Ordinal);
 }

@@ -12,13 +12,13 @@ namespace Cavra.Actors.Policy.Tests.Plans;
 /// <summary>A preview from a signed commit is treated as reviewed by the signer. Other approval requirements still apply.</summary>
 public sealed class ReviewedPreviewTests
 {
-    private const string Playbook = "connector: ansible, folder: playbooks, hosts: web-1, command: [site.yml], preview: {command: [site.yml, --check]}";
-    private static readonly RunbookOrigin Signed = new("ops", new string('c', 40), "site.yaml") { Signed = true };
+    private const string PlaybookStep = "connector: ansible, folder: playbooks, hosts: web-1, command: [site.yml], preview: {command: [site.yml, --check]}";
+    private static readonly RunbookOrigin SignedOrigin = new("ops", new string('c', 40), "site.yaml") { Signed = true };
 
     [Fact]
-    public void PreviewOfASignedCommit_AsksNobodyInProd_AndSaysByWhichRule()
+    public void Compile_PreviewFromSignedCommit_IsAutoApprovedInProd()
     {
-        var plan = Plan(Signed);
+        var plan = CompilePlan(SignedOrigin);
 
         var (preview, step) = (plan.Gates.Single(g => g.StepNumbers.Contains(1)), plan.Gates.Single(g => g.StepNumbers.Contains(2)));
         (preview.Automatic, step.Automatic).ShouldBe((true, false));
@@ -28,18 +28,18 @@ public sealed class ReviewedPreviewTests
     }
 
     [Fact]
-    public void AnyOtherPreview_IsApprovedByAPerson()
+    public void Compile_PreviewWithoutSignedCommit_RequiresApproval()
     {
-        foreach (var origin in new[] { null, Signed with { Signed = false } })
-            Plan(origin).Gates.Single(g => g.StepNumbers.Contains(1)).Automatic.ShouldBeFalse();
+        foreach (var origin in new[] { null, SignedOrigin with { Signed = false } })
+            CompilePlan(origin).Gates.Single(g => g.StepNumbers.Contains(1)).Automatic.ShouldBeFalse();
     }
 
     [Theory]
     [InlineData("- {id: web, when: 'hosts.exists(h, h.role == \"web\")', approval: 1 of web}", "requirement.web")]
     [InlineData("- {id: all, when: 'true', deny: Not today}", "requirement.all")]
-    public void RequirementOfTheOrganisation_IsNeverLoosened(string requirement, string rule)
+    public void Compile_SignedPreviewMatchesRequirement_StillAppliesRequirement(string requirement, string rule)
     {
-        var plan = Plan(Signed, "requirements:\n  " + requirement);
+        var plan = CompilePlan(SignedOrigin, "requirements:\n  " + requirement);
 
         plan.Steps[0].Decision.Rules.ShouldContain(r => r.Id == rule);
         plan.Steps[0].Decision.Rules.ShouldNotContain(r => r.Id == "preview.reviewed");
@@ -48,19 +48,19 @@ public sealed class ReviewedPreviewTests
 
     /// <summary>A destructive command requires two approvers, even in a preview.</summary>
     [Fact]
-    public void TwoApprovals_StayTwo() =>
-        Plan(Signed, step: "hosts: web-1, command: [ls], preview: {command: [shutdown, -r, now]}, become: root").Steps[0].Quorum.ShouldStartWith("2 of");
+    public void Compile_DestructiveSignedPreview_RequiresTwoApprovers() =>
+        CompilePlan(SignedOrigin, step: "hosts: web-1, command: [ls], preview: {command: [shutdown, -r, now]}, become: root").Steps[0].Quorum.ShouldStartWith("2 of");
 
-    private static SessionPlan Plan(RunbookOrigin? origin, string requirements = "", string step = Playbook)
+    private static SessionPlan CompilePlan(RunbookOrigin? origin, string requirements = "", string step = PlaybookStep)
     {
         var loaded = RunbookLoader.Load($"runbook_id: rb-a\ntitle: A\nsteps:\n  - {{name: X, irreversible: false, rollback: {{command: [ls]}}, {step}}}\n"
-            .Replace("rollback: {command: [ls]}", step == Playbook ? "rollback: {command: [site.yml]}" : "rollback: {command: [ls]}", StringComparison.Ordinal));
+            .Replace("rollback: {command: [ls]}", step == PlaybookStep ? "rollback: {command: [site.yml]}" : "rollback: {command: [ls]}", StringComparison.Ordinal));
         loaded.Problems.ShouldBeEmpty();
         var folder = new StepFolder("playbooks", 1, new string('a', 64));
-        var text = File.ReadAllText(Repository.File("policies", "data.yaml"));
+        var text = File.ReadAllText(RepositoryPaths.GetPath("policies", "data.yaml"));
         var request = new CompileRequest
         {
-            Hosts = SampleInventory.Of(TargetEnvironment.Prod),
+            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Prod),
             Runbook = StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,
             RunbookDigest = "",
@@ -68,9 +68,9 @@ public sealed class ReviewedPreviewTests
             Policy = PolicyData.Load(text + "\n" + requirements, out var problems) ?? throw new InvalidOperationException(string.Join("; ", problems)),
             Origin = origin,
         };
-        var plain = PlanCompiler.Compile(request).Plan!;
+        var initialPlan = PlanCompiler.Compile(request).Plan!;
         var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Source = SessionSource.Person };
-        var change = ChangeRequest.ForNewSession(actor, "INC-1", new(2026, 3, 2, 9, 0, 0, TimeSpan.Zero), request, plain);
-        return PlanCompiler.Compile(request with { Requirements = PlanRequirementChecker.EvaluatePlan(request.Policy, plain, change) }).Plan!;
+        var change = ChangeRequest.ForNewSession(actor, "INC-1", new(2026, 3, 2, 9, 0, 0, TimeSpan.Zero), request, initialPlan);
+        return PlanCompiler.Compile(request with { Requirements = PlanRequirementChecker.EvaluatePlan(request.Policy, initialPlan, change) }).Plan!;
     }
 }

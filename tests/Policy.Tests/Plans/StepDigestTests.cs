@@ -11,21 +11,21 @@ namespace Cavra.Actors.Plans;
 /// <summary>Covers invariants C01 and C02: the step that runs is exactly the step that was approved.</summary>
 public sealed class StepDigestTests
 {
-    private static readonly SessionPlan Plan = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.ProdStandard));
+    private static readonly SessionPlan Plan = PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard));
     private static readonly StepOrigin Origin = StepOrigin.FromPlan(Plan);
     private static readonly PlannedStep Step = Plan.Steps[1];
 
-    public static TheoryData<string> Changes() => [.. Changed().Keys];
+    public static TheoryData<string> GetChangedFieldNames() => [.. CreateChangedSteps().Keys];
 
     [Theory]
-    [MemberData(nameof(Changes))]
-    public void C02_AnyFieldThatRuns_Changed_ChangesTheDigest(string change) =>
-        StepDigest.ComputeForStep(Changed()[change], Origin).ShouldNotBe(Step.Digest);
+    [MemberData(nameof(GetChangedFieldNames))]
+    public void C02_ComputeForStep_AnyExecutedFieldChanged_ChangesDigest(string change) =>
+        StepDigest.ComputeForStep(CreateChangedSteps()[change], Origin).ShouldNotBe(Step.Digest);
 
     [Fact]
-    public void Origin_Changed_ChangesTheDigest()
+    public void ComputeForStep_OriginChanged_ChangesDigest()
     {
-        StepOrigin[] others =
+        StepOrigin[] otherOrigins =
         [
             Origin with
             {
@@ -44,15 +44,15 @@ public sealed class StepDigestTests
                 Profile = EnvironmentProfile.ProdCritical,
             },
         ];
-        others.Select(o => StepDigest.ComputeForStep(Step, o)).Append(Step.Digest).Distinct().Count().ShouldBe(5);
-        others.Select(o => StepDigest.ComputeForRollback(Step, o)).Append(Step.RollbackDigest).Distinct().Count().ShouldBe(5);
+        otherOrigins.Select(o => StepDigest.ComputeForStep(Step, o)).Append(Step.Digest).Distinct().Count().ShouldBe(5);
+        otherOrigins.Select(o => StepDigest.ComputeForRollback(Step, o)).Append(Step.RollbackDigest).Distinct().Count().ShouldBe(5);
         Step.RollbackDigest.ShouldNotBe(Step.Digest);
     }
 
     [Fact]
-    public void WhatDoesNotRun_Changed_KeepsTheDigest()
+    public void ComputeForStep_NonExecutedFieldsChanged_KeepsDigest()
     {
-        var same = Step with
+        var equivalentStep = Step with
         {
             Digest = "x",
             RollbackDigest = "y",
@@ -61,12 +61,12 @@ public sealed class StepDigestTests
             MaxRetries = 9,
             Decision = Step.Decision with { Reason = "other" },
         };
-        StepDigest.ComputeForStep(same, Origin).ShouldBe(Step.Digest);
+        StepDigest.ComputeForStep(equivalentStep, Origin).ShouldBe(Step.Digest);
     }
 
     /// <summary>Two different argument vectors never have the same encoding, regardless of where the arguments are split.</summary>
     [Fact]
-    public void Argv_Encoded_IsInjective()
+    public void ComputeForStep_RandomArgvPairs_DigestsMatchOnlyIfArgvMatches()
     {
         var argv = ArbMap
             .Default.GeneratorFor<NonNull<string>>()
@@ -85,28 +85,28 @@ public sealed class StepDigestTests
     [InlineData(new[] { "a", "bc" }, new[] { "ab", "c" })]
     [InlineData(new[] { "a", "" }, new[] { "a" })]
     [InlineData(new[] { "a b" }, new[] { "a", "b" })]
-    public void Argv_CutElsewhere_IsAnotherDigest(string[] one, string[] other) =>
+    public void ComputeForStep_DifferentArgumentBoundaries_ChangesDigest(string[] first, string[] second) =>
         StepDigest
-            .ComputeForStep(Step with { Command = new StepCommand { Argv = [.. one] } }, Origin)
-            .ShouldNotBe(StepDigest.ComputeForStep(Step with { Command = new StepCommand { Argv = [.. other] } }, Origin));
+            .ComputeForStep(Step with { Command = new StepCommand { Argv = [.. first] } }, Origin)
+            .ShouldNotBe(StepDigest.ComputeForStep(Step with { Command = new StepCommand { Argv = [.. second] } }, Origin));
 
     [Fact]
-    public void C01_C02_Token_FitsOneTenantSessionWorkerStepAndAttempt()
+    public void C01_C02_ComputeToken_IsUniquePerTenantSessionWorkerStepAndAttempt()
     {
         string[] tokens =
         [
-            Token("a", 1, 2, 1, "d", "r"), Token("b", 1, 2, 1, "d", "r"), Token("a", 2, 2, 1, "d", "r"), Token("a", 1, 3, 1, "d", "r"),
-            Token("a", 1, 2, 2, "d", "r"), Token("a", 1, 2, 1, "e", "r"), Token("a", 1, 2, 1, "d", "s"), Token("a", 1, 2, 1, "d", "r", "w2"),
+            ComputeToken("a", 1, 2, 1, "d", "r"), ComputeToken("b", 1, 2, 1, "d", "r"), ComputeToken("a", 2, 2, 1, "d", "r"), ComputeToken("a", 1, 3, 1, "d", "r"),
+            ComputeToken("a", 1, 2, 2, "d", "r"), ComputeToken("a", 1, 2, 1, "e", "r"), ComputeToken("a", 1, 2, 1, "d", "s"), ComputeToken("a", 1, 2, 1, "d", "r", "w2"),
         ];
         tokens.Distinct().Count().ShouldBe(tokens.Length);
         tokens.ShouldAllBe(t => t.StartsWith("appr-"));
-        Token("a", 1, 2, 1, "d", "r").ShouldBe(tokens[0]);
+        ComputeToken("a", 1, 2, 1, "d", "r").ShouldBe(tokens[0]);
     }
 
-    private static string Token(string tenant, long session, int step, int attempt, string digest, string revision, string worker = "w1") =>
+    private static string ComputeToken(string tenant, long session, int step, int attempt, string digest, string revision, string worker = "w1") =>
         ApprovalBinding.ComputeToken(new TenantId(tenant), new SessionId(session), new WorkerId(worker), step, attempt, digest, revision);
 
-    private static Dictionary<string, PlannedStep> Changed() => new(StringComparer.Ordinal)
+    private static Dictionary<string, PlannedStep> CreateChangedSteps() => new(StringComparer.Ordinal)
     {
         ["number"] = Step with { Number = 9 },
         ["name"] = Step with { Name = "x" },

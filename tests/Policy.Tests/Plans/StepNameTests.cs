@@ -9,7 +9,7 @@ namespace Cavra.Actors.Plans;
 public sealed class StepNameTests
 {
     /// <summary>A plan stored by an earlier release, which did not substitute inputs into step names.</summary>
-    private const string Stored = """
+    private const string LegacyPlanJson = """
         {
          "digest": "178a5ba381da1133b45dd6ce230e6331564ced194ad9f3c4ce2ef0baed859744",
          "runbook_id": "rb-greet",
@@ -129,15 +129,15 @@ public sealed class StepNameTests
     [InlineData("Copy {{inputs.none}} files", "Copy files")]
     [InlineData("Stop {{steps.look.pid}} on {{inputs.host}}", "Stop {{steps.look.pid}} on web-1")]
     [InlineData("{{.Names}} of {{inputs.host}}", "{{.Names}} of web-1")]
-    public void Name_HasTheInputsInPlace(string written, string shown) => Named(written).ShouldBe(shown);
+    public void Compile_NameWithInputTemplates_SubstitutesValues(string template, string expected) => CompileStepName(template).ShouldBe(expected);
 
     [Fact]
-    public void LongValue_IsCut() => Named("Note {{inputs.long}}").Length.ShouldBe(200);
+    public void Compile_NameWithLongInput_IsTruncated() => CompileStepName("Note {{inputs.long}}").Length.ShouldBe(200);
 
     [Fact]
-    public void C02_PlanOfAnEarlierRelease_KeepsItsNamesAndDigests()
+    public void C02_StoredPlan_FromEarlierRelease_KeepsNamesAndDigests()
     {
-        var plan = JsonSerializer.Deserialize<SessionPlan>(Stored, WireJson.Options)!;
+        var plan = JsonSerializer.Deserialize<SessionPlan>(LegacyPlanJson, WireJson.Options)!;
         var step = plan.Steps.ShouldHaveSingleItem();
 
         step.Name.ShouldBe("Greet {{inputs.host}}");
@@ -146,7 +146,7 @@ public sealed class StepNameTests
         StepDigest.ComputeForGate(plan.Steps).ShouldBe(plan.Gates[0].Digest);
     }
 
-    private static string Named(string name)
+    private static string CompileStepName(string name)
     {
         const string Inputs = """
             inputs:
@@ -156,8 +156,8 @@ public sealed class StepNameTests
               - {name: none, type: string, required: false}
               - {name: long, type: string, max_length: 1000}
             """;
-        var request = PlanFixture.Request(
-            EnvironmentProfile.DevFlex, head: Inputs, rollback: true,
+        var request = PlanFixture.CreateRequest(
+            EnvironmentProfile.DevFlex, runbookFields: Inputs, rollback: true,
             inputs: [("host", "\"web-1\""), ("paths", "[\"/a b\", \"/c\"]"), ("text", "\"two\\nlines\""), ("long", $"\"{new string('x', 1000)}\"")]);
         var steps = request.Runbook.Steps;
         return PlanCompiler.Compile(request with { Runbook = request.Runbook with { Steps = [steps[0] with { Name = name }] } }).Plan!.Steps[1].Name;

@@ -7,21 +7,22 @@ namespace Cavra.Actors.Policy;
 /// <summary>The conditions of one request share a deterministic cost limit.</summary>
 public sealed class ConditionCostTests
 {
-    private const string Nested = "hosts.exists(a, hosts.exists(b, a.team != b.team))";
-    private const string OnAllHosts = "- {name: Work, hosts: team=payments, command: [touch, /tmp/x], rollback: {command: [rm, /tmp/x]}}\n";
+    private const string NestedLoopCondition = "hosts.exists(a, hosts.exists(b, a.team != b.team))";
+    private const string StepOnAllHosts = "- {name: Work, hosts: team=payments, command: [touch, /tmp/x], rollback: {command: [rm, /tmp/x]}}\n";
 
     [Theory]
-    [InlineData(Nested, "deny: No")]
-    [InlineData(Nested, "approval: 2 of approver")]
+    [InlineData(NestedLoopCondition, "deny: No")]
+    [InlineData(NestedLoopCondition, "approval: 2 of approver")]
     [InlineData("hosts.all(a, hosts.all(b, true)) && false", "deny: No")]
     [InlineData("hosts.exists(loop_0, hosts.exists(loop_1, false))", "deny: No")]
     [InlineData("hosts.exists(a, a.name in hosts + hosts + hosts)", "deny: No")]
-    public void RequirementExceedsTheLimit_PlanIsRefusedWithItsPlace(string when, string effect)
+    public void Compile_RequirementExceedsCostLimit_ReturnsRefusalWithLocation(string when, string effect)
     {
-        var request = FleetPlans.CreateRequest($"requirements: [{{id: sites, when: \"{when}\", {effect}}}]", OnAllHosts, hostsPerTeam: 1000);
+        var request = FleetPlanFixture.CreateRequest($"requirements: [{{id: sites, when: \"{when}\", {effect}}}]", StepOnAllHosts, hostsPerTeam: 1000);
         var plan = PlanCompiler.Compile(request).Plan!;
 
-        var findings = PlanRequirementChecker.EvaluatePlan(request.Policy, plan, FleetPlans.CreateChange(request, plan), CreateBudget(left: 50_000));
+        var findings = PlanRequirementChecker.EvaluatePlan(
+            request.Policy, plan, FleetPlanFixture.CreateChangeRequest(request, plan), CreateBudget(left: 50_000));
 
         var refusal = PlanCompiler.Compile(request with { Requirements = findings }).Problems[0];
         refusal.Code.ShouldBe("condition_too_costly");
@@ -29,46 +30,46 @@ public sealed class ConditionCostTests
     }
 
     [Fact]
-    public void EmergencyRuleExceedsTheLimit_GrantsNothing()
+    public void Evaluate_EmergencyRuleExceedsCostLimit_GrantsNothing()
     {
-        var request = FleetPlans.CreateRequest($"emergencies: [{{id: e, on_call: payments, when: \"!{Nested}\", hosts: 100}}]", OnAllHosts, 100);
+        var request = FleetPlanFixture.CreateRequest($"emergencies: [{{id: e, on_call: payments, when: \"!{NestedLoopCondition}\", hosts: 100}}]", StepOnAllHosts, 100);
         var plan = PlanCompiler.Compile(request).Plan!;
 
         var (grant, refusal) = Emergencies.EmergencyEvaluator.Evaluate(
-            request.Policy, plan, FleetPlans.CreateChange(request, plan), "down", CreateBudget(left: 10_000));
+            request.Policy, plan, FleetPlanFixture.CreateChangeRequest(request, plan), "down", CreateBudget(left: 10_000));
 
         grant.ShouldBeNull();
         refusal!.Code.ShouldBe("condition_too_costly");
     }
 
     [Fact]
-    public void CheapConditions_ExceedTheLimitTogether()
+    public void EvaluatePlan_SeveralConditions_SumsTheirCosts()
     {
-        var one = MeasureCost(CreateRequirements(1), OnAllHosts);
-        var ten = MeasureCost(CreateRequirements(10), OnAllHosts);
+        var costOfOne = MeasureCost(CreateRequirements(1), StepOnAllHosts);
+        var costOfTen = MeasureCost(CreateRequirements(10), StepOnAllHosts);
 
-        ten.ShouldBe(10 * one);
+        costOfTen.ShouldBe(10 * costOfOne);
 
         static string CreateRequirements(int count) => "requirements:\n"
             + string.Concat(Enumerable.Range(0, count).Select(i => $"- {{id: r{i}, when: \"hosts.exists(h, h.team == 'x')\", deny: No}}\n"));
     }
 
     [Fact]
-    public void StepsOnTheSameHosts_RunALoopOnce()
+    public void EvaluatePlan_StepsOnSameHosts_EvaluatesLoopOnce()
     {
-        const string Requirement = $"requirements: [{{id: a, when: \"step.number > 0 && {Nested}\", deny: No}}]";
+        const string Requirement = $"requirements: [{{id: a, when: \"step.number > 0 && {NestedLoopCondition}\", deny: No}}]";
 
-        MeasureCost(Requirement, string.Concat(Enumerable.Repeat(OnAllHosts, 20))).ShouldBeLessThan(2 * MeasureCost(Requirement, OnAllHosts));
+        MeasureCost(Requirement, string.Concat(Enumerable.Repeat(StepOnAllHosts, 20))).ShouldBeLessThan(2 * MeasureCost(Requirement, StepOnAllHosts));
     }
 
     [Fact]
-    public void StepConditionExceedsTheLimit_PlanIsRefused()
+    public void Compile_StepConditionExceedsCostLimit_ReturnsRefusal()
     {
         // Compiling a computed pattern has a high fixed cost, so the limit is reached after few iterations.
-        var request = FleetPlans.CreateRequest(
+        var request = FleetPlanFixture.CreateRequest(
             "",
             "- {name: Work, command: [df], when: \"inputs.text.exists(a, inputs.text.exists(b, false && inputs.text.matches(inputs.text)))\"}",
-            head: $"inputs: [{{name: text, default: {new string('a', 100)}}}]");
+            runbookFields: $"inputs: [{{name: text, default: {new string('a', 100)}}}]");
 
         var refusal = PlanCompiler.Compile(request).Problems.ShouldHaveSingleItem();
 
@@ -86,7 +87,7 @@ public sealed class ConditionCostTests
     [InlineData("[m].all(h, has(h.key) && !has(h.other))")]
     [InlineData("[m].exists(h, h.other == 'x') || true")]
     [InlineData("xs.all(x, x / 0 == 1) || xs.map(x, {'v': x})[0].v == 2")]
-    public void Loops_GiveTheSameResultAsTheLibrary(string text)
+    public void Evaluate_RewrittenLoops_MatchCelLibrary(string text)
     {
         var variables = new Dictionary<string, object?>(StringComparer.Ordinal)
         {
@@ -101,9 +102,9 @@ public sealed class ConditionCostTests
 
     internal static long MeasureCost(string sections, string steps, int hosts = 30)
     {
-        var request = FleetPlans.CreateRequest(sections, steps, hosts);
+        var request = FleetPlanFixture.CreateRequest(sections, steps, hosts);
         var (plan, budget) = (PlanCompiler.Compile(request).Plan!, new EvaluationBudget());
-        PlanRequirementChecker.EvaluatePlan(request.Policy, plan, FleetPlans.CreateChange(request, plan), budget).ShouldBeNull();
+        PlanRequirementChecker.EvaluatePlan(request.Policy, plan, FleetPlanFixture.CreateChangeRequest(request, plan), budget).ShouldBeNull();
         return budget.Spent;
     }
 
@@ -119,7 +120,7 @@ public sealed class ConditionCostTests
 public sealed class LargestPlanCostTests
 {
     [Fact]
-    public void OrdinaryConditions_OnTenThousandSteps_UseASmallPartOfTheLimit()
+    public void EvaluatePlan_TypicalConditionsOn10000Steps_UsesUnderTenthOfLimit()
     {
         const string Requirements = """
             requirements:

@@ -6,33 +6,33 @@ namespace Cavra.Actors.Policy;
 /// <summary>Tests that an emergency rule applies only to the steps that meet its condition.</summary>
 public sealed class EmergencyScopeTests
 {
-    private const string OwnHosts = "hosts.all(h, h.team == 'payments')";
-    private const string Change = "command: [touch, /tmp/x], rollback: {command: [rm, /tmp/x]}";
+    private const string PaymentsHostsCondition = "hosts.all(h, h.team == 'payments')";
+    private const string MutatingStepFields = "command: [touch, /tmp/x], rollback: {command: [rm, /tmp/x]}";
 
     [Theory]
-    [InlineData(OwnHosts)]
+    [InlineData(PaymentsHostsCondition)]
     [InlineData("!hosts.exists(h, h.team != 'payments')")]
     [InlineData("hosts.filter(h, h.team != 'payments').size() == 0")]
     [InlineData("size(hosts) <= 3")]
     [InlineData("run.hosts.all(h, h.team == 'payments')")]
     [InlineData("run['hosts'].all(h, h.team == 'payments')")]
-    public void RuleAboutHosts_ChangeWithoutHosts_IsRefused(string when)
+    public void Compile_HostBasedRuleAndChangeWithoutHosts_ReturnsRefusal(string when)
     {
-        var own = $"- {{name: Own, hosts: pay-1, {Change}}}\n";
-        Compile(when, own).Problems.ShouldBeEmpty();
+        var coveredStep = $"- {{name: Own, hosts: pay-1, {MutatingStepFields}}}\n";
+        CompileAsEmergency(when, coveredStep).Problems.ShouldBeEmpty();
 
-        var refused = Compile(when, own + $"- {CreateSqlStep("hr-db.example")}").Problems.ShouldHaveSingleItem();
+        var refusal = CompileAsEmergency(when, coveredStep + $"- {CreateSqlStep("hr-db.example")}").Problems.ShouldHaveSingleItem();
 
-        refused.Code.ShouldBe("emergency_refused");
-        refused.Detail.ShouldStartWith("Step 2 (Delete)");
+        refusal.Code.ShouldBe("emergency_refused");
+        refusal.Detail.ShouldStartWith("Step 2 (Delete)");
     }
 
     [Theory]
     [InlineData("ticket.startsWith('CHG')")]
-    [InlineData("step.connector == 'sql' || " + OwnHosts)]
-    public void RuleThatHoldsWithoutHosts_CoversAStepWithoutHosts(string when)
+    [InlineData("step.connector == 'sql' || " + PaymentsHostsCondition)]
+    public void Compile_RuleIndependentOfHosts_CoversStepWithoutHosts(string when)
     {
-        var compiled = Compile(when, $"- {CreateSqlStep("hr-db.example")}");
+        var compiled = CompileAsEmergency(when, $"- {CreateSqlStep("hr-db.example")}");
 
         compiled.Problems.ShouldBeEmpty();
         compiled.Plan!.Gates.ShouldHaveSingleItem().Automatic.ShouldBeTrue();
@@ -43,9 +43,9 @@ public sealed class EmergencyScopeTests
     [InlineData("hosts: web-1, command: [df]", false)]
     [InlineData("hosts: 'pay-2, web-1', command: [df]", false)]
     [InlineData("command: [df]", false)]
-    public void Read_KeepsItsApprovalUnlessTheRuleCoversIt(string fields, bool isCovered)
+    public void Compile_ReadStep_RequiresApprovalUnlessRuleCoversIt(string fields, bool isCovered)
     {
-        var gates = Compile(OwnHosts, $"- {{name: Read, {fields}}}\n- {{name: Own, hosts: pay-1, {Change}}}").Plan!.Gates;
+        var gates = CompileAsEmergency(PaymentsHostsCondition, $"- {{name: Read, {fields}}}\n- {{name: Own, hosts: pay-1, {MutatingStepFields}}}").Plan!.Gates;
 
         gates.Select(g => (g.Automatic, g.Quorum)).ShouldBe([(isCovered, "2 of approver"), (true, "2 of approver")]);
     }
@@ -53,11 +53,11 @@ public sealed class EmergencyScopeTests
     [Theory]
     [InlineData(ValidationMode.PerPhase, false)]
     [InlineData(null, true)]
-    public void GateSharedWithAReadOutsideTheRule_StaysClosed(ValidationMode? mode, bool once)
+    public void Compile_GateSharedWithUncoveredRead_RequiresApproval(ValidationMode? mode, bool approveOnce)
     {
-        var request = CreateRequest(OwnHosts, $"- {{name: Own, hosts: pay-1, {Change}}}\n- {{name: Read, hosts: web-1, command: [df]}}");
+        var request = CreateRequest(PaymentsHostsCondition, $"- {{name: Own, hosts: pay-1, {MutatingStepFields}}}\n- {{name: Read, hosts: web-1, command: [df]}}");
 
-        var gates = FleetPlans.Compile(request with { Mode = mode, ApproveOnce = once }, "down").Plan!.Gates;
+        var gates = FleetPlanFixture.CompileWithRequirements(request with { Mode = mode, ApproveOnce = approveOnce }, "down").Plan!.Gates;
 
         gates.Single(g => g.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
     }
@@ -68,9 +68,9 @@ public sealed class EmergencyScopeTests
     [InlineData("team=web", "{{host.address}}", "does not meet the condition for an emergency change")]
     [InlineData("team=payments", "hr-db.example", "only steps that run on those hosts can meet it")]
     [InlineData("all", "{{host.address}}", "The run changes 4 hosts")]
-    public void Group_IsCoveredOnlyWhenItActsOnTheRulesHosts(string hosts, string address, string? problem)
+    public void Compile_Group_IsCoveredOnlyOnHostsMatchingRule(string hosts, string address, string? problem)
     {
-        var compiled = Compile(OwnHosts, $"- {{name: Each, hosts: '{hosts}', steps: [{CreateSqlStep(address)}]}}");
+        var compiled = CompileAsEmergency(PaymentsHostsCondition, $"- {{name: Each, hosts: '{hosts}', steps: [{CreateSqlStep(address)}]}}");
 
         if (problem is null) compiled.Problems.ShouldBeEmpty();
         else compiled.Problems.ShouldHaveSingleItem().Detail.ShouldContain(problem);
@@ -81,10 +81,11 @@ public sealed class EmergencyScopeTests
         $"{{name: Delete, connector: sql, command: ['postgresql://app@{address}/app', 'DELETE FROM people WHERE id = 1'], "
         + $"rollback: {{command: ['postgresql://app@{address}/app', 'SELECT 1']}}}}";
 
-    private static CompileRequest CreateRequest(string when, string steps) => FleetPlans.CreateRequest(
+    private static CompileRequest CreateRequest(string when, string steps) => FleetPlanFixture.CreateRequest(
         "requirements: [{id: always, when: 'true', reads: true, approval: 2 of approver}]\n"
             + $"emergencies: [{{id: payments, on_call: payments, when: \"{when}\", hosts: 3}}]",
         steps);
 
-    private static CompiledPlan Compile(string when, string steps) => FleetPlans.Compile(CreateRequest(when, steps), "the shop is down");
+    private static CompiledPlan CompileAsEmergency(string when, string steps) =>
+        FleetPlanFixture.CompileWithRequirements(CreateRequest(when, steps), "the shop is down");
 }

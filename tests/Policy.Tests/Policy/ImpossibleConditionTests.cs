@@ -8,7 +8,7 @@ namespace Cavra.Actors.Policy;
 /// <summary>Conditions that can never be true are validation errors.</summary>
 public sealed class ImpossibleConditionTests
 {
-    private const string Question = """
+    private const string QuestionStep = """
         - name: Decide
           id: decide
           ask: Does the replica catch up?
@@ -45,9 +45,9 @@ public sealed class ImpossibleConditionTests
     [InlineData("step.connector == 'postgres'", "'postgres'", "'sql'")]
     [InlineData("run.blast_radius == 'critical'", "'critical'", "'high'")]
     [InlineData("step.destructive == 'true'", "'true'", "without quotes")]
-    public void PolicyCondition_IsRefusedWithValuePlaceAndChoices(string when, string value, string fix)
+    public void Load_ImpossiblePolicyCondition_ReportsValueLocationAndFix(string when, string value, string fix)
     {
-        var text = FleetPlans.CreatePolicyText(
+        var text = FleetPlanFixture.CreatePolicyText(
             $"requirements: [{{id: a, when: \"{when}\", deny: No}}]\nemergencies: [{{id: b, on_call: x, when: \"{when}\", hosts: 1}}]");
 
         PolicyData.Load(text, out var problems).ShouldBeNull();
@@ -70,25 +70,25 @@ public sealed class ImpossibleConditionTests
     [InlineData("hosts.exists(step, step.connector == 'usb' && step.environment == 'production')")]
     [InlineData("environment in ['dev', ticket] && environment == 'prod'")]
     [InlineData(@"environment == r'prod' && requester.kind == '\\x61gent'")]
-    public void PolicyConditionThatCanBeTrue_IsAccepted(string when)
+    public void Load_SatisfiablePolicyCondition_IsAccepted(string when)
     {
-        PolicyData.Load(FleetPlans.CreatePolicyText($"requirements: [{{id: a, when: \"{when}\", deny: No}}]"), out var problems);
+        PolicyData.Load(FleetPlanFixture.CreatePolicyText($"requirements: [{{id: a, when: \"{when}\", deny: No}}]"), out var problems);
 
         problems.ShouldBeEmpty();
     }
 
     [Fact]
-    public void PolicyFileInForce_KeepsLoadingWithAWarning()
+    public void Open_ActivePolicyWithImpossibleCondition_LoadsWithWarning()
     {
         var path = Path.GetTempFileName();
         try
         {
-            File.WriteAllText(path, FleetPlans.CreatePolicyText("requirements: [{id: a, when: now.hour >= 25, deny: No}]"));
+            File.WriteAllText(path, FleetPlanFixture.CreatePolicyText("requirements: [{id: a, when: now.hour >= 25, deny: No}]"));
             var warnings = new List<RunbookProblem>();
 
-            var source = PolicyDataProvider.Open(path, TimeProvider.System, onLoaded: data => warnings.AddRange(data.Warnings));
+            var provider = PolicyDataProvider.Open(path, TimeProvider.System, onLoaded: data => warnings.AddRange(data.Warnings));
 
-            source.Current.HasRequirements.ShouldBeTrue();
+            provider.Current.HasRequirements.ShouldBeTrue();
             warnings.ShouldHaveSingleItem().Line.ShouldBe(6);
         }
         finally
@@ -110,35 +110,35 @@ public sealed class ImpossibleConditionTests
     [InlineData("inputs.force == 'true'", "true or false")]
     [InlineData("steps.decide.answer == 'Wait' && inputs.mode == '' && inputs.copies > 1 && inputs.force == true", null)]
     [InlineData("int(steps.decide.count) == 0 || steps.decide.state == 'skipped'", null)]
-    public void StepCondition_IsRefusedOnlyWhenItCanNeverBeTrue(string when, string? message)
+    public void Load_StepCondition_IsRejectedOnlyIfNeverTrue(string when, string? message)
     {
-        var problems = RunbookLoader.Load(CreateRunbook($"{Question}\n- {{name: Act, command: [df], when: \"{when}\"}}")).Problems;
+        var problems = RunbookLoader.Load(CreateRunbook($"{QuestionStep}\n- {{name: Act, command: [df], when: \"{when}\"}}")).Problems;
 
         problems.Select(p => p.Path).ShouldBe(message is null ? [] : ["steps[1].when"]);
         if (message is not null) problems[0].Message.ShouldContain(message, Case.Sensitive);
     }
 
     [Fact]
-    public void ComparisonWithAHostLabel_IsAccepted() =>
+    public void Load_ComparisonWithHostLabel_IsAccepted() =>
         RunbookLoader.Load(CreateRunbook("- {name: Each, hosts: all, steps: [{name: Act, command: [df], when: inputs.mode == host.mode}]}"))
             .Problems.ShouldBeEmpty();
 
     [Fact]
-    public void AnswerThatAUsedRunbookReturns_IsChecked()
+    public void Load_ImpossibleAnswerFromIncludedRunbook_ReportsProblem()
     {
-        var shelf = new Shelf();
-        shelf.Store($"runbook_id: rb-ask\ntitle: Ask\noutputs: {{choice: '{{{{steps.decide.answer}}}}'}}\nsteps:\n{Question}");
+        var catalog = new FakeRunbookCatalog();
+        catalog.StoreRunbook($"runbook_id: rb-ask\ntitle: Ask\noutputs: {{choice: '{{{{steps.decide.answer}}}}'}}\nsteps:\n{QuestionStep}");
         var text = CreateRunbook("- {name: Ask, id: ask, use: rb-ask}\n- {name: Act, command: [df], when: \"steps.ask.choice == 'wait'\"}");
 
-        RunbookLoader.Load(text, usableRunbooks: shelf).Problems.ShouldHaveSingleItem().Message.ShouldContain("'Switch', 'Wait'");
+        RunbookLoader.Load(text, usableRunbooks: catalog).Problems.ShouldHaveSingleItem().Message.ShouldContain("'Switch', 'Wait'");
     }
 
     [Fact]
-    public void StoredRunbook_KeepsLoadingAndItsConditionIsListed()
+    public void ListImpossibleConditions_StoredRunbook_ReturnsCondition()
     {
-        var good = RunbookSamples.Load(CreateRunbook($"{Question}\n- {{name: Act, command: [df], when: \"steps.decide.answer != 'Wait'\"}}"));
-        var bad = good.Steps[1] with { When = "steps.decide.answer != 'wait'" };
-        var json = CanonicalRunbookSerializer.ToJson(good with { Steps = good.Steps.SetItem(1, bad) });
+        var validRunbook = RunbookSamples.LoadValid(CreateRunbook($"{QuestionStep}\n- {{name: Act, command: [df], when: \"steps.decide.answer != 'Wait'\"}}"));
+        var impossibleStep = validRunbook.Steps[1] with { When = "steps.decide.answer != 'wait'" };
+        var json = CanonicalRunbookSerializer.ToJson(validRunbook with { Steps = validRunbook.Steps.SetItem(1, impossibleStep) });
 
         var stored = RunbookLoader.LoadStored(json).Runbook.ShouldNotBeNull();
 

@@ -8,9 +8,9 @@ namespace Cavra.Actors.Policy;
 /// <summary>Runs every row of <c>policies/cases.yaml</c>, the table that the built-in evaluator shares with other policy evaluators.</summary>
 public sealed class PolicyCaseTests
 {
-    private static readonly PolicyCase[] Rows = Read(File.ReadAllText(Repository.File("policies", "cases.yaml")));
+    private static readonly PolicyCase[] Rows = ParseCases(File.ReadAllText(RepositoryPaths.GetPath("policies", "cases.yaml")));
 
-    public static TheoryData<int, string> Cases()
+    public static TheoryData<int, string> GetCases()
     {
         var data = new TheoryData<int, string>();
         for (var i = 0; i < Rows.Length; i++)
@@ -19,24 +19,24 @@ public sealed class PolicyCaseTests
     }
 
     [Fact]
-    public void Table_HasAtLeast150Cases() => (Rows.Length * PolicyCaseParser.Columns.Length).ShouldBeGreaterThan(600);
+    public void CasesFile_RowCount_Exceeds150() => (Rows.Length * PolicyCaseParser.Columns.Length).ShouldBeGreaterThan(600);
 
     [Theory]
-    [MemberData(nameof(Cases))]
-    public void Row_Evaluated_GivesItsVerdicts(int row, string command)
+    [MemberData(nameof(GetCases))]
+    public void Evaluate_EachCase_ReturnsExpectedVerdicts(int row, string command)
     {
         foreach (var (profile, verdict) in PolicyCaseParser.Columns.Zip(Rows[row].ExpectedVerdicts))
         {
-            var answer = Rows[row].Evaluate(profile, PolicyData.Default);
+            var result = Rows[row].Evaluate(profile, PolicyData.Default);
 
-            answer.DescribeMismatch(Rows[row], verdict).ShouldBeNull($"line {Rows[row].Line}: {profile}: {command}");
-            answer.Decision.Reason.ShouldEndWith(".");
-            answer.Decision.Revision.ShouldBe(PolicyData.Default.Revision);
+            result.DescribeMismatch(Rows[row], verdict).ShouldBeNull($"line {Rows[row].Line}: {profile}: {command}");
+            result.Decision.Reason.ShouldEndWith(".");
+            result.Decision.Revision.ShouldBe(PolicyData.Default.Revision);
         }
     }
 
     [Fact]
-    public void CaseAboutWhoAsksWhereAndWhen_IsJudgedByTheRequirements()
+    public void Evaluate_CaseWithRequesterHostsOrTime_AppliesRequirements()
     {
         var data = PolicyData.Load(
             """
@@ -51,7 +51,7 @@ public sealed class PolicyCaseTests
               - {id: agents, when: "requester.kind == 'agent'", deny: Agents change nothing}
             """,
             out _)!;
-        var rows = Read("""
+        var rows = ParseCases("""
             version: 1
             cases:
               - {command: [systemctl, restart, nginx], on: [{name: pay-1, team: payments}], verdicts: [approval, approval, approval, approval], approval: 2 of payments}
@@ -71,19 +71,19 @@ public sealed class PolicyCaseTests
     [InlineData("cases: [{command: [ls], verdicts: [allow, allow, allow, yes]}]", "cases[0].verdicts[3]")]
     [InlineData("cases: [{command: [ls], at: soon, verdicts: [allow, allow, allow, deny]}]", "cases[0].at")]
     [InlineData("columns: [prod, dev, test, staging]\ncases: []", "columns")]
-    public void BadTable_Read_NamesThePlace(string text, string path)
+    public void Parse_InvalidCases_ReportsPath(string text, string path)
     {
         PolicyCaseParser.Parse("version: 1\n" + text, out var problems).ShouldBeNull();
         problems.ShouldContain(p => p.Path == path);
     }
 
-    private static PolicyCase[] Read(string text) =>
+    private static PolicyCase[] ParseCases(string text) =>
         [.. PolicyCaseParser.Parse(text, out var problems) ?? throw new InvalidOperationException(string.Join('\n', problems))];
 }
 
 internal static class ProblemListAssertions
 {
-    public static void ToListOrThrow(this RunbookProblemCollector problems)
+    public static void ThrowIfHasProblems(this RunbookProblemCollector problems)
     {
         if (problems.HasProblems)
             throw new InvalidOperationException(string.Join("\n", problems.ToSortedList()));

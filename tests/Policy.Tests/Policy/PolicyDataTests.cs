@@ -5,11 +5,11 @@ namespace Cavra.Actors.Policy;
 
 public sealed class PolicyDataTests : IDisposable
 {
-    private const string Small = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n";
+    private const string MinimalPolicy = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n";
     private readonly string _folder = System.IO.Directory.CreateTempSubdirectory("cavra-policy-").FullName;
-    private readonly ManualTime _time = new();
+    private readonly PollIntervalTimeProvider _time = new();
 
-    private string Data => Path.Combine(_folder, "data.yaml");
+    private string PolicyPath => Path.Combine(_folder, "data.yaml");
 
     [Theory]
     [InlineData("allow: 5", "allow", "Must be a list")]
@@ -23,73 +23,73 @@ public sealed class PolicyDataTests : IDisposable
     )]
     [InlineData("rules: [{id: a, effect: deny, reason: R., sql: [drops]}]", "rules[0].sql[0]", "Did you mean drop?")]
     [InlineData("rules: [{id: a, effect: deny, reason: R., programs: [x], profiles: [prod]}]", "rules[0].profiles[0]", "not one of")]
-    public void BadData_Loaded_NamesThePlace(string line, string path, string message)
+    public void Load_InvalidPolicy_ReportsLocation(string line, string path, string message)
     {
         var name = line.Split(':')[0];
-        var text = string.Join('\n', Small.Split('\n').Where(l => !l.StartsWith(name + ":", StringComparison.Ordinal))) + line;
+        var text = string.Join('\n', MinimalPolicy.Split('\n').Where(l => !l.StartsWith(name + ":", StringComparison.Ordinal))) + line;
         PolicyData.Load(text, out var problems).ShouldBeNull();
         problems.ShouldContain(p => p.Path == path && p.Message.Contains(message, StringComparison.Ordinal) && p.Line >= 5);
     }
 
     [Fact]
-    public void DefaultData_IsTheShippedFile() =>
-        PolicyData.Load(File.ReadAllText(Repository.File("policies", "data.yaml")), out _)!.Revision.ShouldBe(PolicyData.Default.Revision);
+    public void Default_Revision_MatchesShippedFile() =>
+        PolicyData.Load(File.ReadAllText(RepositoryPaths.GetPath("policies", "data.yaml")), out _)!.Revision.ShouldBe(PolicyData.Default.Revision);
 
     [Fact]
-    public void BadFile_AtStart_IsRefusedWithItsPlace()
+    public void Open_InvalidOrMissingFile_Throws()
     {
-        File.WriteAllText(Data, "version: 2\n");
-        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(Data, _time)).Message.ShouldContain("line 1, column 10: version");
+        File.WriteAllText(PolicyPath, "version: 2\n");
+        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(PolicyPath, _time)).Message.ShouldContain("line 1, column 10: version");
         Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(Path.Combine(_folder, "none.yaml"), _time));
     }
 
     [Fact]
-    public void FileInAnotherEncoding_AtStart_NamesTheByte()
+    public void Open_UnsupportedEncoding_ReportsInvalidByte()
     {
-        File.WriteAllBytes(Data, [.. "version: 1\n# caf"u8, 0xE9, (byte)'\n']);
-        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(Data, _time))
+        File.WriteAllBytes(PolicyPath, [.. "version: 1\n# caf"u8, 0xE9, (byte)'\n']);
+        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(PolicyPath, _time))
             .Message.ShouldContain("line 2, column 6: The file is not UTF-8 (byte E9)");
-        File.WriteAllText(Data, Small, System.Text.Encoding.Unicode);
-        PolicyDataProvider.Open(Data, _time).Current.ShellBuiltins.ShouldContain("echo");
+        File.WriteAllText(PolicyPath, MinimalPolicy, System.Text.Encoding.Unicode);
+        PolicyDataProvider.Open(PolicyPath, _time).Current.ShellBuiltins.ShouldContain("echo");
     }
 
     [Fact]
-    public void FileChanged_AfterTheInterval_TakesEffectWithANewRevision()
+    public void Current_FileChanged_ReloadsAfterPollInterval()
     {
-        File.WriteAllText(Data, Small);
-        var source = PolicyDataProvider.Open(Data, _time);
-        var first = source.Current.Revision;
+        File.WriteAllText(PolicyPath, MinimalPolicy);
+        var provider = PolicyDataProvider.Open(PolicyPath, _time);
+        var firstRevision = provider.Current.Revision;
 
-        Write(Small.Replace("allow: []", "allow: [{programs: [ls]}]", StringComparison.Ordinal));
-        source.Current.Revision.ShouldBe(first);
+        WritePolicyFile(MinimalPolicy.Replace("allow: []", "allow: [{programs: [ls]}]", StringComparison.Ordinal));
+        provider.Current.Revision.ShouldBe(firstRevision);
         _time.Advance(PolicyDataProvider.PollInterval);
-        source.Current.Revision.ShouldNotBe(first);
-        source.Problem.ShouldBeNull();
+        provider.Current.Revision.ShouldNotBe(firstRevision);
+        provider.Problem.ShouldBeNull();
     }
 
     [Fact]
-    public void FileBroken_WhileRunning_KeepsTheLastGoodAndSaysSo()
+    public void Current_FileBecomesInvalid_KeepsLastValidPolicy()
     {
-        File.WriteAllText(Data, Small);
-        var source = PolicyDataProvider.Open(Data, _time);
-        var good = source.Current.Revision;
+        File.WriteAllText(PolicyPath, MinimalPolicy);
+        var provider = PolicyDataProvider.Open(PolicyPath, _time);
+        var validRevision = provider.Current.Revision;
 
-        Write("version: x");
+        WritePolicyFile("version: x");
         _time.Advance(PolicyDataProvider.PollInterval);
-        source.Current.Revision.ShouldBe(good);
-        source.Problem.ShouldNotBeNull().ShouldContain("version");
-        File.Delete(Data);
+        provider.Current.Revision.ShouldBe(validRevision);
+        provider.Problem.ShouldNotBeNull().ShouldContain("version");
+        File.Delete(PolicyPath);
         _time.Advance(PolicyDataProvider.PollInterval);
-        source.Current.Revision.ShouldBe(good);
+        provider.Current.Revision.ShouldBe(validRevision);
 
-        Write(Small);
+        WritePolicyFile(MinimalPolicy);
         _time.Advance(PolicyDataProvider.PollInterval);
-        source.Current.Revision.ShouldBe(good);
-        source.Problem.ShouldBeNull();
+        provider.Current.Revision.ShouldBe(validRevision);
+        provider.Problem.ShouldBeNull();
     }
 
     [Fact]
-    public void NoFile_Opened_UsesTheShippedData() => PolicyDataProvider.Open(null, _time).Current.ShouldBeSameAs(PolicyData.Default);
+    public void Open_NoPath_UsesDefaultPolicy() => PolicyDataProvider.Open(null, _time).Current.ShouldBeSameAs(PolicyData.Default);
 
     [Theory]
     [InlineData("dmesg -T", "dmesg -T is not on the allow-list of prod-standard. To allow it, add it to `allow` in DATA (line 4).")]
@@ -97,9 +97,9 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData("awk system()", "The allowed uses of awk are listed in DATA (line 6); that entry allows read-only use only.")]
     [InlineData("curl https://api-1/", "add api-1:443 to the step's `network`")]
     [InlineData("reboot", "Never. This is rule a.never in DATA (line 9).")]
-    public void Denial_Read_NamesTheFileAndTheLineThatWouldAllowIt(string command, string reason)
+    public void Evaluate_DeniedCommand_ReasonNamesFileAndLine(string command, string reason)
     {
-        File.WriteAllText(Data, """
+        File.WriteAllText(PolicyPath, """
             version: 1
             trusted_folders: [/bin]
             shell_builtins: [echo]
@@ -111,8 +111,8 @@ public sealed class PolicyDataTests : IDisposable
               - {id: a.never, effect: deny, reason: Never., programs: [reboot]}
             """);
         var question = new PolicyQuestion { Profile = EnvironmentProfile.ProdStandard, Command = new StepCommand { Argv = [.. command.Split(' ')] } };
-        PolicyEvaluator.Evaluate(question, PolicyDataProvider.Open(Data, _time).Current)
-            .Reason.ShouldContain(reason.Replace("DATA", Data, StringComparison.Ordinal));
+        PolicyEvaluator.Evaluate(question, PolicyDataProvider.Open(PolicyPath, _time).Current)
+            .Reason.ShouldContain(reason.Replace("DATA", PolicyPath, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -122,30 +122,30 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData("curl -X PURGE https://lb-1:8443/", "A PURGE request to lb-1:8443 is not on", "{programs: [curl], subcommands: [PURGE], profiles: [prod-standard]}")]
     [InlineData("date -u -s 12:00", "date -u -s is not on", "that entry allows read-only use only")]
     [InlineData("dmesg --level err --clear", "dmesg --level err with --clear is not on", "that entry allows read-only use only")]
-    public void Refusal_Read_NamesWhatIsNotAllowedAndTheLineThatWouldAllowIt(string command, string refused, string line)
+    public void Evaluate_CommandNotOnAllowList_ReasonExplainsHowToAllowIt(string command, string expectedStart, string expectedHint)
     {
         var question = new PolicyQuestion { Profile = EnvironmentProfile.ProdStandard, Command = new StepCommand { Argv = [.. command.Split(' ')] } };
         var reason = PolicyEvaluator.Evaluate(question, PolicyData.Default).Reason;
-        reason.ShouldStartWith(refused);
-        reason.ShouldContain(line);
+        reason.ShouldStartWith(expectedStart);
+        reason.ShouldContain(expectedHint);
     }
 
     [Theory]
     [InlineData("redis-cli -p 26379 --scan", false, "redis-cli -p 26379 --scan is not on", "It is allowed in staging-standard and prod-standard")]
     [InlineData("uptime | wc -l", true, "/bin/sh is not on", "prod-critical does not allow scripts. Write the command as a list of arguments")]
-    public void AllowedElsewhereAlone_Refused_SaysWhere(string command, bool shell, string refused, string way)
+    public void Evaluate_AllowedOnlyInOtherProfiles_ReasonSuggestsAlternative(string command, bool shell, string expectedStart, string expectedHint)
     {
         var step = new StepCommand { Argv = shell ? [command] : [.. command.Split(' ')], Shell = shell };
         var question = new PolicyQuestion { Profile = EnvironmentProfile.ProdCritical, Command = step };
         var reason = PolicyEvaluator.Evaluate(question, PolicyData.Default).Reason;
-        reason.ShouldStartWith(refused);
-        reason.ShouldContain(way);
+        reason.ShouldStartWith(expectedStart);
+        reason.ShouldContain(expectedHint);
     }
 
     [Fact]
-    public void EmptyAllowList_Evaluated_DeniesEverythingInProd()
+    public void Evaluate_EmptyAllowListInProd_Denies()
     {
-        var data = PolicyData.Load(Small, out _)!;
+        var data = PolicyData.Load(MinimalPolicy, out _)!;
         PolicyEvaluator
             .Evaluate(
                 new PolicyQuestion
@@ -163,27 +163,28 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData(EnvironmentProfile.ProdStandard, TargetEnvironment.Prod, true, true)]
     [InlineData(EnvironmentProfile.StagingStandard, TargetEnvironment.Staging, true, false)]
     [InlineData(EnvironmentProfile.DevFlex, TargetEnvironment.Dev, false, false)]
-    public void ProfileRow_IsTheTables(EnvironmentProfile profile, TargetEnvironment environment, bool allowListOnly, bool rollbackMandatory)
+    public void GetRules_EachProfile_ReturnsExpectedRules(
+        EnvironmentProfile profile, TargetEnvironment environment, bool allowListOnly, bool rollbackMandatory)
     {
-        var row = EnvironmentProfileCatalog.GetRules(profile);
-        (row.Environment, row.AllowListOnly, row.RollbackMandatory).ShouldBe((environment, allowListOnly, rollbackMandatory));
-        EnvironmentProfileCatalog.FindByName(row.Name).ShouldBeSameAs(row);
-        row.Controls.ShouldContain("read_only_root");
-        row.Controls.Contains("mac").ShouldBe(profile == EnvironmentProfile.ProdCritical);
-        row.Controls.Contains("no_egress").ShouldBe(profile == EnvironmentProfile.ProdCritical);
+        var rules = EnvironmentProfileCatalog.GetRules(profile);
+        (rules.Environment, rules.AllowListOnly, rules.RollbackMandatory).ShouldBe((environment, allowListOnly, rollbackMandatory));
+        EnvironmentProfileCatalog.FindByName(rules.Name).ShouldBeSameAs(rules);
+        rules.Controls.ShouldContain("read_only_root");
+        rules.Controls.Contains("mac").ShouldBe(profile == EnvironmentProfile.ProdCritical);
+        rules.Controls.Contains("no_egress").ShouldBe(profile == EnvironmentProfile.ProdCritical);
     }
 
     public void Dispose() => System.IO.Directory.Delete(_folder, recursive: true);
 
     /// <summary>Writes the policy file with a new modification time, regardless of the file system's timestamp resolution.</summary>
-    private void Write(string text)
+    private void WritePolicyFile(string text)
     {
-        var before = File.Exists(Data) ? File.GetLastWriteTimeUtc(Data) : DateTime.UnixEpoch.AddYears(50);
-        File.WriteAllText(Data, text);
-        File.SetLastWriteTimeUtc(Data, before.AddSeconds(7));
+        var before = File.Exists(PolicyPath) ? File.GetLastWriteTimeUtc(PolicyPath) : DateTime.UnixEpoch.AddYears(50);
+        File.WriteAllText(PolicyPath, text);
+        File.SetLastWriteTimeUtc(PolicyPath, before.AddSeconds(7));
     }
 
-    private sealed class ManualTime : TimeProvider
+    private sealed class PollIntervalTimeProvider : TimeProvider
     {
         private long _ticks;
 
@@ -191,6 +192,6 @@ public sealed class PolicyDataTests : IDisposable
 
         public override long GetTimestamp() => _ticks;
 
-        public void Advance(TimeSpan by) => _ticks += by.Ticks;
+        public void Advance(TimeSpan duration) => _ticks += duration.Ticks;
     }
 }

@@ -12,7 +12,7 @@ namespace Cavra.Actors.Policy;
 /// </summary>
 public sealed class RegoDataTests
 {
-    private static readonly JsonWriterOptions Readable = new()
+    private static readonly JsonWriterOptions IndentedOptions = new()
     {
         Indented = true,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -20,7 +20,7 @@ public sealed class RegoDataTests
     };
 
     [Fact]
-    public void RulesOfTheRegoPolicy_AreThoseOfDataYaml() => Check("rules", json =>
+    public void RegoRules_GeneratedFile_MatchesDataYaml() => AssertGeneratedFileIsCurrent("rules", json =>
         {
             json.WriteStartObject();
             json.WriteStartObject("profiles");
@@ -33,46 +33,46 @@ public sealed class RegoDataTests
             }
 
             json.WriteEndObject();
-            foreach (var field in Read("data.yaml").Fields)
+            foreach (var field in ReadPolicyYaml("data.yaml").Fields)
             {
                 json.WritePropertyName(field.Name);
-                Write(json, field.Value);
+                WriteNodeAsJson(json, field.Value);
             }
 
             json.WriteEndObject();
         });
 
     [Fact]
-    public void CasesOfTheRegoPolicy_AreThoseOfCasesYaml() =>
-        Check(
+    public void RegoCases_GeneratedFile_MatchesCasesYaml() =>
+        AssertGeneratedFileIsCurrent(
             "cases",
             json =>
             {
-                var table = Read("cases.yaml");
+                var table = ReadPolicyYaml("cases.yaml");
                 var columns = new RawMapReader(table).GetStringList("columns");
                 json.WriteStartObject();
                 json.WriteStartArray("cases");
                 foreach (var row in new RawMapReader(table).GetList("cases").Cast<RawMap>())
                 {
-                    var read = new RawMapReader(row);
+                    var reader = new RawMapReader(row);
                     var question = new PolicyQuestion
                     {
                         Profile = EnvironmentProfile.DevFlex,
                         Command = row["command"] is RawScalar script
                             ? new StepCommand { Argv = [script.Text], Shell = true }
-                            : new StepCommand { Argv = read.GetStringList("command") },
-                        BlastRadius = read.GetEnum<BlastRadius>("blast_radius") ?? BlastRadius.Low,
-                        Destructive = read.GetBoolean("destructive"),
-                        IsOnHosts = read.GetBoolean("hosts"),
-                        BecomeUser = read.GetString("as"),
-                        Network = read.GetStringList("network"),
+                            : new StepCommand { Argv = reader.GetStringList("command") },
+                        BlastRadius = reader.GetEnum<BlastRadius>("blast_radius") ?? BlastRadius.Low,
+                        Destructive = reader.GetBoolean("destructive"),
+                        IsOnHosts = reader.GetBoolean("hosts"),
+                        BecomeUser = reader.GetString("as"),
+                        Network = reader.GetStringList("network"),
                     };
                     json.WriteStartObject();
                     json.WritePropertyName("input");
                     OpaInputWriter.Write(json, question);
-                    json.WriteBoolean("irreversible", read.GetBoolean("irreversible"));
+                    json.WriteBoolean("irreversible", reader.GetBoolean("irreversible"));
                     json.WriteStartObject("verdicts");
-                    foreach (var (column, verdict) in columns.Zip(read.GetStringList("verdicts")))
+                    foreach (var (column, verdict) in columns.Zip(reader.GetStringList("verdicts")))
                         json.WriteString(column, verdict);
                     json.WriteEndObject();
                     json.WriteEndObject();
@@ -81,18 +81,18 @@ public sealed class RegoDataTests
                 json.WriteEndArray();
                 json.WriteEndObject();
             },
-            isReadable: false
+            isIndented: false
         );
 
-    private static void Check(string name, Action<Utf8JsonWriter> write, bool isReadable = true)
+    private static void AssertGeneratedFileIsCurrent(string name, Action<Utf8JsonWriter> write, bool isIndented = true)
     {
         using var stream = new MemoryStream();
-        using (var json = new Utf8JsonWriter(stream, Readable with { Indented = isReadable }))
+        using (var json = new Utf8JsonWriter(stream, IndentedOptions with { Indented = isIndented }))
             write(json);
         var text = Encoding.UTF8.GetString(stream.ToArray()) + "\n";
-        if (!isReadable)
+        if (!isIndented)
             text = text.Replace("},{\"input\"", "},\n{\"input\"", StringComparison.Ordinal);
-        var file = Repository.File("policies", "opa", "cavra", name, "data.json");
+        var file = RepositoryPaths.GetPath("policies", "opa", "cavra", name, "data.json");
         if (Environment.GetEnvironmentVariable("CAVRA_WRITE_DOCS") == "1")
         {
             System.IO.Directory.CreateDirectory(Path.GetDirectoryName(file)!);
@@ -105,7 +105,7 @@ public sealed class RegoDataTests
         );
     }
 
-    internal static void Write(Utf8JsonWriter json, RawNode node)
+    internal static void WriteNodeAsJson(Utf8JsonWriter json, RawNode node)
     {
         switch (node)
         {
@@ -114,7 +114,7 @@ public sealed class RegoDataTests
                 foreach (var field in map.Fields)
                 {
                     json.WritePropertyName(field.Name);
-                    Write(json, field.Value);
+                    WriteNodeAsJson(json, field.Value);
                 }
 
                 json.WriteEndObject();
@@ -122,7 +122,7 @@ public sealed class RegoDataTests
             case RawList list:
                 json.WriteStartArray();
                 foreach (var item in list.Items)
-                    Write(json, item);
+                    WriteNodeAsJson(json, item);
                 json.WriteEndArray();
                 break;
             case RawScalar { Scalar: ScalarKind.Boolean } scalar:
@@ -139,11 +139,11 @@ public sealed class RegoDataTests
         }
     }
 
-    private static RawMap Read(string name)
+    private static RawMap ReadPolicyYaml(string name)
     {
         var problems = new RunbookProblemCollector();
-        var root = RunbookDialect.ReadYaml(File.ReadAllText(Repository.File("policies", name)), problems) as RawMap;
-        problems.ToListOrThrow();
+        var root = RunbookDialect.ReadYaml(File.ReadAllText(RepositoryPaths.GetPath("policies", name)), problems) as RawMap;
+        problems.ThrowIfHasProblems();
         return root!;
     }
 }

@@ -12,7 +12,7 @@ public sealed class RolloutScheduleTests
     /// For any order of results, no host starts twice, the concurrency limit holds, and no host starts after the failure limit is reached.
     /// </summary>
     [Fact]
-    public void AnyOrderOfResults_Played_KeepsEveryLimit()
+    public void StartNextHost_AnyOrderOfResults_RespectsAllLimits()
     {
         var limits = Gen.Choose(1, 12).Four();
         Prop.ForAll(Arb.From(Gen.Zip(limits, Gen.Choose(0, int.MaxValue))), given =>
@@ -20,32 +20,32 @@ public sealed class RolloutScheduleTests
             var ((hosts, atOnce, stopAfter, canary), seed) = given;
             var random = new System.Random(seed);
             var schedule = RolloutSchedule.Create([.. Enumerable.Range(1, hosts).Select(n => $"web-{n}")], new Rollout(atOnce, stopAfter, canary - 1));
-            var (begun, running, succeeded) = (new List<string>(), new List<string>(), 0);
+            var (started, running, succeeded) = (new List<string>(), new List<string>(), 0);
             while (!schedule.IsComplete)
             {
                 while (schedule.StartNextHost() is (var after, { } host))
                 {
                     schedule.FailedCount.ShouldBeLessThan(stopAfter);
-                    if (begun.Count >= canary - 1) succeeded.ShouldBeGreaterThanOrEqualTo(Math.Min(canary - 1, hosts));
+                    if (started.Count >= canary - 1) succeeded.ShouldBeGreaterThanOrEqualTo(Math.Min(canary - 1, hosts));
                     schedule = after;
-                    begun.Add(host);
+                    started.Add(host);
                     running.Add(host);
                     running.Count.ShouldBeLessThanOrEqualTo(atOnce);
                 }
 
-                var isGood = random.Next(3) > 0;
-                succeeded += isGood ? 1 : 0;
+                var isSuccess = random.Next(3) > 0;
+                succeeded += isSuccess ? 1 : 0;
                 running.RemoveAt(random.Next(running.Count));
-                schedule = schedule.RecordHostResult(isGood);
+                schedule = schedule.RecordHostResult(isSuccess);
             }
 
-            begun.ShouldBeUnique();
-            return schedule.FailedCount > 0 || begun.Count == hosts;
+            started.ShouldBeUnique();
+            return schedule.FailedCount > 0 || started.Count == hosts;
         }).Check(Reproducible.Cases(300));
     }
 
     [Fact]
-    public void HostKeyChanged_StopsTheRollout_WhateverItsLimits()
+    public void RecordHostResult_StopRollout_StopsRegardlessOfLimits()
     {
         var schedule = RolloutSchedule.Create(["a", "b", "c"], new Rollout(1, 3, 0)).StartNextHost().After.RecordHostResult(succeeded: false, stopRollout: true);
 
@@ -59,10 +59,10 @@ public sealed class RolloutScheduleTests
     [InlineData("10%", 3, 1)]
     [InlineData("100%", 7, 7)]
     [InlineData("9", 4, 4)]
-    public void Share_OfSoManyHosts_IsRoundedToTheCarefulSide(string text, int hosts, int expected)
+    public void ToAbsoluteCount_CountOrPercent_RoundsDownAndClamps(string text, int hostCount, int expected)
     {
         HostCountOrPercent.TryParse(text, out var share).ShouldBeTrue();
-        share.ToAbsoluteCount(hosts).ShouldBe(expected);
+        share.ToAbsoluteCount(hostCount).ShouldBe(expected);
     }
 
     [Theory]
@@ -71,5 +71,5 @@ public sealed class RolloutScheduleTests
     [InlineData("101%")]
     [InlineData("ten")]
     [InlineData("5 %")]
-    public void Share_ThatIsNone_IsNotRead(string text) => HostCountOrPercent.TryParse(text, out _).ShouldBeFalse();
+    public void TryParse_InvalidCountOrPercent_ReturnsFalse(string text) => HostCountOrPercent.TryParse(text, out _).ShouldBeFalse();
 }

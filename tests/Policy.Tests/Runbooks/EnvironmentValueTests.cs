@@ -29,16 +29,16 @@ public sealed class EnvironmentValueTests
         """;
 
     [Fact]
-    public void Value_InEachEnvironment_IsItsText()
+    public void Compile_EachEnvironment_SubstitutesItsValues()
     {
-        var dev = Plan(RunbookSamples.Load(Yaml), EnvironmentProfile.DevFlex);
+        var dev = CompilePlan(RunbookSamples.LoadValid(Yaml), EnvironmentProfile.DevFlex);
         dev.Steps[0].Name.ShouldBe("Ask for sre");
         dev.Steps[0].Command.Argv.ShouldBe(["GET", "http://127.0.0.1:8080/health"]);
         dev.Steps[0].Network.ShouldBe(["sre:80", "127.0.0.1:8080"]);
         dev.Steps[1].Omitted.ShouldNotBeNull();
         dev.Steps[2].Command.Argv.ShouldBe(["cat", "a", "b"]);
 
-        var staging = Plan(RunbookSamples.Load(Yaml), EnvironmentProfile.StagingStandard);
+        var staging = CompilePlan(RunbookSamples.LoadValid(Yaml), EnvironmentProfile.StagingStandard);
         staging.Steps[0].Command.Argv.ShouldBe(["GET", "https://api.staging.example/health"]);
         staging.Steps[1].Omitted.ShouldBeNull();
         staging.Steps[1].Command.Argv[0].ShouldStartWith("cavra_input_values_days='7'\n");
@@ -46,13 +46,13 @@ public sealed class EnvironmentValueTests
     }
 
     [Fact]
-    public void Value_StoredAndUsedByAnotherRunbook_IsTheSame()
+    public void Compile_StoredOrIncludedRunbook_KeepsItsValues()
     {
-        var stored = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(RunbookSamples.Load(Yaml)));
+        var stored = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(RunbookSamples.LoadValid(Yaml)));
         stored.Problems.ShouldBeEmpty();
-        Plan(stored.Runbook!, EnvironmentProfile.StagingStandard).Steps[0].Command.Argv[1].ShouldBe("https://api.staging.example/health");
+        CompilePlan(stored.Runbook!, EnvironmentProfile.StagingStandard).Steps[0].Command.Argv[1].ShouldBe("https://api.staging.example/health");
 
-        const string Outer = """
+        const string OuterYaml = """
             runbook_id: rb-outer
             title: Outer
             environments: [staging]
@@ -61,9 +61,9 @@ public sealed class EnvironmentValueTests
               - {name: All, id: all, use: rb-values}
               - {name: Own, connector: http, command: [GET, "{{values.api}}/x"]}
             """;
-        var outer = RunbookLoader.Load(Outer, usableRunbooks: new OneRunbook(stored.Runbook!));
+        var outer = RunbookLoader.Load(OuterYaml, usableRunbooks: new FixedUsedRunbookResolver(stored.Runbook!));
         outer.Problems.ShouldBeEmpty();
-        var steps = Plan(outer.Runbook!, EnvironmentProfile.StagingStandard).Steps;
+        var steps = CompilePlan(outer.Runbook!, EnvironmentProfile.StagingStandard).Steps;
         steps[0].Command.Argv[1].ShouldBe("https://api.staging.example/health");
         steps[3].Command.Argv[1].ShouldBe("https://other.example/x");
     }
@@ -74,20 +74,20 @@ public sealed class EnvironmentValueTests
     [InlineData("values: {api: x}", "{{values.apis}}", "steps[0].command", "Did you mean api?")]
     [InlineData("values: {api: {test: x}}", "x", "values.api.test", "")]
     [InlineData("inputs: [{name: values_api}]\nvalues: {api: x}", "x", "values.api", "conflicts with this entry")]
-    public void WrongValue_Loaded_SaysWhere(string head, string word, string path, string message)
+    public void Load_InvalidValue_ReportsPath(string runbookFields, string argument, string path, string message)
     {
         var problems = RunbookLoader.Load($"""
             runbook_id: rb-values
             title: T
             environments: [dev, staging]
-            {head}
-            steps: [{"{"}name: N, command: [echo, "{word}"]{"}"}]
+            {runbookFields}
+            steps: [{"{"}name: N, command: [echo, "{argument}"]{"}"}]
             """).Problems;
         problems.ShouldContain(p => p.Path.StartsWith(path, StringComparison.Ordinal) && p.Message.Contains(message, StringComparison.Ordinal),
             string.Join("\n", problems));
     }
 
-    private static SessionPlan Plan(Runbook runbook, EnvironmentProfile profile) => PlanFixture.Plan(new CompileRequest
+    private static SessionPlan CompilePlan(Runbook runbook, EnvironmentProfile profile) => PlanFixture.CompilePlan(new CompileRequest
     {
         Runbook = runbook,
         Version = 1,
@@ -96,7 +96,7 @@ public sealed class EnvironmentValueTests
         Policy = PolicyData.Default,
     });
 
-    private sealed class OneRunbook(Runbook runbook) : IUsedRunbookResolver
+    private sealed class FixedUsedRunbookResolver(Runbook runbook) : IUsedRunbookResolver
     {
         public IEnumerable<string> Ids => [runbook.RunbookId];
 

@@ -20,8 +20,8 @@ public sealed class KeptFileTests
     [InlineData("dump-?.gz", "dump-12.gz", false)]
     [InlineData("a.b", "axb", false)]
     [InlineData("*", "a\nb", true)]
-    public void Pattern_MeansFilesOfOneFolder_AsInAShell(string pattern, string name, bool fits) =>
-        KeptFile.MatchesPattern(pattern, name).ShouldBe(fits);
+    public void MatchesPattern_Wildcards_MatchLikeShellGlob(string pattern, string name, bool matches) =>
+        KeptFile.MatchesPattern(pattern, name).ShouldBe(matches);
 
     [Theory]
     [InlineData("a/b.txt", true)]
@@ -35,7 +35,7 @@ public sealed class KeptFileTests
     [InlineData("a\nb", false)]
     [InlineData(".", false)]
     [InlineData("", false)]
-    public void Name_OfAStoredFile_StaysWithinItsFolder(string name, bool isGood) => KeptFile.IsValidName(name).ShouldBe(isGood);
+    public void IsValidName_Path_AcceptsOnlyPathsInsideFolder(string name, bool isValid) => KeptFile.IsValidName(name).ShouldBe(isValid);
 
     [Theory]
     [InlineData("/etc/shadow")]
@@ -43,7 +43,7 @@ public sealed class KeptFileTests
     [InlineData("a/../../b")]
     [InlineData("$(id).gz")]
     [InlineData("a;id")]
-    public void KeepThatLeadsElsewhere_IsRefusedWithItsPlace(string name)
+    public void Load_UnsafeKeepPath_ReportsLocation(string name)
     {
         var text = $"{{runbook_id: rb-a, title: T, inputs: [{{name: db}}], steps: [{{name: One, command: [ls], keep: ['{name}']}}]}}";
 
@@ -56,7 +56,7 @@ public sealed class KeptFileTests
     [Theory]
     [InlineData("connector: http, command: [GET, 'https://a.example/']")]
     [InlineData("ask: Is it good?")]
-    public void KeepOfAStepThatRunsNoCommand_IsRefused(string step)
+    public void Load_KeepOnStepWithoutProcess_ReportsProblem(string step)
     {
         var loaded = RunbookLoader.Load($"{{runbook_id: rb-a, title: T, steps: [{{name: One, {step}, keep: [a.json]}}]}}");
 
@@ -65,38 +65,38 @@ public sealed class KeptFileTests
     }
 
     [Fact]
-    public void PlanWithKeptFiles_IsOnlyForWorkersThatStoreThem_AndAnotherNameIsAnotherStep()
+    public void Compile_KeepField_RequiresCapabilityAndAffectsDigest()
     {
-        var (plan, other, none) = (Plan("keep: [a.gz], "), Plan("keep: [b.gz], "), Plan(""));
+        var (plan, otherPlan, planWithoutKeep) = (CompilePlan("keep: [a.gz], "), CompilePlan("keep: [b.gz], "), CompilePlan(""));
 
         plan.Requirements.Capabilities.ShouldContain(KeptFile.Capability);
-        none.Requirements.Capabilities.ShouldNotContain(KeptFile.Capability);
+        planWithoutKeep.Requirements.Capabilities.ShouldNotContain(KeptFile.Capability);
         plan.Steps[0].Keep.ShouldBe(["a.gz"]);
-        var origin = StepOrigin.FromPlan(none);
-        new[] { plan, other, none }.Select(p => StepDigest.ComputeForStep(p.Steps[0], origin)).Distinct().Count().ShouldBe(3);
+        var origin = StepOrigin.FromPlan(planWithoutKeep);
+        new[] { plan, otherPlan, planWithoutKeep }.Select(p => StepDigest.ComputeForStep(p.Steps[0], origin)).Distinct().Count().ShouldBe(3);
     }
 
     [Theory]
     [InlineData("logs/*.log", false)]
     [InlineData("logs/**/*.log", true)]
     [InlineData("report [1] 12:30.txt", true)]
-    public void NewKindOfPattern_NeedsAWorkerThatUnderstandsIt(string pattern, bool isNeeded) =>
-        Plan($"keep: ['{pattern}'], ").Requirements.Capabilities.Contains(KeptFile.PatternCapability).ShouldBe(isNeeded);
+    public void Compile_ExtendedKeepPattern_RequiresPatternCapability(string pattern, bool isNeeded) =>
+        CompilePlan($"keep: ['{pattern}'], ").Requirements.Capabilities.Contains(KeptFile.PatternCapability).ShouldBe(isNeeded);
 
     [Theory]
     [InlineData("shop", null)]
     [InlineData("../shop", "keep: ")]
-    public void InputInAName_IsInPlaceAndStillAName(string value, string? problem)
+    public void Compile_InputInKeepName_IsSubstitutedAndValidated(string value, string? problem)
     {
         var runbook = RunbookLoader.Load(
             "{runbook_id: rb-a, title: T, inputs: [{name: db}], steps: [{name: One, command: [ls], keep: ['{{inputs.db}}.gz']}]}");
-        var request = PlanFixture.Request(EnvironmentProfile.DevFlex, inputs: ("db", $"\"{value}\"")) with { Runbook = runbook.Runbook! };
+        var request = PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, inputs: ("db", $"\"{value}\"")) with { Runbook = runbook.Runbook! };
 
-        if (problem is null) PlanFixture.Plan(request).Steps[0].Keep.ShouldBe([value + ".gz"]);
+        if (problem is null) PlanFixture.CompilePlan(request).Steps[0].Keep.ShouldBe([value + ".gz"]);
         else PlanCompiler.Compile(request).Problems[0].FormatWithFieldErrors().ShouldContain(problem);
     }
 
-    private static SessionPlan Plan(string field) => PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex) with
+    private static SessionPlan CompilePlan(string field) => PlanFixture.CompilePlan(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex) with
     {
         Runbook = RunbookLoader.Load($"{{runbook_id: rb-a, title: T, steps: [{{name: One, {field}command: [ls]}}]}}").Runbook!,
     });

@@ -31,10 +31,10 @@ public sealed class ManualStepTests
     [Theory]
     [InlineData(EnvironmentProfile.DevFlex)]
     [InlineData(EnvironmentProfile.ProdStandard)]
-    public void Question_Planned_AsksNoApprovalAndNeedsNoRollback(EnvironmentProfile profile)
+    public void Compile_ManualStep_NeedsNoApprovalOrRollback(EnvironmentProfile profile)
     {
-        var runbook = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(RunbookSamples.Load(Yaml))).Runbook!;
-        var plan = PlanFixture.Plan(new CompileRequest
+        var runbook = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(RunbookSamples.LoadValid(Yaml))).Runbook!;
+        var plan = PlanFixture.CompilePlan(new CompileRequest
         {
             Runbook = runbook,
             Version = 1,
@@ -52,18 +52,18 @@ public sealed class ManualStepTests
     }
 
     [Fact]
-    public void Question_InARunbookForHosts_IsForPeople()
+    public void Load_ManualStep_DoesNotInheritRunbookHosts()
     {
-        var runbook = RunbookSamples.Load("{runbook_id: rb-x, title: T, hosts: web, steps: [{name: A, ask: Look}, {name: B, command: [df]}]}");
+        var runbook = RunbookSamples.LoadValid("{runbook_id: rb-x, title: T, hosts: web, steps: [{name: A, ask: Look}, {name: B, command: [df]}]}");
         runbook.Steps.Select(s => s.Hosts.Length).ShouldBe([0, 1]);
     }
 
     [Theory]
     [InlineData(EnvironmentProfile.DevFlex)]
     [InlineData(EnvironmentProfile.ProdStandard)]
-    public void Rollback_ThatAsks_IsPlannedAndStored(EnvironmentProfile profile)
+    public void Compile_StoredManualRollback_PlansRollbackQuestion(EnvironmentProfile profile)
     {
-        var runbook = RunbookSamples.Load("""
+        var runbook = RunbookSamples.LoadValid("""
             runbook_id: rb-valve
             title: Valve
             inputs: [{name: valve, default: V7}]
@@ -81,7 +81,7 @@ public sealed class ManualStepTests
         CanonicalRunbookSerializer.ToJson(stored.Runbook!).ShouldBe(json);
         stored.RequiredFormat.Level.ShouldBe(FormatLevel.Fourth);
 
-        var plan = PlanFixture.Plan(new CompileRequest
+        var plan = PlanFixture.CompilePlan(new CompileRequest
         {
             Runbook = stored.Runbook!,
             Version = 1,
@@ -91,8 +91,8 @@ public sealed class ManualStepTests
         });
 
         var step = plan.Steps[0];
-        var asked = step.Rollback!.Question!;
-        (asked.Text, asked.By, asked.TimeoutSeconds).ShouldBe(("Open `V7` by steps.close.turns turns.", "plant", 3600));
+        var question = step.Rollback!.Question!;
+        (question.Text, question.By, question.TimeoutSeconds).ShouldBe(("Open `V7` by steps.close.turns turns.", "plant", 3600));
         // The person who could not complete the step decides how the session continues.
         step.OnFailure.ShouldBe(profile == EnvironmentProfile.DevFlex ? OnFailure.Fail : OnFailure.Pause);
         ApprovalStep.FromPlannedStep(step, default).Rollback!.Command.Argv.ShouldBe(["ask", "Open `V7` by steps.close.turns turns."]);
@@ -111,7 +111,7 @@ public sealed class ManualStepTests
     [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "This field is only allowed in the outputs of a manual step")]
     [InlineData("{name: A, id: a, ask: Look, outputs: [{name: x, file: y}]}", "not allowed in the outputs of a manual step")]
     [InlineData("{name: A, ask: Look, outputs: [{name: x}]}", "needs an id")]
-    public void WrongQuestion_Loaded_SaysWhatIsWrong(string steps, string message) =>
+    public void Load_InvalidManualStep_ReportsProblem(string steps, string message) =>
         RunbookLoader.Load($"runbook_id: rb-x\ntitle: T\nsteps: [{steps}]\n").Problems
             .ShouldContain(p => p.Message.Contains(message, StringComparison.Ordinal));
 }

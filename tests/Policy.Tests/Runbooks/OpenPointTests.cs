@@ -16,7 +16,7 @@ public sealed class OpenPointTests
         """;
 
     [Fact]
-    public void OpenPoint_OfTheRunbookOrAStep_IsRefusedWithItsLine() =>
+    public void Load_OpenPointInRunbookOrStep_ReportsLine() =>
         RunbookLoader.Load(Yaml).Problems.Select(p => $"{p.Code} {p.Line} {p.Path}: {p.Message}").ShouldBe(
         [
             "open_point 4 open_points[0]: Unresolved: strategy: node-first (job.yaml:9): write one script. Resolve this item, then delete it.",
@@ -24,7 +24,7 @@ public sealed class OpenPointTests
         ]);
 
     [Fact]
-    public void OpenPoint_InAGroup_IsRefusedWithItsLine() =>
+    public void Load_OpenPointInGroup_ReportsLine() =>
         RunbookLoader.Load("""
             runbook_id: rb-x
             title: X
@@ -42,15 +42,15 @@ public sealed class OpenPointTests
     [InlineData("open_points: []")]
     [InlineData("open_points:")]
     [InlineData("owner: sre")]
-    public void NoOpenPoint_IsNothingToRefuse(string field) =>
-        Load(field).Problems.ShouldBeEmpty();
+    public void Load_NoOpenPoints_ReportsNoProblems(string field) =>
+        LoadWithField(field).Problems.ShouldBeEmpty();
 
     [Theory]
     [InlineData("open_points: later", "Must be a list, not text.")]
     [InlineData("open_points: [{a: 1}]", "Must be text, not a mapping.")]
-    public void OpenPoint_InAnotherForm_IsNoGoodRunbook(string field, string problem) =>
-        Load(field).Problems.Single().Message.ShouldBe(problem);
+    public void Load_MalformedOpenPoints_ReportsProblem(string field, string problem) =>
+        LoadWithField(field).Problems.Single().Message.ShouldBe(problem);
 
-    private static RunbookLoadResult Load(string field) =>
+    private static RunbookLoadResult LoadWithField(string field) =>
         RunbookLoader.Load($"runbook_id: rb-x\ntitle: X\n{field}\nsteps:\n  - {{name: A, command: [uptime]}}\n");
 }

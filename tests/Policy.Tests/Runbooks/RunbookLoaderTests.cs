@@ -15,14 +15,14 @@ public sealed class RunbookLoaderTests
     [InlineData("bypass", false)]
     [InlineData("key", false)]
     [InlineData("secret_name", false)]
-    public void InputWhoseNameIsThatOfASecret_HasAPlace(string name, bool isSecret) =>
+    public void FindSecretLikeInputs_SecretLikeName_ReturnsLocation(string name, bool isSecret) =>
         RunbookLoader.FindSecretLikeInputs($"runbook_id: x\ninputs:\n- name: host\n- name: {name}\n").Select(p => (p.Line, p.Column, p.Path))
             .ShouldBe(isSecret ? [(4, 3, "inputs[1]")] : []);
 
     [Fact]
-    public void ContractSample_Loaded_HasEveryField()
+    public void Load_ContractSample_PopulatesEveryField()
     {
-        var runbook = RunbookSamples.Load(RunbookSamples.Contract);
+        var runbook = RunbookSamples.LoadValid(RunbookSamples.Contract);
 
         runbook.RunbookId.ShouldBe("rb-disk-pressure");
         runbook.Match.ShouldBe(new RunbookMatch("INC-", "storage"));
@@ -38,9 +38,9 @@ public sealed class RunbookLoaderTests
     }
 
     [Fact]
-    public void SmallestRunbook_Loaded_HasTheContractsDefaults()
+    public void Load_MinimalRunbook_AppliesDefaults()
     {
-        var runbook = RunbookSamples.Load("{runbook_id: rb-a, title: T, steps: [{name: S, command: [sleep, 5, true]}]}");
+        var runbook = RunbookSamples.LoadValid("{runbook_id: rb-a, title: T, steps: [{name: S, command: [sleep, 5, true]}]}");
 
         var step = runbook.Steps[0];
         step.Command.Argv.ShouldBe(["sleep", "5", "true"]);
@@ -59,15 +59,15 @@ public sealed class RunbookLoaderTests
     [InlineData("rollback: {command: [\"true\"]}", true)]
     [InlineData("rollback: {command: [\"true\"], conditions: [manual]}", false)]
     [InlineData("rollback: {command: [\"true\"]}\nrequires_rollback: false", false)]
-    public void Rollback_WithoutTheFlag_IsAutomaticWhenItsConditionsSayFailure(string lines, bool required) =>
-        RunbookSamples.Load(RunbookSamples.WithStep(lines)).Steps[0].RequiresRollback.ShouldBe(required);
+    public void Load_RollbackWithoutFlag_IsAutomaticIfConditionsIncludeFailure(string lines, bool required) =>
+        RunbookSamples.LoadValid(RunbookSamples.CreateYamlWithStep(lines)).Steps[0].RequiresRollback.ShouldBe(required);
 
     [Theory]
     [InlineData("tittle: x", "tittle", "Did you mean title?")]
     [InlineData("bogus_field_here: x", "bogus_field_here", "Unknown field bogus_field_here.")]
-    public void UnknownField_Loaded_IsNamedWithTheNearestOne(string line, string path, string message)
+    public void Load_UnknownField_SuggestsClosestName(string line, string path, string message)
     {
-        var problem = Problem($"runbook_id: rb-a\ntitle: T\n{line}\nsteps: [{{name: S, command: [ls]}}]");
+        var problem = GetSingleProblem($"runbook_id: rb-a\ntitle: T\n{line}\nsteps: [{{name: S, command: [ls]}}]");
         (problem.Line, problem.Column, problem.Path).ShouldBe((3, 1, path));
         problem.Message.ShouldContain(message);
     }
@@ -101,9 +101,9 @@ public sealed class RunbookLoaderTests
     [InlineData("network: [\"db-1:0\"]", "steps[0].network[0]", "host:port")]
     [InlineData("action_budget: {per: 1h, max: 3}", "steps[0].action_budget", "must also set targets")]
     [InlineData("targets: [\"host:{{inputs.hots}}\"]", "steps[0].targets[0]", "not declared")]
-    public void BadStepField_Loaded_IsReportedAtItsPlace(string lines, string path, string message)
+    public void Load_InvalidStepField_ReportsLocation(string lines, string path, string message)
     {
-        var problem = Problem(RunbookSamples.WithStep(lines));
+        var problem = GetSingleProblem(RunbookSamples.CreateYamlWithStep(lines));
         problem.Path.ShouldBe(path);
         problem.Message.ShouldContain(message);
         problem.Line.ShouldBeInRange(5, 7);
@@ -132,8 +132,8 @@ public sealed class RunbookLoaderTests
     [InlineData("\"echo '{{inputs.path}}'\"", "shell: true", "cannot be quoted safely")]
     [InlineData("\"echo $(( {{inputs.path}} ))\"", "shell: true", "type: integer")]
     [InlineData("\"echo `ls {{inputs.path}}`\"", "shell: true", "cannot be quoted safely")]
-    public void BadCommand_Loaded_IsRefused(string command, string lines, string message) =>
-        Problem(RunbookSamples.WithStep(lines, command, "inputs: [{name: path}]")).Message.ShouldContain(message);
+    public void Load_InvalidCommand_ReportsProblem(string command, string lines, string message) =>
+        GetSingleProblem(RunbookSamples.CreateYamlWithStep(lines, command, "inputs: [{name: path}]")).Message.ShouldContain(message);
 
     [Theory]
     [InlineData("inputs: [{name: a}, {name: a}]", "inputs[1].name", "declared twice")]
@@ -144,15 +144,15 @@ public sealed class RunbookLoaderTests
     [InlineData("environments: []", "environments", "at least 1 entry")]
     [InlineData("environments: [prod, prod]", "environments[1]", "listed twice")]
     [InlineData("environments: [production]", "environments[0]", "not one of dev, staging, prod")]
-    public void BadHead_Loaded_IsRefused(string head, string path, string message)
+    public void Load_InvalidTopLevelField_ReportsProblem(string runbookFields, string path, string message)
     {
-        var problem = Problem(RunbookSamples.WithStep("", head: head));
+        var problem = GetSingleProblem(RunbookSamples.CreateYamlWithStep("", runbookFields: runbookFields));
         (problem.Line, problem.Path).ShouldBe((3, path));
         problem.Message.ShouldContain(message);
     }
 
     [Fact]
-    public void ManyMistakes_Loaded_AllAreReportedInOrder()
+    public void Load_SeveralErrors_ReportsAllInOrder()
     {
         var problems = RunbookLoader.Load("runbook_id: disk\ntitel: x\nsteps:\n  - name: A\n    comand: [ls]\n    timeout: x\n  - 5\n").Problems;
         problems
@@ -169,7 +169,7 @@ public sealed class RunbookLoaderTests
     }
 
     [Fact]
-    public void ManyProblems_Loaded_AreBounded()
+    public void Load_TooManyProblems_TruncatesList()
     {
         var steps = string.Concat(Enumerable.Repeat("  - {nome: x}\n", 150));
         var problems = RunbookLoader.Load("runbook_id: rb-a\ntitle: T\nsteps:\n" + steps).Problems;
@@ -192,7 +192,7 @@ public sealed class RunbookLoaderTests
     [InlineData("? [a]\n: b")]
     [InlineData("a: 1\na: 2")]
     [InlineData("%YAML 9.9\n---\na: 1")]
-    public void MalformedYaml_Loaded_IsAProblemNotAnException(string text) => RunbookLoader.Load(text).Problems.ShouldNotBeEmpty();
+    public void Load_MalformedYaml_ReportsProblemWithoutThrowing(string text) => RunbookLoader.Load(text).Problems.ShouldNotBeEmpty();
 
     [Theory]
     [InlineData("")]
@@ -202,11 +202,11 @@ public sealed class RunbookLoaderTests
     [InlineData("{\"a\":1} x")]
     [InlineData("[1]")]
     [InlineData("{\"runbook_id\":\"rb-a\",\"runbook_id\":\"rb-b\"}")]
-    public void MalformedJson_Loaded_IsAProblemNotAnException(string text) =>
+    public void Load_MalformedJson_ReportsProblemWithoutThrowing(string text) =>
         RunbookLoader.Load(text, RunbookFormat.Json).Problems.ShouldNotBeEmpty();
 
     [Fact]
-    public void JsonRunbook_Loaded_ProblemsNameLineAndColumn()
+    public void Load_InvalidJsonField_ReportsLineAndColumn()
     {
         var problem = RunbookLoader
             .Load("{\n  \"runbook_id\": \"rb-a\",\n  \"title\": 5,\n  \"steps\": [{\"name\": \"S\", \"command\": [\"ls\"]}]\n}", RunbookFormat.Json)
@@ -215,7 +215,7 @@ public sealed class RunbookLoaderTests
     }
 
     [Fact]
-    public void AliasBomb_Loaded_MeetsTheNodeLimit()
+    public void Load_AliasBomb_ReportsNodeLimit()
     {
         var text = new StringBuilder("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
         for (var i = 1; i < 9; i++)
@@ -224,21 +224,21 @@ public sealed class RunbookLoaderTests
     }
 
     [Fact]
-    public void DeepNesting_Loaded_IsRefused()
+    public void Load_DeepNesting_ReportsProblem()
     {
         RunbookLoader.Load("a: " + new string('[', 5000)).Problems.ShouldHaveSingleItem().Message.ShouldContain("deeper");
         RunbookLoader.Load(new string('[', 5000), RunbookFormat.Json).Problems.ShouldNotBeEmpty();
     }
 
     [Fact]
-    public void HugeOrBrokenBytes_Loaded_AreRefused()
+    public void Load_OversizedOrInvalidUtf8_ReportsProblem()
     {
         RunbookLoader.Load(new byte[RunbookLoader.MaxBytes + 1]).Problems.ShouldHaveSingleItem().Message.ShouldContain("the maximum is");
         RunbookLoader.Load([(byte)'a', 0xC3, 0x28]).Problems.ShouldHaveSingleItem().Message.ShouldContain("UTF-8");
     }
 
     [Fact]
-    public void TooManySteps_Loaded_AreRefused()
+    public void Load_TooManySteps_ReportsProblem()
     {
         var steps = string.Concat(Enumerable.Repeat("  - {name: x, command: [ls]}\n", 101));
         RunbookLoader
@@ -248,16 +248,16 @@ public sealed class RunbookLoaderTests
     }
 
     [Fact]
-    public void FailOutsideProd_Loaded_IsAllowed() =>
+    public void Load_OnFailureFailOutsideProd_IsAllowed() =>
         RunbookSamples
-            .Load(RunbookSamples.WithStep("on_failure: fail", head: "environments: [dev, staging]"))
+            .LoadValid(RunbookSamples.CreateYamlWithStep("on_failure: fail", runbookFields: "environments: [dev, staging]"))
             .Steps[0]
             .OnFailure.ShouldBe(OnFailure.Fail);
 
     [Fact]
-    public void InputAsArgumentOfAScript_Loaded_IsAllowed() =>
+    public void Load_InputAsScriptArgument_IsAllowed() =>
         RunbookSamples
-            .Load(RunbookSamples.WithStep("", "[sh, -c, 'echo \"$1\"', sh, \"{{inputs.path}}\"]", "inputs: [{name: path}]"))
+            .LoadValid(RunbookSamples.CreateYamlWithStep("", "[sh, -c, 'echo \"$1\"', sh, \"{{inputs.path}}\"]", "inputs: [{name: path}]"))
             .Steps[0]
             .Command.Argv.Length.ShouldBe(5);
 
@@ -266,8 +266,8 @@ public sealed class RunbookLoaderTests
     [InlineData("{name: path, enum: [a, b-1]}")]
     [InlineData("{name: path, pattern: \"^[a-z0-9_.-]{1,20}$\"}")]
     [InlineData("{name: path, pattern: \"(?:eu|us)-\\\\d+\"}")]
-    public void RestrictedInput_InCodeWithoutQuotingRule_IsAllowed(string input) =>
-        RunbookSamples.Load(RunbookSamples.WithStep("", "[psql, -c, \"select pg_terminate_backend({{inputs.path}})\"]", $"inputs: [{input}]"))
+    public void Load_RestrictedInputInUnquotedCode_IsAllowed(string input) =>
+        RunbookSamples.LoadValid(RunbookSamples.CreateYamlWithStep("", "[psql, -c, \"select pg_terminate_backend({{inputs.path}})\"]", $"inputs: [{input}]"))
             .Inputs.Length.ShouldBe(1);
 
     [Theory]
@@ -277,22 +277,22 @@ public sealed class RunbookLoaderTests
     [InlineData("{name: path, pattern: \"a.c\"}")]
     [InlineData("{name: path, pattern: \"a\\\\s\"}")]
     [InlineData("{name: path, pattern: \"[a-z]+|x y\"}")]
-    public void InputThatOnlyLooksRestricted_InCode_IsRefused(string input) =>
-        Problem(RunbookSamples.WithStep("", "[python3, -c, \"print({{inputs.path}})\"]", $"inputs: [{input}]")).Message.ShouldContain("as code");
+    public void Load_InsufficientlyRestrictedInputInCode_ReportsProblem(string input) =>
+        GetSingleProblem(RunbookSamples.CreateYamlWithStep("", "[python3, -c, \"print({{inputs.path}})\"]", $"inputs: [{input}]")).Message.ShouldContain("as code");
 
     [Fact]
-    public void FailInProd_Loaded_IsRefused()
+    public void Load_OnFailureFailInProd_ReportsProblem()
     {
-        var problem = Problem(RunbookSamples.WithStep("on_failure: fail", head: "environments: [dev, prod]"));
+        var problem = GetSingleProblem(RunbookSamples.CreateYamlWithStep("on_failure: fail", runbookFields: "environments: [dev, prod]"));
         (problem.Line, problem.Path).ShouldBe((7, "steps[0].on_failure"));
         problem.Message.ShouldContain("rollback is mandatory");
     }
 
     [Fact]
-    public void SharedTargetsAndBudget_Loaded_AreDefaultsOfTheSteps()
+    public void Load_TopLevelTargetsAndBudget_BecomeStepDefaults()
     {
         var steps = RunbookSamples
-            .Load(
+            .LoadValid(
                 "{runbook_id: rb-a, title: T, targets: [\"host:a\"], action_budget: {per: 1h, max: 3}, steps: [{name: A, command: [ls]}, {name: B, command: [ls], targets: []}]}"
             )
             .Steps;
@@ -301,5 +301,5 @@ public sealed class RunbookLoaderTests
         steps[1].ActionBudget.ShouldBeNull();
     }
 
-    private static RunbookProblem Problem(string yaml) => RunbookLoader.Load(yaml).Problems.ShouldHaveSingleItem();
+    private static RunbookProblem GetSingleProblem(string yaml) => RunbookLoader.Load(yaml).Problems.ShouldHaveSingleItem();
 }

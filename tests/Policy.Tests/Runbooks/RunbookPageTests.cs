@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks;
 public sealed class RunbookPageTests
 {
     [Fact]
-    public void Page_HasEveryField()
+    public void RunbookReference_GeneratedFromSchema_MatchesCommittedPage()
     {
         var page = new StringBuilder("""
             # Runbook reference
@@ -25,49 +25,49 @@ public sealed class RunbookPageTests
 
 
             """);
-        Table(page, RunbookSchemaDefinition.Runbook);
+        AppendFieldTable(page, RunbookSchemaDefinition.Runbook);
         page.Append("\n## Step fields\n\nThese fields define a step in a runbook. Required fields are **bold**. A name such as `rollback.command` "
             + "refers to a nested field, which is required only if it is bold and you set its parent.\n\n");
-        Table(page, RunbookSchemaDefinition.Step);
+        AppendFieldTable(page, RunbookSchemaDefinition.Step);
         page.Append("\n## Input fields\n\nThese fields define an input: a value supplied when a run starts. Required fields are **bold**.\n\n");
-        Table(page, RunbookSchemaDefinition.Input);
+        AppendFieldTable(page, RunbookSchemaDefinition.Input);
 
-        GeneratedDocument.Difference("docs/reference/runbook.md", page.ToString()).ShouldBeNull();
+        GeneratedDocument.CompareOrWrite("docs/reference/runbook.md", page.ToString()).ShouldBeNull();
     }
 
-    private static void Table(StringBuilder page, ObjectShape shape)
+    private static void AppendFieldTable(StringBuilder page, ObjectShape shape)
     {
         page.Append("| Field | Type | Description |\n|---|---|---|\n");
         foreach (var field in shape.Fields)
-            Row(page, "", field);
+            AppendFieldRows(page, "", field);
     }
 
-    private static void Row(StringBuilder page, string path, FieldShape field)
+    private static void AppendFieldRows(StringBuilder page, string path, FieldShape field)
     {
         var name = field.Required ? $"**`{path}{field.Name}`**" : $"`{path}{field.Name}`";
         // The description of a command is worded as a validation error.
         var description = field.Name == "command"
             ? "The command to run, as a list of arguments. To run a script instead, provide a string and set `shell: true`."
             : field.Shape.Description.Replace("|", "\\|", StringComparison.Ordinal);
-        page.Append(CultureInfo.InvariantCulture, $"| {name} | {Kind(field.Shape)} | {description} |\n");
-        foreach (var inner in Inner(field.Shape))
-            Row(page, $"{path}{field.Name}.", inner);
+        page.Append(CultureInfo.InvariantCulture, $"| {name} | {DescribeType(field.Shape)} | {description} |\n");
+        foreach (var inner in GetNestedFields(field.Shape))
+            AppendFieldRows(page, $"{path}{field.Name}.", inner);
     }
 
     /// <summary>
     /// Returns the fields of a mapping, including a mapping inside a list or union. Steps and inputs are excluded because they have
     /// separate tables.
     /// </summary>
-    private static IEnumerable<FieldShape> Inner(ValueShape shape) => shape switch
+    private static IEnumerable<FieldShape> GetNestedFields(ValueShape shape) => shape switch
     {
         _ when shape == RunbookSchemaDefinition.Step || shape == RunbookSchemaDefinition.Input => [],
         ObjectShape map => map.Fields.Any(f => f.Name == "command" && f.Required) && map.Fields.Length > 10 ? [] : map.Fields,
-        ListShape list => Inner(list.Item),
-        UnionShape either => either.Options.SelectMany(Inner),
+        ListShape list => GetNestedFields(list.Item),
+        UnionShape either => either.Options.SelectMany(GetNestedFields),
         _ => [],
     };
 
-    private static string Kind(ValueShape shape) => shape switch
+    private static string DescribeType(ValueShape shape) => shape switch
     {
         ChoiceShape choice => string.Join(", ", choice.Choices.Select(c => $"`{c}`")),
         IntegerShape range => string.Create(CultureInfo.InvariantCulture, $"integer from {range.Min} to {range.Max}"),
@@ -78,7 +78,7 @@ public sealed class RunbookPageTests
         ListShape list => string.Create(CultureInfo.InvariantCulture, $"list (up to {list.MaxItems} items)"),
         ObjectShape => "mapping",
         DictionaryShape table => string.Create(CultureInfo.InvariantCulture, $"mapping (up to {table.MaxEntries} entries)"),
-        UnionShape either => string.Join(" or ", either.Options.Select(Kind).Distinct()),
+        UnionShape either => string.Join(" or ", either.Options.Select(DescribeType).Distinct()),
         _ => "string",
     };
 }

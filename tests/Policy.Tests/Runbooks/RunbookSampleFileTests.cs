@@ -10,30 +10,30 @@ namespace Cavra.Actors.Runbooks;
 
 public sealed class RunbookSampleFileTests
 {
-    public static TheoryData<string> Files() =>
+    public static TheoryData<string> GetSampleFileNames() =>
     [
-        .. Directory.GetFiles(Repository.File("runbooks"))
+        .. Directory.GetFiles(RepositoryPaths.GetPath("runbooks"))
             .Where(f => !f.EndsWith("README.md", StringComparison.Ordinal))
             .Select(f => Path.GetFileName(f)!),
     ];
 
     [Theory]
-    [MemberData(nameof(Files))]
-    public void SampleFile_Loaded_HasNoProblemsAndFitsTheSchema(string file)
+    [MemberData(nameof(GetSampleFileNames))]
+    public void Load_SampleFile_IsValidAndMatchesSchema(string file)
     {
-        var loaded = RunbookLoader.Load(File.ReadAllBytes(Repository.File("runbooks", file)));
+        var loaded = RunbookLoader.Load(File.ReadAllBytes(RepositoryPaths.GetPath("runbooks", file)));
         loaded.Problems.ShouldBeEmpty();
         using var stream = new MemoryStream();
         using (var json = new Utf8JsonWriter(stream))
-            RegoDataTests.Write(json, Read(File.ReadAllText(Repository.File("runbooks", file))));
-        SchemaErrors(Encoding.UTF8.GetString(stream.ToArray())).ShouldBeEmpty();
+            RegoDataTests.WriteNodeAsJson(json, ParseRawDocument(File.ReadAllText(RepositoryPaths.GetPath("runbooks", file))));
+        GetSchemaErrors(Encoding.UTF8.GetString(stream.ToArray())).ShouldBeEmpty();
     }
 
     [Theory]
-    [MemberData(nameof(Files))]
-    public void SampleFile_CompiledForItsEnvironments_MayStart(string file)
+    [MemberData(nameof(GetSampleFileNames))]
+    public void Compile_SampleFileInItsEnvironments_ReportsNoProblems(string file)
     {
-        var runbook = RunbookSamples.Load(File.ReadAllText(Repository.File("runbooks", file)));
+        var runbook = RunbookSamples.LoadValid(File.ReadAllText(RepositoryPaths.GetPath("runbooks", file)));
         foreach (var profile in EnvironmentProfileCatalog.All.Where(p => runbook.Environments.Contains(p.Environment) && p.Name != "prod-critical"))
         {
             var compiled = PlanCompiler.Compile(new CompileRequest
@@ -43,15 +43,15 @@ public sealed class RunbookSampleFileTests
                 RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
                 Profile = profile.Profile,
                 Policy = PolicyData.Default,
-                Hosts = SampleInventory.Of(profile.Environment),
+                Hosts = SampleInventory.ForEnvironment(profile.Environment),
             });
             compiled.Problems.ShouldBeEmpty(profile.Name);
         }
     }
 
     [Fact]
-    public void ContractSample_FitsTheSchema() =>
-        SchemaErrors(CanonicalRunbookSerializer.ToJson(RunbookSamples.Load(RunbookSamples.Contract))).ShouldBeEmpty();
+    public void Schema_ContractSample_IsValid() =>
+        GetSchemaErrors(CanonicalRunbookSerializer.ToJson(RunbookSamples.LoadValid(RunbookSamples.Contract))).ShouldBeEmpty();
 
     [Theory]
     [InlineData("""{"runbook_id":"rb-a","title":"T"}""")]
@@ -68,27 +68,27 @@ public sealed class RunbookSampleFileTests
     [InlineData("""{"runbook_id":"rb-a","title":"T","steps":[{"name":"S","command":["ls"],"with":{"a":1}}]}""")]
     [InlineData("""{"runbook_id":"rb-a","title":"T","steps":[{"name":"S","use":"rb-b","timeout":"5m"}]}""")]
     [InlineData("""{"runbook_id":"rb-a","title":"T","steps":[{"name":"S","use":"rb-b","with":{"a":{}}}]}""")]
-    public void BadDocument_IsRefusedByLoaderAndSchema(string json)
+    public void Schema_InvalidDocument_IsRejectedByLoaderAndSchema(string json)
     {
         RunbookLoader.Load(json, RunbookFormat.Json).Problems.ShouldNotBeEmpty();
-        SchemaErrors(json).ShouldNotBeEmpty();
+        GetSchemaErrors(json).ShouldNotBeEmpty();
     }
 
     [Fact]
-    public void RunbookThatUsesAnother_FitsTheSchema() =>
-        SchemaErrors(
+    public void Schema_RunbookWithUseStep_IsValid() =>
+        GetSchemaErrors(
             """{"runbook_id":"rb-a","title":"T","steps":[{"name":"S","use":"rb-b","with":{"server":"web-1","files":["a",2]},"when":"inputs.a"}]}"""
         )
             .ShouldBeEmpty();
 
-    private static List<string> SchemaErrors(string json)
+    private static List<string> GetSchemaErrors(string json)
     {
         using var schema = JsonDocument.Parse(RunbookSchema.Document);
         using var document = JsonDocument.Parse(json);
-        return [.. JsonSchemaCheck.Errors(schema.RootElement, document.RootElement)];
+        return [.. MinimalJsonSchemaValidator.GetErrors(schema.RootElement, document.RootElement)];
     }
 
-    private static RawNode Read(string text) =>
+    private static RawNode ParseRawDocument(string text) =>
         (MarkdownRunbookParser.IsMarkdownDocument(text)
             ? MarkdownRunbookParser.ParseRunbook(text, new RunbookProblemCollector())
             : RunbookDialect.ReadYaml(text, new RunbookProblemCollector()))!;

@@ -36,22 +36,22 @@ internal static class RunbookSamples
         """;
 
     /// <summary>Returns the YAML of a small runbook whose single step has the given extra lines.</summary>
-    public static string WithStep(string lines, string command = "[echo, hello]", string head = "") => $"""
+    public static string CreateYamlWithStep(string lines, string command = "[echo, hello]", string runbookFields = "") => $"""
         runbook_id: rb-test
         title: Test
-        {head}
+        {runbookFields}
         steps:
           - name: One
             command: {command}
-        {Indent(lines, "    ")}
+        {IndentLines(lines, "    ")}
         """;
 
-    public static Runbook Load(string yaml)
+    public static Runbook LoadValid(string yaml)
     {
         var loaded = RunbookLoader.Load(yaml);
         loaded.Problems.ShouldBeEmpty();
         return loaded.Runbook!;
     }
 
-    private static string Indent(string lines, string by) => string.Join('\n', lines.Split('\n').Select(l => by + l));
+    private static string IndentLines(string lines, string indent) => string.Join('\n', lines.Split('\n').Select(l => indent + l));
 }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Runbooks;
 public sealed class StepLinesTests
 {
     [Fact]
-    public void Yaml_EachStepHasTheLineWhereItBegins_AlsoWithinAGroup() =>
+    public void StepLines_YamlWithGroup_HasStartLineOfEachStep() =>
         RunbookLoader.Load("""
             runbook_id: rb-a
             title: T
@@ -23,7 +23,7 @@ public sealed class StepLinesTests
             """).StepLines.ShouldBe([4, 9, 10, 11]);
 
     [Fact]
-    public void Page_CommandsQuestionsAndWorkByHandAreFound()
+    public void StepLines_Markdown_CoversCommandsQuestionsAndManualSteps()
     {
         var page = "---\nrunbook: {id: rb-a, environments: [dev]}\n---\n# T\n\n```sh\n# timeout: 1m\nls <folder>\n```\n\n"
             + "## Is it full?\n\n### Yes\n\n1. Call them.\n2. Wait.\n\n### No\n\n```sh\nls\n```\n";

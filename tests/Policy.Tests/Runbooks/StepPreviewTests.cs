@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks;
 /// <summary>Requires every step field to be classified: a preview step either inherits the field, computes it or keeps the default.</summary>
 public sealed class StepPreviewTests
 {
-    private static readonly string[] Inherited =
+    private static readonly string[] InheritedFields =
     [
         nameof(RunbookStep.Timeout), nameof(RunbookStep.Idempotent), nameof(RunbookStep.ConfidenceScore), nameof(RunbookStep.AutoApproveThreshold),
         nameof(RunbookStep.RetryBackoff), nameof(RunbookStep.Credentials), nameof(RunbookStep.Writable), nameof(RunbookStep.Network),
@@ -17,7 +17,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use),
     ];
 
-    private static readonly string[] Defaulted =
+    private static readonly string[] DefaultedFields =
     [
         nameof(RunbookStep.Description), nameof(RunbookStep.Preview), nameof(RunbookStep.Rollback), nameof(RunbookStep.RequiresRollback),
         nameof(RunbookStep.Critical), nameof(RunbookStep.Destructive), nameof(RunbookStep.Irreversible), nameof(RunbookStep.BlastRadius),
@@ -25,7 +25,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Expect), nameof(RunbookStep.Keep), nameof(RunbookStep.Wave),
     ];
 
-    private static readonly string[] Computed =
+    private static readonly string[] ComputedFields =
     [
         nameof(RunbookStep.Name), nameof(RunbookStep.Command), nameof(RunbookStep.IsPreview), nameof(RunbookStep.StepId),
         nameof(RunbookStep.Outputs), nameof(RunbookStep.IsCheck), nameof(RunbookStep.Rollout), nameof(RunbookStep.Hosts), nameof(RunbookStep.When),
@@ -37,22 +37,22 @@ public sealed class StepPreviewTests
         .ToDictionary(property => property.Name);
 
     [Fact]
-    public void StepFields_AreEachClassifiedOnce() =>
-        Inherited.Concat(Defaulted).Concat(Computed).ShouldBe(Properties.Keys, ignoreOrder: true);
+    public void StepFields_EveryProperty_IsClassifiedOnce() =>
+        InheritedFields.Concat(DefaultedFields).Concat(ComputedFields).ShouldBe(Properties.Keys, ignoreOrder: true);
 
     [Fact]
-    public void Before_InheritedFields_AreCopiedFromTheStep()
+    public void CreatePreviewStep_InheritedFields_AreCopied()
     {
         var step = CreateStep();
         var preview = StepPreview.CreatePreviewStep([step], "preview_1");
-        Inherited.Where(name => !HaveSameValue(name, preview, step)).ShouldBeEmpty();
+        InheritedFields.Where(name => !HaveSameValue(name, preview, step)).ShouldBeEmpty();
     }
 
     [Fact]
-    public void Before_DefaultedFields_AreNotCopiedFromTheStep()
+    public void CreatePreviewStep_DefaultedFields_AreNotCopied()
     {
         var preview = StepPreview.CreatePreviewStep([CreateStep()], "preview_1");
-        Defaulted.Where(name => !HaveSameValue(name, preview, new RunbookStep())).ShouldBeEmpty();
+        DefaultedFields.Where(name => !HaveSameValue(name, preview, new RunbookStep())).ShouldBeEmpty();
     }
 
     private static bool HaveSameValue(string name, RunbookStep left, RunbookStep right) =>
@@ -62,9 +62,9 @@ public sealed class StepPreviewTests
     private static RunbookStep CreateStep()
     {
         var step = new RunbookStep();
-        foreach (var property in Inherited.Concat(Defaulted).Select(name => Properties[name]))
+        foreach (var property in InheritedFields.Concat(DefaultedFields).Select(name => Properties[name]))
             property.SetValue(step, CreateDifferentValue(property.PropertyType, property.GetValue(step)));
-        Inherited.Concat(Defaulted).Where(name => HaveSameValue(name, step, new RunbookStep())).ShouldBeEmpty();
+        InheritedFields.Concat(DefaultedFields).Where(name => HaveSameValue(name, step, new RunbookStep())).ShouldBeEmpty();
         return step;
     }
 

@@ -12,7 +12,7 @@ public sealed class UnbalancedPatternTests
     [Fact]
     public void Runbook_UnbalancedPattern_IsRejectedUnlessStored()
     {
-        var runbook = RunbookSamples.Load("""
+        var runbook = RunbookSamples.LoadValid("""
             runbook_id: rb-list
             title: List
             inputs: [{name: region, pattern: PATTERN}]

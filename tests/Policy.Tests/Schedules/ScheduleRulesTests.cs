@@ -1,7 +1,7 @@
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Schedules;
-using static Cavra.Actors.Policy.Tests.Schedules.ScheduleTimesTests;
+using static Cavra.Actors.Policy.Tests.Schedules.ScheduleCalculatorTests;
 
 namespace Cavra.Actors.Policy.Tests.Schedules;
 
@@ -31,7 +31,8 @@ public class ScheduleRulesTests
     [InlineData("0 3,, * * *", "cron", "invalid hour")]
     [InlineData("@reboot", "cron", "use @hourly")]
     [InlineData("@daily 3", "cron", "5 fields")]
-    public void WrongCron_IsRefused(string cron, string field, string problem) => Problem(Rule(cron)).ShouldStartWithField(field, problem);
+    public void ValidateSchedule_InvalidCron_ReportsProblem(string cron, string field, string problem) =>
+        GetValidationProblems(CreateSchedule(cron)).ShouldStartWithField(field, problem);
 
     [Theory]
     [InlineData("59s")]
@@ -39,8 +40,8 @@ public class ScheduleRulesTests
     [InlineData("-5m")]
     [InlineData("1m500ms")]
     [InlineData("hourly")]
-    public void WrongInterval_IsRefused(string every) =>
-        Problem(Rule(null) with { Every = every }).ShouldStartWithField("every", "at least a minute");
+    public void ValidateSchedule_InvalidInterval_ReportsProblem(string every) =>
+        GetValidationProblems(CreateSchedule(null) with { Every = every }).ShouldStartWithField("every", "at least a minute");
 
     [Theory]
     [InlineData("Europe/Berlim", "Did you mean Europe/Berlin?")]
@@ -50,8 +51,8 @@ public class ScheduleRulesTests
     [InlineData("../../etc/passwd", "is not a valid IANA time zone")]
     [InlineData("right/Europe/Berlin", "is not a valid IANA time zone")]
     [InlineData("", "must be an IANA time zone")]
-    public void UnknownZone_IsRefused_AndTheNearestIsNamed(string zone, string problem) =>
-        Problem(Rule("0 3 * * *") with { TimeZone = zone }).ShouldStartWithField("time_zone", problem);
+    public void ValidateSchedule_UnknownTimeZone_SuggestsClosestZone(string zone, string problem) =>
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { TimeZone = zone }).ShouldStartWithField("time_zone", problem);
 
     [Theory]
     [InlineData("mon-sun", "covers all scheduled run times")]
@@ -64,28 +65,28 @@ public class ScheduleRulesTests
     [InlineData("2026-12-24..2026-12-01", "ends before it starts")]
     [InlineData("sat 09:00-17:00 x", "must specify days, times or both")]
     [InlineData("", "must specify days, times or both")]
-    public void WrongQuietHours_AreRefused(string quiet, string problem) =>
-        Problem(Rule("0 3 * * *") with { Quiet = [quiet] }).ShouldStartWithField("quiet", problem);
+    public void ValidateSchedule_InvalidQuietHours_ReportsProblem(string quiet, string problem) =>
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { Quiet = [quiet] }).ShouldStartWithField("quiet", problem);
 
     [Fact]
-    public void FieldsThatDoNotFitTogether_AreRefused()
+    public void ValidateSchedule_ConflictingOrOutOfRangeFields_ReportsProblem()
     {
-        Problem(Rule("0 3 * * *") with { Every = "1h" }).ShouldStartWithField("cron", "exactly one of the two");
-        Problem(Rule(null)).ShouldStartWithField("cron", "is required");
-        Problem(Rule("0 3 * * *") with { MaxLateness = "1h" }).ShouldStartWithField("max_lateness", "only be set when catch_up is 'once'");
-        Problem(Rule("0 3 * * *") with { MaxLateness = "8d", CatchUp = ScheduleCatchUp.Once }).ShouldStartWithField("max_lateness", "at most 7d");
-        Problem(Rule("0 3 * * *") with { Jitter = "13h" }).ShouldStartWithField("jitter", "at most 12h");
-        Problem(Rule("0 3 * * *") with { Quiet = [.. Enumerable.Repeat("sat", 21)] }).ShouldStartWithField("quiet", "at most 20");
-        Problem(Rule("@daily") with { Jitter = "10m", CatchUp = ScheduleCatchUp.Once, MaxLateness = "2h" }).ShouldBeEmpty();
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { Every = "1h" }).ShouldStartWithField("cron", "exactly one of the two");
+        GetValidationProblems(CreateSchedule(null)).ShouldStartWithField("cron", "is required");
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { MaxLateness = "1h" }).ShouldStartWithField("max_lateness", "only be set when catch_up is 'once'");
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { MaxLateness = "8d", CatchUp = ScheduleCatchUp.Once }).ShouldStartWithField("max_lateness", "at most 7d");
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { Jitter = "13h" }).ShouldStartWithField("jitter", "at most 12h");
+        GetValidationProblems(CreateSchedule("0 3 * * *") with { Quiet = [.. Enumerable.Repeat("sat", 21)] }).ShouldStartWithField("quiet", "at most 20");
+        GetValidationProblems(CreateSchedule("@daily") with { Jitter = "10m", CatchUp = ScheduleCatchUp.Once, MaxLateness = "2h" }).ShouldBeEmpty();
     }
 
-    private static string Problem(Schedule schedule)
+    private static string GetValidationProblems(Schedule schedule)
     {
         var problems = new List<string>();
-        var times = ScheduleRules.ValidateSchedule(new TenantId("demo"), schedule, At("2026-01-01T00:00Z"), (field, message) =>
+        var calculator = ScheduleRules.ValidateSchedule(new TenantId("demo"), schedule, ParseTime("2026-01-01T00:00Z"), (field, message) =>
             problems.Add($"{field}: {message}")
         );
-        (times is null || problems.Any(p => p.StartsWith("max_lateness", StringComparison.Ordinal))).ShouldBe(problems.Count > 0);
+        (calculator is null || problems.Any(p => p.StartsWith("max_lateness", StringComparison.Ordinal))).ShouldBe(problems.Count > 0);
         return string.Join('\n', problems);
     }
 }

@@ -10,12 +10,12 @@ namespace Cavra.Actors.StepConnectors;
 
 public sealed class SshConnectorTests
 {
-    private const string Key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFaKLdoaiNd5hlGNmr9VX3c0E2bTyOJZp5y0XIqfQz9a";
+    private const string HostKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFaKLdoaiNd5hlGNmr9VX3c0E2bTyOJZp5y0XIqfQz9a";
 
     [Fact]
-    public void Plan_OnHosts_NamesLocksAndLeasesForEachOfThem()
+    public void Compile_StepOnHosts_ListsHostsLocksAndCredentials()
     {
-        var step = Compile("web-1, web-2").Plan!.Steps[1];
+        var step = CompileForHosts("web-1, web-2").Plan!.Steps[1];
 
         step.Connector.ShouldBe("ssh");
         step.Hosts.Select(h => h.Name).ShouldBe(["web-1", "web-2"]);
@@ -25,40 +25,40 @@ public sealed class SshConnectorTests
     }
 
     [Fact]
-    public void HostKey_Changed_IsAnotherDigest()
+    public void Compile_HostKeyOrAddressChanged_ChangesDigest()
     {
-        var before = Compile("web-1").Plan!.Steps[1].Digest;
+        var before = CompileForHosts("web-1").Plan!.Steps[1].Digest;
 
-        Compile("web-1", host => host with { HostKeys = [Key.Replace("Qz9a", "Qz9b", StringComparison.Ordinal)] })
+        CompileForHosts("web-1", host => host with { HostKeys = [HostKey.Replace("Qz9a", "Qz9b", StringComparison.Ordinal)] })
             .Plan!.Steps[1]
             .Digest.ShouldNotBe(before);
-        Compile("web-1", host => host with { Address = "10.0.0.9" }).Plan!.Steps[1].Digest.ShouldNotBe(before);
+        CompileForHosts("web-1", host => host with { Address = "10.0.0.9" }).Plan!.Steps[1].Digest.ShouldNotBe(before);
     }
 
     [Fact]
-    public void Host_WithoutKnownKey_IsRefusedBeforeAnythingRuns()
+    public void Compile_HostWithoutKnownKey_ReturnsRefusal()
     {
-        var problem = Compile("web-1", host => host with { HostKeys = [] }).Problems.ShouldHaveSingleItem();
+        var problem = CompileForHosts("web-1", host => host with { HostKeys = [] }).Problems.ShouldHaveSingleItem();
 
         problem.Code.ShouldBe("hosts_invalid");
         problem.Detail.ShouldContain("cavra host scan web-1");
     }
 
     [Fact]
-    public void JumpHosts_InACircle_AreRefused() =>
-        Compile("web-1", host => host with { JumpHost = host.Name == "web-1" ? "web-2" : "web-1" }).Problems[0].Detail.ShouldContain("cycle");
+    public void Compile_JumpHostCycle_ReturnsRefusal() =>
+        CompileForHosts("web-1", host => host with { JumpHost = host.Name == "web-1" ? "web-2" : "web-1" }).Problems[0].Detail.ShouldContain("cycle");
 
     [Fact]
-    public void Launch_GivesTheRemoteShellOneWord_AndTheCommandByInput()
+    public void CreateLaunch_Command_IsSentOnStandardInput()
     {
-        var step = Compile("web-1").Plan!.Steps[1];
+        var step = CompileForHosts("web-1").Plan!.Steps[1];
         var launch = new SshConnector().CreateLaunch(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"));
 
         launch.Connection.ShouldNotBeNull().Command.ShouldBe("/bin/sh");
         launch.Argv.ShouldNotContain(word => word.Contains("hello", StringComparison.Ordinal));
         launch.InputScript!.ShouldContain("exec 'echo' 'hello'");
         launch.Network.ShouldBe(["10.0.0.1:22"]);
-        launch.Files.Single(f => f.Name == "known_hosts").Text.ShouldBe($"web-1 {Key}\n");
+        launch.Files.Single(f => f.Name == "known_hosts").Text.ShouldBe($"web-1 {HostKey}\n");
     }
 
     [Theory]
@@ -69,9 +69,9 @@ public sealed class SshConnectorTests
         StepReason.HostKeyChanged,
         "SHA256:abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQ, but the inventory has SHA256:"
     )]
-    public void Client_ThatNeverReachedTheShell_SaysWhy(string said, StepReason reason, string detail)
+    public void ClassifyFailure_ShellNeverReached_ReturnsNotRunWithReason(string errorOutput, StepReason reason, string detail)
     {
-        var failure = Failure(new ConnectorExitResult(255, CommandStarted: false, null, said))!;
+        var failure = ClassifyFailure(new ConnectorExitResult(255, CommandStarted: false, null, errorOutput))!;
 
         failure.ShouldSatisfyAllConditions(
             f => f.Reason.ShouldBe(reason),
@@ -92,12 +92,12 @@ public sealed class SshConnectorTests
         "Only for staff.\nann@10.0.0.1: Permission denied (publickey).\r\n",
         "ann@10.0.0.1: Permission denied (publickey). The server says: Only for staff.")]
     [InlineData("\u001b[31mNo\u001b[0m\n", "[31mNo [0m")]
-    public void Refusal_IsToldInTheServersWords_OnOneLine(string said, string words) =>
-        Failure(new ConnectorExitResult(255, CommandStarted: false, null, said))!.Detail.ShouldBe("web-1 cannot be reached: " + words);
+    public void ClassifyFailure_LoginRejected_ReportsServerMessageOnOneLine(string errorOutput, string expectedMessage) =>
+        ClassifyFailure(new ConnectorExitResult(255, CommandStarted: false, null, errorOutput))!.Detail.ShouldBe("web-1 cannot be reached: " + expectedMessage);
 
     [Fact]
-    public void Refusal_OfManyWords_IsBounded() =>
-        Failure(new ConnectorExitResult(255, CommandStarted: false, null, string.Concat(Enumerable.Repeat(new string('x', 900) + "\n", 9))))!
+    public void ClassifyFailure_LongServerMessage_IsTruncated() =>
+        ClassifyFailure(new ConnectorExitResult(255, CommandStarted: false, null, string.Concat(Enumerable.Repeat(new string('x', 900) + "\n", 9))))!
             .Detail.Length.ShouldBeLessThan(400);
 
     [Theory]
@@ -109,29 +109,29 @@ public sealed class SshConnectorTests
     [InlineData("Too many authentication failures\nConnection closed by 10.0.0.1 port 22", false)]
     [InlineData("Host key verification failed.", false)]
     [InlineData("10.0.0.1:22: No route to host", false)]
-    public void FailedLogin_IsTriedAgain_OnlyWhereThatMayHelp(string said, bool isTried)
+    public void GetMaxAttempts_FailedLogin_RetriesOnlyTransientErrors(string errorOutput, bool isRetried)
     {
-        var step = Compile("web-1").Plan!.Steps[1];
+        var step = CompileForHosts("web-1").Plan!.Steps[1];
         var launch = new SshConnector().CreateLaunch(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"));
 
-        (launch.Connection!.Hops[0].GetMaxAttempts(said) > 1).ShouldBe(isTried);
+        (launch.Connection!.Hops[0].GetMaxAttempts(errorOutput) > 1).ShouldBe(isRetried);
     }
 
     [Fact]
-    public void ExitCode255_OfTheCommand_IsNoLostConnection()
+    public void ClassifyFailure_CommandExitsWith255_IsNotConnectionLoss()
     {
-        Failure(new ConnectorExitResult(255, CommandStarted: true, CommandExitCode: 255, "")).ShouldBeNull();
-        Failure(new ConnectorExitResult(255, CommandStarted: true, CommandExitCode: null, ""))!.Outcome.ShouldBe(StepOutcome.Unknown);
+        ClassifyFailure(new ConnectorExitResult(255, CommandStarted: true, CommandExitCode: 255, "")).ShouldBeNull();
+        ClassifyFailure(new ConnectorExitResult(255, CommandStarted: true, CommandExitCode: null, ""))!.Outcome.ShouldBe(StepOutcome.Unknown);
     }
 
     [Fact]
-    public void ConnectionLost_AfterTheCommandWasSent_LeavesOpenWhatItDid()
+    public void ClassifyFailure_ConnectionLostAfterSend_ReturnsUnknownOutcome()
     {
-        Failure(new ConnectorExitResult(null, CommandStarted: false, CommandExitCode: null, "") { WasSent = true })!.Outcome.ShouldBe(
+        ClassifyFailure(new ConnectorExitResult(null, CommandStarted: false, CommandExitCode: null, "") { WasSent = true })!.Outcome.ShouldBe(
             StepOutcome.Unknown);
         // The user's login shell exited without reading the command.
         var refused = new ConnectorExitResult(1, CommandStarted: false, CommandExitCode: null, "This account is not available.") { WasSent = true };
-        Failure(refused)!.Outcome.ShouldBe(StepOutcome.NotRun);
+        ClassifyFailure(refused)!.Outcome.ShouldBe(StepOutcome.NotRun);
     }
 
     [Theory]
@@ -146,28 +146,28 @@ public sealed class SshConnectorTests
     [InlineData("--root=/x status", "--root=/x")]
     [InlineData("poweroff", "poweroff")]
     [InlineData("edit nginx", "edit")]
-    public void ServiceManager_IsAskedOnlyForWhatTheStepNames(string call, string? refused)
+    public void GetDenialReason_SystemctlCall_AllowsOnlyReadsAndDeclaredServices(string call, string? expectedText)
     {
         var refusal = SystemctlCallValidator.GetDenialReason(call.Split(' '), ["nginx"]);
-        if (refused is null) refusal.ShouldBeNull();
-        else refusal.ShouldNotBeNull().ShouldContain(refused);
+        if (expectedText is null) refusal.ShouldBeNull();
+        else refusal.ShouldNotBeNull().ShouldContain(expectedText);
     }
 
     [Fact]
-    public void HostWithCertificates_NeedsNoStoredKey_AndAWorkerThatKnowsThem()
+    public void Compile_CertificateHost_RequiresCapabilityButNoStoredKey()
     {
-        var plan = Compile("web-1", host => host with { KeyCredential = null, Certificate = true }).Plan!;
+        var plan = CompileForHosts("web-1", host => host with { KeyCredential = null, Certificate = true }).Plan!;
 
         plan.Steps[1].Credentials.ShouldBeEmpty();
-        plan.Steps[1].Digest.ShouldNotBe(Compile("web-1").Plan!.Steps[1].Digest);
+        plan.Steps[1].Digest.ShouldNotBe(CompileForHosts("web-1").Plan!.Steps[1].Digest);
         plan.Requirements.Capabilities.ShouldContain(SshConnector.CertificateCapability);
-        Compile("web-1").Plan!.Requirements.Capabilities.ShouldNotContain(SshConnector.CertificateCapability);
+        CompileForHosts("web-1").Plan!.Requirements.Capabilities.ShouldNotContain(SshConnector.CertificateCapability);
     }
 
     [Fact]
-    public void ForcedCommand_KnowsOneScript_AndPassesThroughEveryLoginShell()
+    public void GetForcedCommand_Step_IsCommandSpecificAndSafeForAnyLoginShell()
     {
-        var step = Compile("web-1", host => host with { Certificate = true }).Plan!.Steps[1] with
+        var step = CompileForHosts("web-1", host => host with { Certificate = true }).Plan!.Steps[1] with
         {
             Command = new StepCommand { Argv = ["service", "web", "restart"] },
             Credentials = [new CredentialUse("cred-db", "DB", 60)],
@@ -183,13 +183,13 @@ public sealed class SshConnectorTests
         command.AsSpan()["/bin/sh -c '".Length..^1].ContainsAny('\'', '\\', '!').ShouldBeFalse("it passes through login shells of every kind");
     }
 
-    private static ConnectorFailure? Failure(ConnectorExitResult end)
+    private static ConnectorFailure? ClassifyFailure(ConnectorExitResult exitResult)
     {
-        var step = Compile("web-1").Plan!.Steps[1];
-        return new SshConnector().ClassifyFailure(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"), end);
+        var step = CompileForHosts("web-1").Plan!.Steps[1];
+        return new SshConnector().ClassifyFailure(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"), exitResult);
     }
 
-    private static CompiledPlan Compile(string hosts, Func<InventoryHost, InventoryHost>? change = null)
+    private static CompiledPlan CompileForHosts(string hosts, Func<InventoryHost, InventoryHost>? change = null)
     {
         var inventory = Enumerable.Range(1, 2).Select(n => new InventoryHost
         {
@@ -197,9 +197,9 @@ public sealed class SshConnectorTests
             Address = $"10.0.0.{n}",
             User = "deploy",
             KeyCredential = "cred-key",
-            HostKeys = [Key],
+            HostKeys = [HostKey],
             Environment = TargetEnvironment.Dev,
         }).Select(host => change?.Invoke(host) ?? host).ToDictionary(host => host.Name, StringComparer.Ordinal);
-        return PlanCompiler.Compile(PlanFixture.Request(EnvironmentProfile.DevFlex, step: $"hosts: \"{hosts}\"") with { Hosts = inventory });
+        return PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: $"hosts: \"{hosts}\"") with { Hosts = inventory });
     }
 }

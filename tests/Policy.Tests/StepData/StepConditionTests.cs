@@ -24,11 +24,11 @@ public sealed class StepConditionTests
     [InlineData("inputs.mode in ['full', 'quick']", true)]
     [InlineData("!inputs.force || inputs.share > 1", false)]
     [InlineData("steps.find.count.matches('^[0-9]+$')", true)]
-    public void Condition_Decided_HoldsOrNot(string text, bool holds)
+    public void Evaluate_ValidCondition_ReturnsExpectedResult(string text, bool expected)
     {
         var condition = StepCondition.Parse(text, out var problem, out _).ShouldNotBeNull(problem);
 
-        condition.Evaluate(Inputs, Steps, out _).ShouldBe(holds);
+        condition.Evaluate(Inputs, Steps, out _).ShouldBe(expected);
     }
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class StepConditionTests
     [InlineData("inputs . mode=='\u00e9\ud83d\ude00'||int( steps.find.count )>1", "inputs . a_mode=='\u00e9\ud83d\ude00'||int( steps.b_find.count )>1")]
     [InlineData("inputs.files.exists(f, f == inputs.mode)", "inputs.a_files.exists(f, f == inputs.a_mode)")]
     [InlineData("inputs.mode.size() > 1 ? steps.find.state == 'succeeded' : !inputs.b", "inputs.a_mode.size() > 1 ? steps.b_find.state == 'succeeded' : !inputs.a_b")]
-    public void Names_OfACondition_AreChangedWhereTheyAreNames(string text, string renamed) =>
+    public void RenameReferences_Condition_RenamesReferencesButNotStrings(string text, string renamed) =>
         StepCondition.RenameReferences(text, name => "a_" + name, (id, output) => ("b_" + id, output)).ShouldBe(renamed);
 
     /// <summary>In CEL, a name with a leading dot refers to the same variable.</summary>
@@ -44,7 +44,7 @@ public sealed class StepConditionTests
     [InlineData(".inputs.mode == 'full'", "inputs.mode")]
     [InlineData("true && .steps.find.count == '12'", "steps.find.count")]
     [InlineData("'a' in .inputs.files", "inputs.files")]
-    public void Name_WithADotInFront_IsTheName(string text, string name)
+    public void Parse_NameWithLeadingDot_IsTreatedAsReference(string text, string name)
     {
         StepCondition.Parse(text, out _, out _)!.ReferencedNames.ShouldBe([name]);
         StepCondition.RenameReferences(text, input => "a_" + input, (id, output) => ("a_" + id, output)).ShouldContain("a_");
@@ -60,9 +60,9 @@ public sealed class StepConditionTests
     [InlineData("has(steps.find.count) && inputs.force", null)]
     [InlineData("steps.find.count in ['12']", null)]
     [InlineData("steps.find.state != 'failed'", null)]
-    public void Condition_BeforeAnyStepHasRun_IsDecidedOnlyWhenStepsCannotMatter(string text, bool? holds) =>
+    public void Evaluate_BeforeStepsRun_ReturnsResultOnlyIfOutputsAreIrrelevant(string text, bool? expected) =>
         StepCondition.Parse(text, out _, out _)!.Evaluate(Inputs, new Dictionary<string, IReadOnlyDictionary<string, object>>(), out _)
-            .ShouldBe(holds);
+            .ShouldBe(expected);
 
     [Theory]
     [InlineData("inputs.mode ==", 15, "")]
@@ -70,12 +70,12 @@ public sealed class StepConditionTests
     [InlineData("inputs.force # yes", 14, "#")]
     [InlineData("inputs.mode == 'full' and true", 23, "and")]
     [InlineData("inputs.a == '# =' & inputs.b", 19, "&&")]
-    public void Condition_Malformed_SaysWhere(string text, int at, string says)
+    public void Parse_MalformedCondition_ReportsColumn(string text, int expectedColumn, string expectedText)
     {
         StepCondition.Parse(text, out var problem, out var column).ShouldBeNull();
 
-        column.ShouldBe(at);
-        problem.ShouldContain(says);
+        column.ShouldBe(expectedColumn);
+        problem.ShouldContain(expectedText);
     }
 
     [Theory]
@@ -84,7 +84,7 @@ public sealed class StepConditionTests
     [InlineData("steps.find.nothing == ''")]
     [InlineData("1 / (inputs.count - 3) > 0")]
     [InlineData("steps.find.text.matches('(?=a)')")]
-    public void Condition_ThatCannotBeDecided_SaysWhy(string text)
+    public void Evaluate_RuntimeError_ReturnsNullWithProblem(string text)
     {
         StepCondition.Parse(text, out _, out _)!.Evaluate(Inputs, Steps, out var problem).ShouldBeNull();
 
@@ -93,20 +93,20 @@ public sealed class StepConditionTests
 
     /// <summary>A backtracking regex engine would take exponential time on this pattern.</summary>
     [Fact]
-    public void Pattern_OverWhatAStepPrinted_TakesLinearTime() =>
+    public void Evaluate_CatastrophicRegexOnStepOutput_TakesLinearTime() =>
         StepCondition.Parse("steps.find.text.matches('^(a+)+$')", out _, out _)!.Evaluate(Inputs, Steps, out _).ShouldBe(false);
 
     [Fact]
-    public void Condition_TooDeepOrThroughManyLists_IsRefused()
+    public void Parse_TooManyNestedBracketsOrListOperations_ReturnsProblem()
     {
-        StepCondition.Parse(new string('(', 500) + "true" + new string(')', 500), out var deep, out _).ShouldBeNull();
-        deep.ShouldContain("brackets");
-        StepCondition.Parse("[1].all(a, [1].all(b, [1].all(c, true)))", out var lists, out _).ShouldBeNull();
-        lists.ShouldContain("list operations");
+        StepCondition.Parse(new string('(', 500) + "true" + new string(')', 500), out var depthProblem, out _).ShouldBeNull();
+        depthProblem.ShouldContain("brackets");
+        StepCondition.Parse("[1].all(a, [1].all(b, [1].all(c, true)))", out var listProblem, out _).ShouldBeNull();
+        listProblem.ShouldContain("list operations");
     }
 
     [Fact]
-    public void Names_OfACondition_AreWhatItReads() =>
+    public void ReferencedNames_Condition_ListsInputsAndOutputsRead() =>
         StepCondition
             .Parse("inputs.mode == 'steps.a.b' || steps.find.count == inputs.count + 'x'", out _, out _)!
             .ReferencedNames.ShouldBe(["inputs.count", "inputs.mode", "steps.find.count"]);

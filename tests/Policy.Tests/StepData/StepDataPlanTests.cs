@@ -11,7 +11,7 @@ namespace Cavra.Actors.StepData;
 
 public sealed class StepDataPlanTests
 {
-    private const string Find = """
+    private const string FindStep = """
         - name: Find
           id: find
           command: [pgrep, -n, web]
@@ -21,9 +21,9 @@ public sealed class StepDataPlanTests
 
     /// <summary>A step output is treated as data in a command, like an input.</summary>
     [Fact]
-    public void Command_Filled_KeepsTheValueOneArgument()
+    public void SubstituteOutputs_Argv_KeepsValueInOneArgument()
     {
-        var plan = Plan("- {name: Show, command: [echo, 'of {{steps.find.text}}', '{{inputs.mode}}']}");
+        var plan = CompilePlan("- {name: Show, command: [echo, 'of {{steps.find.text}}', '{{inputs.mode}}']}");
         plan.Steps[1].Command.Argv.ShouldBe(["echo", "of steps.find.text", "full"]);
 
         var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.find.text", "{{inputs.mode}}; id")], StepOrigin.FromPlan(plan));
@@ -34,9 +34,9 @@ public sealed class StepDataPlanTests
     }
 
     [Fact]
-    public void Name_WithWhatWasFound_ShowsItOnceItIsKnown_AndTheDigestHasTheWrittenOne()
+    public void SubstituteOutputs_OutputInName_UpdatesNameButDigestUsesTemplate()
     {
-        var plan = Plan("- {name: 'End {{steps.find.pid}} ({{inputs.mode}})', command: [kill, '{{steps.find.pid}}']}");
+        var plan = CompilePlan("- {name: 'End {{steps.find.pid}} ({{inputs.mode}})', command: [kill, '{{steps.find.pid}}']}");
         plan.Steps[1].Name.ShouldBe("End {{steps.find.pid}} (full)");
 
         var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.find.pid", "4711")], StepOrigin.FromPlan(plan));
@@ -48,9 +48,9 @@ public sealed class StepDataPlanTests
 
     /// <summary>The step's command is known before the session starts, so it is approved like any other step.</summary>
     [Fact]
-    public void RollbackWithWhatItsOwnStepFinds_WaitsForNothing()
+    public void Compile_RollbackUsesOwnStepOutput_DoesNotDependOnEarlierSteps()
     {
-        var plan = Plan("- {name: Make, id: make, command: [echo, x], outputs: [{name: id}], rollback: {command: [rm, -f, 'x-{{steps.make.id}}']}}");
+        var plan = CompilePlan("- {name: Make, id: make, command: [echo, x], outputs: [{name: id}], rollback: {command: [rm, -f, 'x-{{steps.make.id}}']}}");
         plan.Steps[1].Template!.DependsOnEarlierSteps.ShouldBeFalse();
         plan.Requirements.Capabilities.ShouldContain(StepTemplate.OwnOutputsCapability);
 
@@ -61,9 +61,9 @@ public sealed class StepDataPlanTests
     }
 
     [Fact]
-    public void Script_Filled_QuotesTheValue()
+    public void SubstituteOutputs_Script_QuotesValue()
     {
-        var plan = Plan("- {name: Show, shell: true, command: 'echo {{steps.find.text}} {{inputs.mode}}'}");
+        var plan = CompilePlan("- {name: Show, shell: true, command: 'echo {{steps.find.text}} {{inputs.mode}}'}");
 
         StepOutputSubstitution
             .SubstituteOutputs(plan.Steps[1], [new("steps.find.text", "'; id; '")], StepOrigin.FromPlan(plan))
@@ -72,17 +72,17 @@ public sealed class StepDataPlanTests
     }
 
     [Fact]
-    public void Phase_WithAStepThatIsNotKnownYet_AsksForItAlone()
+    public void Compile_PerPhaseStepUsesEarlierOutput_GetsSeparateGate()
     {
-        var plan = Plan("- {name: Kill, command: [kill, '{{steps.find.pid}}'], critical: true}", ValidationMode.PerPhase);
+        var plan = CompilePlan("- {name: Kill, command: [kill, '{{steps.find.pid}}'], critical: true}", ValidationMode.PerPhase);
 
         plan.Gates.ShouldContain(g => g.StepNumbers.SequenceEqual(ImmutableArray.Create(2)) && g.BeforeStep == 2 && !g.Automatic);
     }
 
     [Fact]
-    public void Condition_OnInputsAlone_IsDecidedByThePlan()
+    public void Compile_ConditionOnInputsOnly_IsEvaluatedAtCompileTime()
     {
-        var plan = Plan(
+        var plan = CompilePlan(
             "- {name: Quick, when: inputs.mode == 'quick', command: [rm, -rf, /], critical: true}\n- {name: Full, when: inputs.mode == 'full', command: [echo, x]}"
         );
 
@@ -108,33 +108,33 @@ public sealed class StepDataPlanTests
     [InlineData("connector: sql, command: ['postgresql://{{steps.find.pid}}/x', 'SELECT 1']", "must be known before the run starts")]
     [InlineData("command: [sh, -c, 'echo {{steps.find.text}} | sh']", "")]
     [InlineData("command: [sh, -c, 'echo {{inputs.where}} | sh']", "")]
-    public void Runbook_WithAWrongName_IsRefusedBeforeItIsStored(string fields, string says)
+    public void Load_InvalidOutputOrReference_ReportsProblem(string fields, string expectedText)
     {
-        var problems = RunbookLoader.Load(Text($"- {{name: S, {fields}}}")).Problems;
+        var problems = RunbookLoader.Load(CreateRunbookYaml($"- {{name: S, {fields}}}")).Problems;
 
         problems.ShouldNotBeEmpty();
-        string.Join('\n', problems.Select(p => p.Message)).ShouldContain(says);
+        string.Join('\n', problems.Select(p => p.Message)).ShouldContain(expectedText);
     }
 
     /// <summary>The <c>pid</c> output can contain only digits, so it is allowed in code.</summary>
     [Fact]
-    public void Output_WithAHarmlessPattern_MayStandInCode() =>
-        RunbookLoader.Load(Text("- {name: S, command: [sh, -c, 'kill {{steps.find.pid}}']}")).Problems.ShouldBeEmpty();
+    public void Load_OutputWithSafePattern_IsAllowedInCode() =>
+        RunbookLoader.Load(CreateRunbookYaml("- {name: S, command: [sh, -c, 'kill {{steps.find.pid}}']}")).Problems.ShouldBeEmpty();
 
     /// <summary>An omitted step still shows its command, with reference names in place of unknown values.</summary>
     [Fact]
-    public void OmittedStep_WithFoundValues_IsShown() =>
-        Plan("- {name: Quick, when: inputs.mode == 'quick', command: [echo, '{{steps.find.text}}', '{{inputs.mode}}']}")
+    public void Compile_OmittedStepUsesOutputs_ShowsReferenceNames() =>
+        CompilePlan("- {name: Quick, when: inputs.mode == 'quick', command: [echo, '{{steps.find.text}}', '{{inputs.mode}}']}")
             .Steps[1]
             .Command.Argv.ShouldBe(["echo", "steps.find.text", "full"]);
 
-    private static string Text(string steps) =>
-        $"runbook_id: rb-data\ntitle: T\ninputs: [{{name: mode, default: full}}, {{name: where, type: hosts}}]\nsteps:\n{Find}\n{steps}\n";
+    private static string CreateRunbookYaml(string steps) =>
+        $"runbook_id: rb-data\ntitle: T\ninputs: [{{name: mode, default: full}}, {{name: where, type: hosts}}]\nsteps:\n{FindStep}\n{steps}\n";
 
-    private static SessionPlan Plan(string steps, ValidationMode? mode = null)
+    private static SessionPlan CompilePlan(string steps, ValidationMode? mode = null)
     {
-        var runbook = RunbookSamples.Load(Text(steps));
-        return PlanFixture.Plan(new CompileRequest
+        var runbook = RunbookSamples.LoadValid(CreateRunbookYaml(steps));
+        return PlanFixture.CompilePlan(new CompileRequest
         {
             Runbook = runbook,
             Version = 1,

@@ -15,7 +15,7 @@ public sealed class StepOutputReaderTests
     [InlineData(Json, "/items/0", "\"pid\": ([0-9]+)", "4711")]
     [InlineData("pid=12 uid=5\npid=13", null, @"^pid=(\d+)", "12")]
     [InlineData("load 0.42", null, @"\d+\.\d+", "0.42")]
-    public void Text_Read_GivesTheValue(string text, string? json, string? pattern, string expected)
+    public void ExtractValue_MatchingText_ReturnsValue(string text, string? json, string? pattern, string expected)
     {
         StepOutputReader.ExtractValue(new StepOutputRule("it", null, json, pattern), text, out var problem).ShouldBe(expected);
 
@@ -28,15 +28,15 @@ public sealed class StepOutputReaderTests
     [InlineData("not json", "/a", null, "not a JSON document")]
     [InlineData("pid=", null, @"pid=\d", "did not match")]
     [InlineData("a\0b", null, null, "NUL")]
-    public void Value_ThatIsNotThere_SaysWhy(string text, string? json, string? pattern, string says)
+    public void ExtractValue_MissingOrInvalidValue_ReturnsProblem(string text, string? json, string? pattern, string expectedText)
     {
         StepOutputReader.ExtractValue(new StepOutputRule("it", null, json, pattern), text, out var problem).ShouldBeNull();
 
-        problem.ShouldNotBeNull().ShouldContain(says);
+        problem.ShouldNotBeNull().ShouldContain(expectedText);
     }
 
     [Fact]
-    public void Value_TooLong_IsRefusedNotCut()
+    public void ExtractValue_ValueTooLong_ReturnsProblemInsteadOfTruncating()
     {
         StepOutputReader
             .ExtractValue(new StepOutputRule("it", null, null, null), new string('x', StepOutputReader.MaxLength + 1), out var problem)

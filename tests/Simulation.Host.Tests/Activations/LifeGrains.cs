@@ -8,14 +8,14 @@ internal interface ILifeGrain : IGrainWithStringKey
 
     Task Leave();
 
-    Task LeaveAndWait(string gate);
+    Task LeaveAndWait(string barrier);
 
     Task Mark(string mark);
 
     Task Delay(TimeSpan time);
 }
 
-internal sealed class LifeGrain(Probe probe) : Grain, ILifeGrain
+internal sealed class LifeGrain(GrainTestProbe probe) : Grain, ILifeGrain
 {
     private static int _instances;
 
@@ -23,13 +23,13 @@ internal sealed class LifeGrain(Probe probe) : Grain, ILifeGrain
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        probe.Mark("activated");
+        probe.AddMark("activated");
         return Task.CompletedTask;
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        probe.Mark($"deactivated {reason.ReasonCode}");
+        probe.AddMark($"deactivated {reason.ReasonCode}");
         return Task.CompletedTask;
     }
 
@@ -41,16 +41,16 @@ internal sealed class LifeGrain(Probe probe) : Grain, ILifeGrain
         return Task.CompletedTask;
     }
 
-    public async Task LeaveAndWait(string gate)
+    public async Task LeaveAndWait(string barrier)
     {
         DeactivateOnIdle();
-        await probe.Gate(gate).Pass();
-        probe.Mark("left");
+        await probe.GetBarrier(barrier).ArriveAndWaitAsync();
+        probe.AddMark("left");
     }
 
     public Task Mark(string mark)
     {
-        probe.Mark(mark);
+        probe.AddMark(mark);
         return Task.CompletedTask;
     }
 
@@ -65,30 +65,30 @@ internal interface IFailingGrain : IGrainWithStringKey
 {
     Task<string> Ask();
 
-    Task Wait(string gate);
+    Task Wait(string barrier);
 
-    Task LeaveAndWait(string gate);
+    Task LeaveAndWait(string barrier);
 }
 
 /// <summary>A grain whose activation fails a configured number of times.</summary>
-internal sealed class FailingGrain(Probe probe, Failures failures) : Grain, IFailingGrain
+internal sealed class FailingGrain(GrainTestProbe probe, FailureCountdown failures) : Grain, IFailingGrain
 {
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        probe.Mark("activating");
-        await probe.Gate("activation").Pass();
-        if (failures.Take())
+        probe.AddMark("activating");
+        await probe.GetBarrier("activation").ArriveAndWaitAsync();
+        if (failures.TryConsumeFailure())
             throw new FormatException("cannot activate");
     }
 
     public Task<string> Ask() => Task.FromResult("answer");
 
-    public async Task Wait(string gate) => await probe.Gate(gate).Pass();
+    public async Task Wait(string barrier) => await probe.GetBarrier(barrier).ArriveAndWaitAsync();
 
-    public async Task LeaveAndWait(string gate)
+    public async Task LeaveAndWait(string barrier)
     {
         DeactivateOnIdle();
-        await probe.Gate(gate).Pass();
+        await probe.GetBarrier(barrier).ArriveAndWaitAsync();
     }
 }
 
@@ -100,22 +100,22 @@ internal interface IHangingGrain : IGrainWithStringKey
 /// <summary>A grain whose activation never completes. It advances the clock to the activation timeout before it first yields.</summary>
 internal sealed class HangingGrain(TimeProvider clock) : Grain, IHangingGrain
 {
-    public static readonly TimeSpan Time = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(5);
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        ((ManualTimeProvider)clock).Advance(Time);
+        ((ManualTimeProvider)clock).Advance(ActivationTimeout);
         return new TaskCompletionSource().Task;
     }
 
     public Task Ask() => Task.CompletedTask;
 }
 
-internal sealed class Failures(int count)
+internal sealed class FailureCountdown(int count)
 {
-    private int _left = count;
+    private int _remaining = count;
 
-    public bool Take() => Interlocked.Decrement(ref _left) >= 0;
+    public bool TryConsumeFailure() => Interlocked.Decrement(ref _remaining) >= 0;
 }
 
 internal interface IReflexGrain : IGrainWithStringKey

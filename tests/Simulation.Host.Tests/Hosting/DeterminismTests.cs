@@ -12,12 +12,12 @@ internal interface IRaceGrain : IGrainWithStringKey
 
 /// <summary>A grain that uses every source of nondeterminism: calls, yields, timers, delays on the silo's clock and tasks.</summary>
 [Reentrant]
-internal sealed class RaceGrain(Probe probe, TimeProvider time) : Grain, IRaceGrain
+internal sealed class RaceGrain(GrainTestProbe probe, TimeProvider time) : Grain, IRaceGrain
 {
     public async Task Run(int rounds)
     {
         var key = this.GetPrimaryKeyString();
-        using var timer = this.RegisterGrainTimer(() => Note("timer"), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3));
+        using var timer = this.RegisterGrainTimer(() => RecordEventAsync("timer"), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3));
         for (var i = 0; i < rounds; i++)
         {
             await Task.WhenAll(Enumerable.Range(0, 4).Select(n => GrainFactory.GetGrain<IRaceGrain>($"{n}").Hear(key, i)));
@@ -28,14 +28,14 @@ internal sealed class RaceGrain(Probe probe, TimeProvider time) : Grain, IRaceGr
 
     public async Task Hear(string from, int round)
     {
-        await Note($"{from} round {round}");
+        await RecordEventAsync($"{from} round {round}");
         await Task.Yield();
-        await Note($"{from} round {round} again");
+        await RecordEventAsync($"{from} round {round} again");
     }
 
-    private Task Note(string what)
+    private Task RecordEventAsync(string description)
     {
-        probe.Mark($"{time.GetUtcNow():HH:mm:ss} {this.GetPrimaryKeyString()}: {what}");
+        probe.AddMark($"{time.GetUtcNow():HH:mm:ss} {this.GetPrimaryKeyString()}: {description}");
         return Task.CompletedTask;
     }
 }
@@ -44,47 +44,47 @@ internal sealed class RaceGrain(Probe probe, TimeProvider time) : Grain, IRaceGr
 public sealed class DeterminismTests
 {
     [Fact]
-    public void SameSeed_TwoRuns_SameOrderToTheLastTurn() => RunWith(7).ShouldBe(RunWith(7));
+    public void SeededExecutor_SameSeed_ProducesSameTurnOrder() => RunWithSeed(7).ShouldBe(RunWithSeed(7));
 
     [Fact]
-    public void DifferentSeeds_Runs_DifferInOrderButNotInContent()
+    public void SeededExecutor_DifferentSeeds_ChangeOrderButNotContent()
     {
-        var (one, other) = (RunWith(1), RunWith(2));
-        one.ShouldNotBe(other);
-        one.Where(m => m.Contains("round", StringComparison.Ordinal))
+        var (first, second) = (RunWithSeed(1), RunWithSeed(2));
+        first.ShouldNotBe(second);
+        first.Where(m => m.Contains("round", StringComparison.Ordinal))
             .Order()
-            .ShouldBe(other.Where(m => m.Contains("round", StringComparison.Ordinal)).Order());
+            .ShouldBe(second.Where(m => m.Contains("round", StringComparison.Ordinal)).Order());
     }
 
     [Fact]
-    public void DayOfReminders_VirtualTime_PassesWithoutWaiting()
+    public void SeededExecutor_DayOfReminders_RunsInVirtualTime()
     {
         var time = new ManualTimeProvider();
         var executor = new SeededTurnExecutor(3, time);
-        executor.Run(async () =>
+        executor.RunToCompletion(async () =>
         {
-            await using var host = await StartAsync(executor, time);
-            host.Probe.Gate("tick").Open();
-            await host.Grain<Reminders.IAlarmGrain>("a").Set(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(5));
+            await using var host = await StartSiloAsync(executor, time);
+            host.Probe.GetBarrier("tick").Open();
+            await host.GetGrain<Reminders.IAlarmGrain>("a").Set(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(5));
             await Task.Delay(TimeSpan.FromHours(24) + TimeSpan.FromSeconds(1), time);
-            await host.Host.StopAsync();
+            await host.Silo.StopAsync();
             host.Probe.Marks.Length.ShouldBe(288);
         });
     }
 
-    private static string[] RunWith(int seed)
+    private static string[] RunWithSeed(int seed)
     {
         var time = new ManualTimeProvider();
         var executor = new SeededTurnExecutor(seed, time);
-        return executor.Run(async () =>
+        return executor.RunToCompletion(async () =>
         {
-            await using var host = await StartAsync(executor, time);
-            await Task.WhenAll(Enumerable.Range(0, 4).Select(i => host.Grain<IRaceGrain>($"{i}").Run(5)));
-            await host.Host.StopAsync();
+            await using var host = await StartSiloAsync(executor, time);
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(i => host.GetGrain<IRaceGrain>($"{i}").Run(5)));
+            await host.Silo.StopAsync();
             return host.Probe.Marks;
         });
     }
 
-    private static Task<GrainHostFixture> StartAsync(SeededTurnExecutor executor, ManualTimeProvider time) =>
+    private static Task<GrainHostFixture> StartSiloAsync(SeededTurnExecutor executor, ManualTimeProvider time) =>
         GrainHostFixture.StartAsync(o => o.TurnsPerQuantum = 1, s => s.AddSingleton<ITurnExecutor>(executor), time);
 }

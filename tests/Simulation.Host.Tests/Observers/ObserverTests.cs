@@ -33,13 +33,13 @@ internal interface IListenerGrain : IGrainWithStringKey
 }
 
 /// <summary>A grain that is itself an observer.</summary>
-internal sealed class ListenerGrain(Probe probe) : Grain, IListenerGrain, IChatObserver
+internal sealed class ListenerGrain(GrainTestProbe probe) : Grain, IListenerGrain, IChatObserver
 {
     public Task Listen(string chat) => GrainFactory.GetGrain<IChatGrain>(chat).Join(this.AsReference<IChatObserver>());
 
     public Task Said(string text)
     {
-        probe.Mark($"grain heard {text}");
+        probe.AddMark($"grain heard {text}");
         return Task.CompletedTask;
     }
 }
@@ -49,66 +49,67 @@ internal sealed class ListenerGrain(Probe probe) : Grain, IListenerGrain, IChatO
 /// </summary>
 public sealed class ObserverTests
 {
-    private sealed class Listener(Probe probe, string? gate = null) : IChatObserver
+    private sealed class RecordingChatObserver(GrainTestProbe probe, string? barrier = null) : IChatObserver
     {
         public async Task Said(string text)
         {
-            probe.Mark($"begin {text}");
-            if (gate is not null)
-                await probe.Gate(gate).Pass();
-            probe.Mark($"end {text}");
+            probe.AddMark($"begin {text}");
+            if (barrier is not null)
+                await probe.GetBarrier(barrier).ArriveAndWaitAsync();
+            probe.AddMark($"end {text}");
         }
     }
 
     [Fact]
-    public async Task ObserverJoined_GrainCalls_ItHearsInOrderOneAtATime()
+    public async Task Observer_ConcurrentCalls_RunInOrderOneAtATime()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        var listener = new Listener(host.Probe, "g");
-        var chat = host.Host.CreateObjectReference<IChatObserver>(listener);
-        Task[] said = [chat.Said("1"), chat.Said("2")];
-        await host.Probe.Gate("g").Arrived();
+        var listener = new RecordingChatObserver(host.Probe, "g");
+        var chat = host.Silo.CreateObjectReference<IChatObserver>(listener);
+        Task[] calls = [chat.Said("1"), chat.Said("2")];
+        await host.Probe.GetBarrier("g").WaitForArrivalAsync();
         host.Probe.Marks.ShouldBe(["begin 1"]);
-        host.Probe.Gate("g").Open();
-        await GrainHostFixture.Soon(Task.WhenAll(said));
+        host.Probe.GetBarrier("g").Open();
+        await GrainHostFixture.WaitWithTimeoutAsync(Task.WhenAll(calls));
         host.Probe.Marks.ShouldBe(["begin 1", "end 1", "begin 2", "end 2"]);
         GC.KeepAlive(listener);
     }
 
     [Fact]
-    public async Task ObserverDeleted_GrainCalls_GetsATypedError()
+    public async Task Observer_ReferenceDeleted_CallThrowsUnavailable()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        var listener = new Listener(host.Probe);
-        var reference = host.Host.CreateObjectReference<IChatObserver>(listener);
-        await host.Grain<IChatGrain>("c").Join(reference);
-        await host.Grain<IChatGrain>("c").Say("1");
-        host.Host.DeleteObjectReference<IChatObserver>(reference);
-        await GrainHostFixture.Soon(Should.ThrowAsync<GrainHostUnavailableException>(() => host.Grain<IChatGrain>("c").Say("2")));
+        var listener = new RecordingChatObserver(host.Probe);
+        var reference = host.Silo.CreateObjectReference<IChatObserver>(listener);
+        await host.GetGrain<IChatGrain>("c").Join(reference);
+        await host.GetGrain<IChatGrain>("c").Say("1");
+        host.Silo.DeleteObjectReference<IChatObserver>(reference);
+        await GrainHostFixture.WaitWithTimeoutAsync(Should.ThrowAsync<GrainHostUnavailableException>(() => host.GetGrain<IChatGrain>("c").Say("2")));
         host.Probe.Marks.ShouldBe(["begin 1", "end 1"]);
         GC.KeepAlive(listener);
     }
 
     [Fact]
-    public async Task OwnerLetsObserverGo_Collected_CallsGetATypedError()
+    public async Task Observer_GarbageCollected_CallThrowsUnavailable()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        var reference = MakeAndForget(host);
+        var reference = CreateUnrootedObserver(host);
         GC.Collect();
         GC.WaitForPendingFinalizers();
         GC.Collect();
-        await GrainHostFixture.Soon(Should.ThrowAsync<GrainHostUnavailableException>(() => reference.Said("1")));
+        await GrainHostFixture.WaitWithTimeoutAsync(Should.ThrowAsync<GrainHostUnavailableException>(() => reference.Said("1")));
     }
 
     [Fact]
-    public async Task GrainAsObserver_Called_IsATurnOfThatGrain()
+    public async Task Observer_ImplementedByGrain_ReceivesCall()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        await host.Grain<IListenerGrain>("l").Listen("c");
-        await host.Grain<IChatGrain>("c").Say("hello");
+        await host.GetGrain<IListenerGrain>("l").Listen("c");
+        await host.GetGrain<IChatGrain>("c").Say("hello");
         host.Probe.Marks.ShouldBe(["grain heard hello"]);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static IChatObserver MakeAndForget(GrainHostFixture host) => host.Host.CreateObjectReference<IChatObserver>(new Listener(host.Probe));
+    private static IChatObserver CreateUnrootedObserver(GrainHostFixture host) =>
+        host.Silo.CreateObjectReference<IChatObserver>(new RecordingChatObserver(host.Probe));
 }

@@ -12,7 +12,7 @@ internal interface IAlarmGrain : IGrainWithStringKey
     Task<bool> Exists();
 }
 
-internal sealed class AlarmGrain(Probe probe, TimeProvider time) : Grain, IAlarmGrain, IRemindable
+internal sealed class AlarmGrain(GrainTestProbe probe, TimeProvider time) : Grain, IAlarmGrain, IRemindable
 {
     private IGrainReminder? _reminder;
 
@@ -24,8 +24,8 @@ internal sealed class AlarmGrain(Probe probe, TimeProvider time) : Grain, IAlarm
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
-        probe.Mark($"{this.GetPrimaryKeyString()} {reminderName} at {(time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMinutes % 1_440:0.##}");
-        await probe.Gate("tick").Pass();
+        probe.AddMark($"{this.GetPrimaryKeyString()} {reminderName} at {(time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMinutes % 1_440:0.##}");
+        await probe.GetBarrier("tick").ArriveAndWaitAsync();
     }
 }
 
@@ -36,123 +36,123 @@ public sealed class ReminderTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    private static async Task<GrainHostFixture> StartAsync(MemoryReminders table, ManualTimeProvider time)
+    private static async Task<GrainHostFixture> StartSiloAsync(MemoryReminderStore store, ManualTimeProvider time)
     {
-        var host = await GrainHostFixture.StartAsync(services: s => s.AddSingleton(table), time: time);
-        host.Probe.Gate("tick").Open();
+        var host = await GrainHostFixture.StartAsync(services: s => s.AddSingleton(store), time: time);
+        host.Probe.GetBarrier("tick").Open();
         return host;
     }
 
     [Fact]
-    public async Task Registered_DueTimeAndPeriodPass_TicksAtThoseInstants()
+    public async Task Reminder_Registered_TicksAtDueTimeAndEachPeriod()
     {
-        await using var host = await StartAsync(new MemoryReminders(), new ManualTimeProvider());
-        await host.Grain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(15), Minute);
+        await using var host = await StartSiloAsync(new MemoryReminderStore(), new ManualTimeProvider());
+        await host.GetGrain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(15), Minute);
         host.Time.Advance(TimeSpan.FromSeconds(15));
-        await host.Probe.Gate("tick").Arrived();
-        await Settled(host);
+        await host.Probe.GetBarrier("tick").WaitForArrivalAsync();
+        await WaitUntilIdleAsync(host);
         host.Time.Advance(Minute);
-        await host.Probe.Gate("tick").Arrived();
+        await host.Probe.GetBarrier("tick").WaitForArrivalAsync();
         host.Probe.Marks.ShouldBe(["a alarm at 0.25", "a alarm at 1.25"]);
     }
 
     [Fact]
-    public async Task ClockPassesTheDueTime_WhileItIsRegistered_TicksNevertheless()
+    public async Task Reminder_DueTimePassesDuringRegistration_StillTicks()
     {
-        var (table, time) = (new MemoryReminders(), new ManualTimeProvider());
-        await using var host = await StartAsync(table, time);
-        table.Written = () => time.Advance(TimeSpan.FromSeconds(20));
-        await host.Grain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(15), Minute);
-        await host.Probe.Gate("tick").Arrived();
+        var (store, time) = (new MemoryReminderStore(), new ManualTimeProvider());
+        await using var host = await StartSiloAsync(store, time);
+        store.OnWritten = () => time.Advance(TimeSpan.FromSeconds(20));
+        await host.GetGrain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(15), Minute);
+        await host.Probe.GetBarrier("tick").WaitForArrivalAsync();
     }
 
     [Fact]
-    public async Task DueFarAhead_TimePasses_IsFoundInTheTableInTime()
+    public async Task Reminder_DueBeyondPollHorizon_TicksOnTime()
     {
-        await using var host = await StartAsync(new MemoryReminders(), new ManualTimeProvider());
-        await host.Grain<IAlarmGrain>("a").Set(TimeSpan.FromMinutes(90), Minute);
+        await using var host = await StartSiloAsync(new MemoryReminderStore(), new ManualTimeProvider());
+        await host.GetGrain<IAlarmGrain>("a").Set(TimeSpan.FromMinutes(90), Minute);
         for (var i = 0; i < 90; i++)
         {
             host.Time.Advance(Minute);
-            await Settled(host);
+            await WaitUntilIdleAsync(host);
         }
 
-        await host.Probe.Gate("tick").Arrived();
+        await host.Probe.GetBarrier("tick").WaitForArrivalAsync();
         host.Probe.Marks.ShouldBe(["a alarm at 90"]);
     }
 
     [Fact]
-    public async Task ActivationIsGone_TickDue_ActivatesTheGrain()
+    public async Task Reminder_GrainDeactivated_ReactivatesGrain()
     {
-        await using var host = await StartAsync(new MemoryReminders(), new ManualTimeProvider());
-        await host.Grain<IAlarmGrain>("a").Set(2 * Minute, Minute);
-        var activation = host.Host.Directory.All().Single();
+        await using var host = await StartSiloAsync(new MemoryReminderStore(), new ManualTimeProvider());
+        await host.GetGrain<IAlarmGrain>("a").Set(2 * Minute, Minute);
+        var activation = host.Silo.Directory.GetActivations().Single();
         activation.Deactivate(new DeactivationReason(DeactivationReasonCode.RuntimeRequested, "test"));
-        await GrainHostFixture.Soon(activation.Deactivated);
+        await GrainHostFixture.WaitWithTimeoutAsync(activation.Deactivated);
         host.Time.Advance(Minute);
-        await Settled(host);
+        await WaitUntilIdleAsync(host);
         host.Time.Advance(Minute);
-        await host.Probe.Gate("tick").Arrived();
-        host.Host.ActivationCount.ShouldBe(1);
+        await host.Probe.GetBarrier("tick").WaitForArrivalAsync();
+        host.Silo.ActivationCount.ShouldBe(1);
     }
 
     [Fact]
-    public async Task HostWasDownForManyTicks_NextHostStarts_FiresOnceThenKeepsTheBeat()
+    public async Task Reminder_TicksMissedDuringDowntime_FiresOnceThenResumesSchedule()
     {
-        var (table, time) = (new MemoryReminders(), new ManualTimeProvider());
-        var first = await StartAsync(table, time);
-        await first.Grain<IAlarmGrain>("a").Set(Minute, 2 * Minute);
-        first.Host.Crash();
+        var (store, time) = (new MemoryReminderStore(), new ManualTimeProvider());
+        var first = await StartSiloAsync(store, time);
+        await first.GetGrain<IAlarmGrain>("a").Set(Minute, 2 * Minute);
+        first.Silo.Crash();
         time.Advance(TimeSpan.FromMinutes(10));
-        await using var second = await StartAsync(table, time);
-        await second.Probe.Gate("tick").Arrived();
-        await Settled(second);
+        await using var second = await StartSiloAsync(store, time);
+        await second.Probe.GetBarrier("tick").WaitForArrivalAsync();
+        await WaitUntilIdleAsync(second);
         second.Probe.Marks.ShouldBe(["a alarm at 10"]);
         time.Advance(Minute);
-        await second.Probe.Gate("tick").Arrived();
+        await second.Probe.GetBarrier("tick").WaitForArrivalAsync();
         second.Probe.Marks.ShouldBe(["a alarm at 10", "a alarm at 11"]);
     }
 
     [Fact]
-    public async Task Unregistered_TimePasses_NoTickAndNoRow()
+    public async Task Reminder_Unregistered_IsRemovedAndNeverTicks()
     {
-        var table = new MemoryReminders();
-        await using var host = await StartAsync(table, new ManualTimeProvider());
-        await host.Grain<IAlarmGrain>("a").Set(Minute, Minute);
-        await host.Grain<IAlarmGrain>("a").Stop();
+        var store = new MemoryReminderStore();
+        await using var host = await StartSiloAsync(store, new ManualTimeProvider());
+        await host.GetGrain<IAlarmGrain>("a").Set(Minute, Minute);
+        await host.GetGrain<IAlarmGrain>("a").Stop();
         host.Time.Advance(Minute);
-        await Settled(host);
+        await WaitUntilIdleAsync(host);
         host.Probe.Marks.ShouldBeEmpty();
-        table.Count.ShouldBe(0);
-        (await host.Grain<IAlarmGrain>("a").Exists()).ShouldBeFalse();
+        store.Count.ShouldBe(0);
+        (await host.GetGrain<IAlarmGrain>("a").Exists()).ShouldBeFalse();
     }
 
     [Fact]
-    public async Task SetAnew_OldTimePasses_OnlyTheNewOneTicks()
+    public async Task Reminder_Updated_TicksOnlyAtNewTime()
     {
-        await using var host = await StartAsync(new MemoryReminders(), new ManualTimeProvider());
-        await host.Grain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(10), Minute);
-        await host.Grain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(30), Minute);
+        await using var host = await StartSiloAsync(new MemoryReminderStore(), new ManualTimeProvider());
+        await host.GetGrain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(10), Minute);
+        await host.GetGrain<IAlarmGrain>("a").Set(TimeSpan.FromSeconds(30), Minute);
         host.Time.Advance(TimeSpan.FromSeconds(10));
-        await Settled(host);
+        await WaitUntilIdleAsync(host);
         host.Probe.Marks.ShouldBeEmpty();
         host.Time.Advance(TimeSpan.FromSeconds(20));
-        await host.Probe.Gate("tick").Arrived();
+        await host.Probe.GetBarrier("tick").WaitForArrivalAsync();
         host.Probe.Marks.ShouldBe(["a alarm at 0.5"]);
     }
 
     [Fact]
-    public async Task PeriodBelowTheMinimum_Registered_IsRefused()
+    public async Task Reminder_PeriodBelowMinimum_Throws()
     {
-        await using var host = await StartAsync(new MemoryReminders(), new ManualTimeProvider());
-        await Should.ThrowAsync<ArgumentException>(() => host.Grain<IAlarmGrain>("a").Set(Minute, TimeSpan.FromSeconds(59)));
+        await using var host = await StartSiloAsync(new MemoryReminderStore(), new ManualTimeProvider());
+        await Should.ThrowAsync<ArgumentException>(() => host.GetGrain<IAlarmGrain>("a").Set(Minute, TimeSpan.FromSeconds(59)));
     }
 
     /// <summary>Waits until the activations and the reminder service have finished the work that advancing the clock triggered.</summary>
-    private static async Task Settled(GrainHostFixture host)
+    private static async Task WaitUntilIdleAsync(GrainHostFixture host)
     {
-        foreach (var activation in host.Host.Directory.All())
-            await GrainHostFixture.Soon(activation.WhenQuiet());
-        await GrainHostFixture.Soon(host.Host.Reminders.WhenQuiet());
+        foreach (var activation in host.Silo.Directory.GetActivations())
+            await GrainHostFixture.WaitWithTimeoutAsync(activation.WaitUntilIdleAsync());
+        await GrainHostFixture.WaitWithTimeoutAsync(host.Silo.Reminders.WaitUntilIdleAsync());
     }
 }

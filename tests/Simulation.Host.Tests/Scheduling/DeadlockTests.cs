@@ -6,26 +6,26 @@ internal interface IRingGrain : IGrainWithStringKey
 
     Task<string> Self();
 
-    Task StartAndLeave(string gate);
+    Task StartAndLeave(string barrier);
 }
 
-internal sealed class RingGrain(Probe probe) : Grain, IRingGrain
+internal sealed class RingGrain(GrainTestProbe probe) : Grain, IRingGrain
 {
     public Task<string> Next(string path) =>
         path.Length == 0 ? Task.FromResult("end") : GrainFactory.GetGrain<IRingGrain>(path[..1]).Next(path[1..]);
 
     public Task<string> Self() => this.AsReference<IRingGrain>().Next("");
 
-    public async Task StartAndLeave(string gate)
+    public async Task StartAndLeave(string barrier)
     {
         await Task.Yield();
-        _ = Later();
+        _ = CallInBackgroundAsync();
 
-        async Task Later()
+        async Task CallInBackgroundAsync()
         {
-            await probe.Gate(gate).Pass();
-            probe.Mark(await GrainFactory.GetGrain<IRingGrain>("z").Next(this.GetPrimaryKeyString()));
-            await probe.Gate("done").Pass();
+            await probe.GetBarrier(barrier).ArriveAndWaitAsync();
+            probe.AddMark(await GrainFactory.GetGrain<IRingGrain>("z").Next(this.GetPrimaryKeyString()));
+            await probe.GetBarrier("done").ArriveAndWaitAsync();
         }
     }
 }
@@ -37,39 +37,39 @@ internal sealed class RingGrain(Probe probe) : Grain, IRingGrain
 public sealed class DeadlockTests
 {
     [Fact]
-    public async Task ChainComesBackToItsStart_Called_FailsAtOnceNamingTheChain()
+    public async Task Call_Cycle_ThrowsImmediatelyWithCallChain()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        var error = await GrainHostFixture.Soon(Should.ThrowAsync<TimeoutException>(() => host.Grain<IRingGrain>("a").Next("bca")));
+        var error = await GrainHostFixture.WaitWithTimeoutAsync(Should.ThrowAsync<TimeoutException>(() => host.GetGrain<IRingGrain>("a").Next("bca")));
         error.ShouldBeOfType<GrainCallDeadlockException>();
         error.Message.ShouldContain("IRingGrain.Next(a) -> IRingGrain.Next(b) -> IRingGrain.Next(c) -> IRingGrain.Next(a)");
         error.Message.ShouldContain("ring/a");
     }
 
     [Fact]
-    public async Task GrainCallsItself_Called_FailsAtOnce()
+    public async Task Call_GrainCallsItself_ThrowsImmediately()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        await GrainHostFixture.Soon(Should.ThrowAsync<GrainCallDeadlockException>(() => host.Grain<IRingGrain>("a").Self()));
-        (await GrainHostFixture.Soon(host.Grain<IRingGrain>("a").Next("bc"))).ShouldBe("end");
+        await GrainHostFixture.WaitWithTimeoutAsync(Should.ThrowAsync<GrainCallDeadlockException>(() => host.GetGrain<IRingGrain>("a").Self()));
+        (await GrainHostFixture.WaitWithTimeoutAsync(host.GetGrain<IRingGrain>("a").Next("bc"))).ShouldBe("end");
     }
 
     [Fact]
-    public async Task ChainWhoseStartHasEnded_ComesBack_IsNoDeadlock()
+    public async Task Call_CycleAfterOriginalCallCompleted_DoesNotDeadlock()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        await GrainHostFixture.Soon(host.Grain<IRingGrain>("a").StartAndLeave("g"));
-        await host.Probe.Gate("g").Arrived();
-        host.Probe.Gate("g").Open();
-        await host.Probe.Gate("done").Arrived();
+        await GrainHostFixture.WaitWithTimeoutAsync(host.GetGrain<IRingGrain>("a").StartAndLeave("g"));
+        await host.Probe.GetBarrier("g").WaitForArrivalAsync();
+        host.Probe.GetBarrier("g").Open();
+        await host.Probe.GetBarrier("done").WaitForArrivalAsync();
         host.Probe.Marks.ShouldBe(["end"]);
     }
 
     [Fact]
-    public async Task TwoGrainsCallEachOtherAtDifferentTimes_NoCycle_BothAnswer()
+    public async Task Call_MutualCallsAtDifferentTimes_BothSucceed()
     {
         await using var host = await GrainHostFixture.StartAsync();
-        (await GrainHostFixture.Soon(host.Grain<IRingGrain>("a").Next("b"))).ShouldBe("end");
-        (await GrainHostFixture.Soon(host.Grain<IRingGrain>("b").Next("a"))).ShouldBe("end");
+        (await GrainHostFixture.WaitWithTimeoutAsync(host.GetGrain<IRingGrain>("a").Next("b"))).ShouldBe("end");
+        (await GrainHostFixture.WaitWithTimeoutAsync(host.GetGrain<IRingGrain>("b").Next("a"))).ShouldBe("end");
     }
 }

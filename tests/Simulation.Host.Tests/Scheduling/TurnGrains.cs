@@ -2,7 +2,7 @@ namespace Cavra.Actors.Simulation.Silos.Tests.Scheduling;
 
 internal interface ITurnGrain : IGrainWithStringKey
 {
-    Task Wait(string gate);
+    Task Wait(string barrier);
 
     Task Mark(string mark);
 
@@ -10,10 +10,10 @@ internal interface ITurnGrain : IGrainWithStringKey
     Task MarkInterleaved(string mark);
 
     [ReadOnly]
-    Task WaitReadOnly(string gate);
+    Task WaitReadOnly(string barrier);
 
     [OneWay]
-    Task Tell(string gate);
+    Task Tell(string barrier);
 
     Task<bool> OnOwnScheduler();
 
@@ -29,62 +29,62 @@ internal interface ITurnGrain : IGrainWithStringKey
 /// <summary>
 /// A grain that waits at barriers and records marks. If two of its turns run concurrently, it records a mark that fails the test.
 /// </summary>
-internal abstract class TurnGrainBase(Probe probe) : Grain, ITurnGrain
+internal abstract class TurnGrainBase(GrainTestProbe probe) : Grain, ITurnGrain
 {
-    private int _inside;
+    private int _activeTurns;
 
-    public async Task Wait(string gate)
+    public async Task Wait(string barrier)
     {
-        Turn($"{gate} begins");
-        await probe.Gate(gate).Pass();
-        Turn($"{gate} ends");
+        RecordTurn($"{barrier} begins");
+        await probe.GetBarrier(barrier).ArriveAndWaitAsync();
+        RecordTurn($"{barrier} ends");
     }
 
     public Task Mark(string mark)
     {
-        Turn(mark);
+        RecordTurn(mark);
         return Task.CompletedTask;
     }
 
     public Task MarkInterleaved(string mark) => Mark(mark);
 
-    public Task WaitReadOnly(string gate) => Wait(gate);
+    public Task WaitReadOnly(string barrier) => Wait(barrier);
 
-    public async Task Tell(string gate)
+    public async Task Tell(string barrier)
     {
-        await Wait(gate);
+        await Wait(barrier);
         throw new InvalidOperationException("nobody hears this");
     }
 
     public async Task<bool> OnOwnScheduler()
     {
-        var own = TaskScheduler.Current;
-        if (own == TaskScheduler.Default)
+        var grainScheduler = TaskScheduler.Current;
+        if (grainScheduler == TaskScheduler.Default)
             return false;
         await Task.Yield();
-        var afterYield = TaskScheduler.Current == own;
+        var afterYield = TaskScheduler.Current == grainScheduler;
         await Task.Run(() => Thread.Yield());
-        var afterPool = TaskScheduler.Current == own;
+        var afterPool = TaskScheduler.Current == grainScheduler;
         var started = await Task.Factory.StartNew(
-            () => TaskScheduler.Current == own,
+            () => TaskScheduler.Current == grainScheduler,
             CancellationToken.None,
             TaskCreationOptions.None,
             TaskScheduler.Current
         );
-        return afterYield && afterPool && started && TaskScheduler.Current == own;
+        return afterYield && afterPool && started && TaskScheduler.Current == grainScheduler;
     }
 
     public async Task SpawnTasks(int count)
     {
-        var all = Enumerable.Range(0, count).Select(async _ =>
+        var tasks = Enumerable.Range(0, count).Select(async _ =>
         {
-            Turn(null);
+            RecordTurn(null);
             await Task.Yield();
-            Turn(null);
+            RecordTurn(null);
             await Task.Run(() => Thread.Yield());
-            Turn(null);
+            RecordTurn(null);
         });
-        await Task.WhenAll(all);
+        await Task.WhenAll(tasks);
     }
 
     public Task<int> CallBack(string other) => GrainFactory.GetGrain<ITurnGrain>(other, GetType().FullName).AskBack(this.GetPrimaryKeyString());
@@ -93,18 +93,18 @@ internal abstract class TurnGrainBase(Probe probe) : Grain, ITurnGrain
 
     public Task<int> Value() => Task.FromResult(42);
 
-    private void Turn(string? mark)
+    private void RecordTurn(string? mark)
     {
-        if (Interlocked.Increment(ref _inside) != 1)
-            probe.Mark("two turns at once");
+        if (Interlocked.Increment(ref _activeTurns) != 1)
+            probe.AddMark("two turns at once");
         if (mark is not null)
-            probe.Mark(mark);
+            probe.AddMark(mark);
         Thread.Yield();
-        Interlocked.Decrement(ref _inside);
+        Interlocked.Decrement(ref _activeTurns);
     }
 }
 
-internal sealed class TurnGrain(Probe probe) : TurnGrainBase(probe);
+internal sealed class TurnGrain(GrainTestProbe probe) : TurnGrainBase(probe);
 
 [Reentrant]
-internal sealed class ReentrantTurnGrain(Probe probe) : TurnGrainBase(probe);
+internal sealed class ReentrantTurnGrain(GrainTestProbe probe) : TurnGrainBase(probe);

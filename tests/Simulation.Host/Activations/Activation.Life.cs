@@ -5,71 +5,72 @@ internal sealed partial class Activation
     internal override void Kill(Exception error)
     {
         base.Kill(error);
-        foreach (var timer in TakeTimers())
-            timer.Abandon();
-        _ended?.TrySetResult();
+        foreach (var timer in DetachTimers())
+            timer.StopWithoutCanceling();
+        _deactivated?.TrySetResult();
     }
 
     private async Task ActivateAsync()
     {
-        Instance = Class.Create(this);
-        if (Class.HasActivate)
-            await Within(Host.Options.Collection.ActivationTimeout, Instance.OnActivateAsync);
+        Instance = Class.CreateInstance(this);
+        if (Class.OverridesOnActivate)
+            await RunWithTimeoutAsync(Silo.Options.Collection.ActivationTimeout, Instance.OnActivateAsync);
     }
 
     /// <summary>
     /// Runs the action with a timeout. One deadline, which starts before the grain code does, cancels both the grain's token and the wait.
     /// </summary>
-    private async Task Within(TimeSpan limit, Func<CancellationToken, Task> run)
+    private async Task RunWithTimeoutAsync(TimeSpan timeout, Func<CancellationToken, Task> action)
     {
-        using var expired = new CancellationTokenSource(limit, Host.Time);
+        using var timeoutSource = new CancellationTokenSource(timeout, Silo.Time);
         try
         {
-            await run(expired.Token).WaitAsync(expired.Token);
+            await action(timeoutSource.Token).WaitAsync(timeoutSource.Token);
         }
-        catch (OperationCanceledException late) when (expired.IsCancellationRequested)
+        catch (OperationCanceledException exception) when (timeoutSource.IsCancellationRequested)
         {
-            throw new TimeoutException($"{Name} took longer than {limit.TotalSeconds:0.###} s.", late);
+            throw new TimeoutException($"{Name} took longer than {timeout.TotalSeconds:0.###} s.", exception);
         }
     }
 
-    private void Activated(Task outcome)
+    private void CompleteActivation(Task outcome)
     {
         if (outcome.IsCompletedSuccessfully)
         {
-            lock (Gate)
-                _life = ActivationLife.Valid;
+            lock (QueueLock)
+                _stage = ActivationStage.Valid;
             return;
         }
 
-        var error = Outcomes.ErrorOf(outcome);
-        List<Request> pending;
-        lock (Gate)
+        var error = TaskOutcomeExtensions.GetTaskException(outcome);
+        List<TurnRequest> pending;
+        lock (QueueLock)
         {
-            _life = ActivationLife.Ended;
-            pending = TakeWaiting();
-            Host.Directory.Remove(this);
+            _stage = ActivationStage.Ended;
+            pending = DequeueAllWaiting();
+            Silo.Directory.RemoveActivation(this);
         }
 
-        Host.Log.ActivationFailed(Name, error);
-        foreach (var timer in TakeTimers())
+        Silo.Log.LogActivationFailed(Name, error);
+        foreach (var timer in DetachTimers())
             timer.Dispose();
         foreach (var request in pending)
             request.Fail(error);
-        Release();
+        ReleaseResources();
     }
 
     private async Task DeactivateAsync()
     {
-        foreach (var timer in TakeTimers())
+        foreach (var timer in DetachTimers())
             timer.Dispose();
         if (Instance is null)
             return;
-        if (Class.HasDeactivate)
-            await Within(Host.Options.Collection.DeactivationTimeout, expired => Instance.OnDeactivateAsync(_ending!.Value, expired));
+        if (Class.OverridesOnDeactivate)
+            await RunWithTimeoutAsync(
+                Silo.Options.Collection.DeactivationTimeout, token => Instance.OnDeactivateAsync(_deactivationReason!.Value, token));
 
-        if (Instance is IAsyncDisposable later)
-            await later.DisposeAsync();
+        if (Instance is IAsyncDisposable asyncDisposable)
+            await asyncDisposable.DisposeAsync();
         else
             (Instance as IDisposable)?.Dispose();
     }
@@ -78,58 +79,58 @@ internal sealed partial class Activation
     /// Completes the deactivation and forwards the queued calls, in order, to a new activation. The successor replaces this activation in
     /// the directory atomically, so no caller finds the entry missing.
     /// </summary>
-    private void Ended(Task outcome)
+    private void CompleteDeactivation(Task outcome)
     {
         if (!outcome.IsCompletedSuccessfully)
-            Host.Log.DeactivationFailed(Name, Outcomes.ErrorOf(outcome));
+            Silo.Log.LogDeactivationFailed(Name, TaskOutcomeExtensions.GetTaskException(outcome));
         Activation? successor = null;
-        var firstSent = Host.Time.GetTimestamp();
-        List<Request> pending;
-        lock (Gate)
+        var earliestSentAt = Silo.Time.GetTimestamp();
+        List<TurnRequest> pending;
+        lock (QueueLock)
         {
-            _life = ActivationLife.Ended;
-            pending = TakeWaiting();
-            var forwarded = pending.FindAll(static r => r.MayForward && ++r.Forwards <= MostForwards);
+            _stage = ActivationStage.Ended;
+            pending = DequeueAllWaiting();
+            var forwarded = pending.FindAll(static r => r.CanForward && ++r.ForwardCount <= MaxForwards);
             if (forwarded.Count > 0)
             {
-                successor = new Activation(Host, Class, _id);
-                firstSent = forwarded.Where(static r => !r.IsInternal).Select(static r => r.SentAt).Append(firstSent).Min();
-                successor.Seed(forwarded);
-                Host.Directory.Replace(this, successor);
+                successor = new Activation(Silo, Class, _id);
+                earliestSentAt = forwarded.Where(static r => !r.IsInternal).Select(static r => r.SentAt).Append(earliestSentAt).Min();
+                successor.AddInitialRequests(forwarded);
+                Silo.Directory.ReplaceActivation(this, successor);
             }
             else
             {
-                Host.Directory.Remove(this);
+                Silo.Directory.RemoveActivation(this);
             }
         }
 
         foreach (var request in pending)
         {
             if (request.Queue == this)
-                request.Fail(new OrleansException($"{request.Describe()}: {Name} ended before it could run. {_ending}"));
+                request.Fail(new OrleansException($"{request.Describe()}: {Name} ended before it could run. {_deactivationReason}"));
         }
 
-        Release();
+        ReleaseResources();
         if (successor is null)
             return;
-        Host.Timeouts.Watch(successor, firstSent);
-        successor.Nudge();
+        Silo.Timeouts.ScheduleCheck(successor, earliestSentAt);
+        successor.EnsureScheduled();
     }
 
-    private void Release()
+    private void ReleaseResources()
     {
         TaskCompletionSource? ended;
-        lock (Gate)
-            ended = _ended;
+        lock (QueueLock)
+            ended = _deactivated;
         Instance = null;
         _services?.Dispose();
         _services = null;
         ended?.TrySetResult();
     }
 
-    private GrainTimer[] TakeTimers()
+    private GrainTimer[] DetachTimers()
     {
-        lock (Gate)
+        lock (QueueLock)
         {
             GrainTimer[] timers = _timers is null ? [] : [.. _timers];
             _timers = null;
@@ -138,25 +139,25 @@ internal sealed partial class Activation
     }
 
     /// <summary>The request that activates or deactivates the grain.</summary>
-    private sealed class Lifecycle(Activation activation, bool begins) : Request
+    private sealed class LifecycleRequest(Activation activation, bool isActivation) : TurnRequest
     {
-        internal override string Describe() => begins ? $"the activation of {activation.Name}" : $"the deactivation of {activation.Name}";
+        internal override string Describe() => isActivation ? $"the activation of {activation.Name}" : $"the deactivation of {activation.Name}";
 
         // Only a crash fails this request early, and none of its code may run after a crash.
         internal override void Fail(Exception error)
         {
         }
 
-        protected override Task Invoke() => begins ? activation.ActivateAsync() : activation.DeactivateAsync();
+        protected override Task InvokeAsync() => isActivation ? activation.ActivateAsync() : activation.DeactivateAsync();
 
-        protected override void Settle(Task outcome)
+        protected override void DeliverOutcome(Task outcome)
         {
-            if (activation.Killed)
+            if (activation.IsKilled)
                 return;
-            if (begins)
-                activation.Activated(outcome);
+            if (isActivation)
+                activation.CompleteActivation(outcome);
             else
-                activation.Ended(outcome);
+                activation.CompleteDeactivation(outcome);
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Simulation.Silos;
 
-internal enum ActivationLife : byte
+internal enum ActivationStage : byte
 {
     Created,
     Activating,
@@ -13,29 +13,29 @@ internal enum ActivationLife : byte
 internal sealed partial class Activation : TurnQueue, IGrainContext
 {
     // A call that is forwarded to a new activation more often than this fails, because the grain deactivates itself on every activation.
-    private const int MostForwards = 4;
+    private const int MaxForwards = 4;
 
     private readonly GrainId _id;
-    private ActivationLife _life;
+    private ActivationStage _stage;
     private bool _drainFirst;
-    private DeactivationReason? _ending;
-    private long _keepUntil;
+    private DeactivationReason? _deactivationReason;
+    private long _keepAliveUntil;
     private HashSet<GrainTimer>? _timers;
-    private TaskCompletionSource? _ended;
-    private ActivationServices? _services;
+    private TaskCompletionSource? _deactivated;
+    private ActivationServiceProvider? _services;
     private GrainReference? _reference;
 
-    internal Activation(VirtualSilo host, GrainClass grainClass, GrainId id) : base(host)
+    internal Activation(VirtualSilo silo, GrainClassMetadata grainClass, GrainId id) : base(silo)
     {
         Class = grainClass;
         _id = id;
-        LastUse = host.Time.GetTimestamp();
+        LastUsedAt = silo.Time.GetTimestamp();
     }
 
     /// <summary>The activation whose code is running on the current thread.</summary>
-    internal static Activation? Current => Request.Current?.Queue as Activation;
+    internal static Activation? Current => TurnRequest.Current?.Queue as Activation;
 
-    internal GrainClass Class { get; }
+    internal GrainClassMetadata Class { get; }
 
     internal IGrainBase? Instance { get; private set; }
 
@@ -45,29 +45,29 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
 
     public object? GrainInstance => Instance;
 
-    public GrainReference GrainReference => _reference ??= Host.References.Create(Class.PrimaryInterface, _id);
+    public GrainReference GrainReference => _reference ??= Silo.References.CreateReference(Class.PrimaryInterface, _id);
 
-    public IServiceProvider ActivationServices => _services ??= new ActivationServices(this);
+    public IServiceProvider ActivationServices => _services ??= new ActivationServiceProvider(this);
 
     public Task Deactivated
     {
         get
         {
-            lock (Gate)
+            lock (QueueLock)
             {
-                if (_life == ActivationLife.Ended || Killed)
+                if (_stage == ActivationStage.Ended || IsKilled)
                     return Task.CompletedTask;
-                _ended ??= new TaskCompletionSource();
-                return _ended.Task;
+                _deactivated ??= new TaskCompletionSource();
+                return _deactivated.Task;
             }
         }
     }
 
     private protected override bool IsReentrant => Class.IsReentrant;
 
-    private protected override bool IsOpen => !Killed && _life != ActivationLife.Ended;
+    private protected override bool IsOpen => !IsKilled && _stage != ActivationStage.Ended;
 
-    internal override Orleans.Serialization.Invocation.ITargetHolder TargetOf(GrainCall call) => this;
+    internal override Orleans.Serialization.Invocation.ITargetHolder GetCallTarget(GrainCall call) => this;
 
     public object? GetTarget() => Instance;
 
@@ -103,15 +103,15 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
     /// <param name="drainFirst">True to run the queued calls on this activation first; false to forward them to a new activation.</param>
     internal void Deactivate(DeactivationReason reason, bool drainFirst)
     {
-        lock (Gate)
+        lock (QueueLock)
         {
             if (!IsOpen)
                 return;
-            _drainFirst |= drainFirst && _ending is null;
-            _ending ??= reason;
+            _drainFirst |= drainFirst && _deactivationReason is null;
+            _deactivationReason ??= reason;
         }
 
-        Nudge();
+        EnsureScheduled();
     }
 
     /// <summary>
@@ -119,39 +119,39 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
     /// </summary>
     internal bool TryCollect(long now)
     {
-        lock (Gate)
+        lock (QueueLock)
         {
             if (
-                _life != ActivationLife.Valid
-                || _ending is not null
-                || !IsQuiet
-                || Class.CollectionAge(Host.Options.Collection) is not { } age
-                || now < _keepUntil
-                || Host.Time.GetElapsedTime(LastUse, now) < age
+                _stage != ActivationStage.Valid
+                || _deactivationReason is not null
+                || !IsIdle
+                || Class.GetCollectionAge(Silo.Options.Collection) is not { } age
+                || now < _keepAliveUntil
+                || Silo.Time.GetElapsedTime(LastUsedAt, now) < age
             )
                 return false;
-            _ending = new DeactivationReason(DeactivationReasonCode.ActivationIdle, $"Idle for {age}.");
+            _deactivationReason = new DeactivationReason(DeactivationReasonCode.ActivationIdle, $"Idle for {age}.");
         }
 
-        Nudge();
+        EnsureScheduled();
         return true;
     }
 
-    internal void DelayDeactivation(TimeSpan time)
+    internal void DelayDeactivation(TimeSpan delay)
     {
-        lock (Gate)
+        lock (QueueLock)
         {
-            _keepUntil = time == Timeout.InfiniteTimeSpan || time == TimeSpan.MaxValue ? long.MaxValue
-                : time <= TimeSpan.Zero ? 0
-                : Host.Time.GetTimestamp() + (long)(time.TotalSeconds * Host.Time.TimestampFrequency);
+            _keepAliveUntil = delay == Timeout.InfiniteTimeSpan || delay == TimeSpan.MaxValue ? long.MaxValue
+                : delay <= TimeSpan.Zero ? 0
+                : Silo.Time.GetTimestamp() + (long)(delay.TotalSeconds * Silo.Time.TimestampFrequency);
         }
     }
 
     internal GrainTimer AddTimer(Func<CancellationToken, Task> callback, GrainTimerCreationOptions options)
     {
-        lock (Gate)
+        lock (QueueLock)
         {
-            if (_life is ActivationLife.Deactivating or ActivationLife.Ended || Killed)
+            if (_stage is ActivationStage.Deactivating or ActivationStage.Ended || IsKilled)
                 throw new InvalidOperationException($"{Name} ends; it takes no new timer.");
             var timer = new GrainTimer(this, callback, options);
             (_timers ??= []).Add(timer);
@@ -162,22 +162,22 @@ internal sealed partial class Activation : TurnQueue, IGrainContext
 
     internal void RemoveTimer(GrainTimer timer)
     {
-        lock (Gate)
+        lock (QueueLock)
             _timers?.Remove(timer);
     }
 
-    private protected override bool MayBeginAny(Request request) =>
-        _life == ActivationLife.Valid && (_ending is null || _drainFirst);
+    private protected override bool CanStartRequests(TurnRequest request) =>
+        _stage == ActivationStage.Valid && (_deactivationReason is null || _drainFirst);
 
     private protected override bool HasLifecycleWork(int waiting) =>
-        _life == ActivationLife.Created || (_life == ActivationLife.Valid && _ending is not null && (!_drainFirst || waiting == 0));
+        _stage == ActivationStage.Created || (_stage == ActivationStage.Valid && _deactivationReason is not null && (!_drainFirst || waiting == 0));
 
-    private protected override Request? NextOfLifecycle(int waiting)
+    private protected override TurnRequest? CreateNextLifecycleRequest(int waiting)
     {
         if (!HasLifecycleWork(waiting))
             return null;
-        var begins = _life == ActivationLife.Created;
-        _life = begins ? ActivationLife.Activating : ActivationLife.Deactivating;
-        return new Lifecycle(this, begins);
+        var isActivation = _stage == ActivationStage.Created;
+        _stage = isActivation ? ActivationStage.Activating : ActivationStage.Deactivating;
+        return new LifecycleRequest(this, isActivation);
     }
 }

@@ -5,56 +5,56 @@ namespace Cavra.Actors.Simulation.Silos;
 /// <summary>Indexes the registered grain classes by grain type and by interface.</summary>
 internal sealed class GrainCatalog
 {
-    private readonly Dictionary<GrainType, GrainClass> _byName = [];
-    private readonly Dictionary<Type, List<GrainClass>> _byInterface = [];
+    private readonly Dictionary<GrainType, GrainClassMetadata> _byGrainType = [];
+    private readonly Dictionary<Type, List<GrainClassMetadata>> _byInterface = [];
 
     internal GrainCatalog(VirtualSiloOptions options)
     {
-        foreach (var type in options.Types())
+        foreach (var type in options.GetGrainTypes())
         {
-            var grain = GrainClass.Of(type);
-            if (!_byName.TryAdd(grain.GrainType, grain))
+            var grainClass = GrainClassMetadata.ForType(type);
+            if (!_byGrainType.TryAdd(grainClass.GrainType, grainClass))
                 throw new InvalidOperationException(
-                    $"{type} and {_byName[grain.GrainType].Type} are both called '{grain.GrainType}'; name one with [GrainType]."
+                    $"{type} and {_byGrainType[grainClass.GrainType].Type} are both called '{grainClass.GrainType}'; name one with [GrainType]."
                 );
-            foreach (var implemented in grain.Interfaces)
+            foreach (var implemented in grainClass.Interfaces)
             {
-                if (GrainClass.IsMarker(implemented))
+                if (GrainClassMetadata.IsOrleansInterface(implemented))
                     continue;
                 if (!_byInterface.TryGetValue(implemented, out var classes))
                     _byInterface[implemented] = classes = [];
-                classes.Add(grain);
+                classes.Add(grainClass);
             }
         }
     }
 
-    internal GrainClass ClassOf(Type interfaceType, string? classNamePrefix)
+    internal GrainClassMetadata GetGrainClass(Type interfaceType, string? classNamePrefix)
     {
         if (!_byInterface.TryGetValue(interfaceType, out var classes))
             throw new ArgumentException(
                 $"Could not find an implementation for interface {interfaceType.FullName}; is its assembly among the host's?",
                 nameof(interfaceType)
             );
-        var fitting = classNamePrefix is null
+        var matches = classNamePrefix is null
             ? classes
             : classes.FindAll(c => c.Type.FullName!.StartsWith(classNamePrefix, StringComparison.Ordinal));
-        return fitting.Count == 1
-            ? fitting[0]
+        return matches.Count == 1
+            ? matches[0]
             : throw new ArgumentException(
-                $"{fitting.Count} classes implement {interfaceType.FullName}{(classNamePrefix is null ? "" : $" with prefix {classNamePrefix}")}.",
+                $"{matches.Count} classes implement {interfaceType.FullName}{(classNamePrefix is null ? "" : $" with prefix {classNamePrefix}")}.",
                 nameof(interfaceType)
             );
     }
 
-    internal GrainClass ClassOf(GrainId id) =>
-        _byName.TryGetValue(id.Type, out var grain) ? grain : throw new ArgumentException($"No grain class is called '{id.Type}'.", nameof(id));
+    internal GrainClassMetadata GetGrainClass(GrainId id) =>
+        _byGrainType.TryGetValue(id.Type, out var grainClass) ? grainClass : throw new ArgumentException($"No grain class is called '{id.Type}'.", nameof(id));
 
-    internal bool TryFind(GrainId id, out GrainClass? grain) => _byName.TryGetValue(id.Type, out grain);
+    internal bool TryGetGrainClass(GrainId id, out GrainClassMetadata? grainClass) => _byGrainType.TryGetValue(id.Type, out grainClass);
 
     internal static bool IsGrainClass(Type type) =>
         type is { IsClass: true, IsAbstract: false, ContainsGenericParameters: false }
         && typeof(IGrainBase).IsAssignableFrom(type)
         && typeof(IAddressable).IsAssignableFrom(type);
 
-    internal static IEnumerable<Type> ClassesOf(Assembly assembly) => assembly.GetTypes().Where(IsGrainClass);
+    internal static IEnumerable<Type> FindGrainClasses(Assembly assembly) => assembly.GetTypes().Where(IsGrainClass);
 }

@@ -11,13 +11,13 @@ public sealed class MemoryGrainStorage
     public void Clear() => _rows.Clear();
 
     /// <summary>Loads the <see cref="IPersistentState{TState}"/> for a constructor parameter.</summary>
-    internal object Load(Type stateType, GrainId grain, string name) =>
+    internal object LoadState(Type stateType, GrainId grain, string name) =>
         Activator.CreateInstance(typeof(PersistentState<>).MakeGenericType(stateType), _rows, (grain, name))!;
 
     private sealed class PersistentState<T>(ConcurrentDictionary<(GrainId, string), string> rows, (GrainId, string) key) : IPersistentState<T>
         where T : new()
     {
-        public T State { get; set; } = Read(rows, key);
+        public T State { get; set; } = ReadStoredState(rows, key);
 
         public string? Etag => null;
 
@@ -25,7 +25,7 @@ public sealed class MemoryGrainStorage
 
         public Task ReadStateAsync()
         {
-            State = Read(rows, key);
+            State = ReadStoredState(rows, key);
             return Task.CompletedTask;
         }
 
@@ -41,7 +41,7 @@ public sealed class MemoryGrainStorage
             return ReadStateAsync();
         }
 
-        private static T Read(ConcurrentDictionary<(GrainId, string), string> rows, (GrainId, string) key) =>
+        private static T ReadStoredState(ConcurrentDictionary<(GrainId, string), string> rows, (GrainId, string) key) =>
             rows.TryGetValue(key, out var json) ? JsonSerializer.Deserialize<T>(json)! : new();
     }
 }

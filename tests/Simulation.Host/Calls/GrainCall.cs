@@ -4,9 +4,9 @@ using Orleans.Serialization.Invocation;
 namespace Cavra.Actors.Simulation.Silos;
 
 /// <summary>A grain call, wrapping the invokable object that Orleans' generated code creates.</summary>
-internal abstract class GrainCall(VirtualSilo host, GrainId target, IInvokable invokable, InvokeMethodOptions options) : Request
+internal abstract class GrainCall(VirtualSilo silo, GrainId target, IInvokable invokable, InvokeMethodOptions options) : TurnRequest
 {
-    private protected Response? Answer;
+    private protected Response? CallResponse;
 
     internal GrainId Target => target;
 
@@ -18,34 +18,34 @@ internal abstract class GrainCall(VirtualSilo host, GrainId target, IInvokable i
 
     internal override bool IsInternal => false;
 
-    internal override bool MayForward => true;
+    internal override bool CanForward => true;
 
     internal override string Describe() => $"{invokable.GetInterfaceType().Name}.{invokable.GetMethodName()}({target.Key})";
 
-    protected sealed override Task Invoke()
+    protected sealed override Task InvokeAsync()
     {
-        invokable.SetTarget(Queue!.TargetOf(this));
-        var answer = invokable.Invoke();
-        if (!answer.IsCompleted) return Await(answer);
-        Answer = answer.GetAwaiter().GetResult();
+        invokable.SetTarget(Queue!.GetCallTarget(this));
+        var pendingResponse = invokable.Invoke();
+        if (!pendingResponse.IsCompleted) return StoreResponseAsync(pendingResponse);
+        CallResponse = pendingResponse.GetAwaiter().GetResult();
         return Task.CompletedTask;
     }
 
-    private async Task Await(ValueTask<Response> answer) => Answer = await answer;
+    private async Task StoreResponseAsync(ValueTask<Response> pendingResponse) => CallResponse = await pendingResponse;
 
-    protected sealed override void Settle(Task outcome)
+    protected sealed override void DeliverOutcome(Task outcome)
     {
-        var error = outcome.IsCompletedSuccessfully ? Answer!.Exception : Outcomes.ErrorOf(outcome);
-        if (error is not null) Queue!.CallFailed(this, error);
-        if (!IsOneWay) SettlePromise(error);
-        else if (error is not null) host.Log.OneWayFailed(Describe(), error);
+        var error = outcome.IsCompletedSuccessfully ? CallResponse!.Exception : TaskOutcomeExtensions.GetTaskException(outcome);
+        if (error is not null) Queue!.OnCallFailed(this, error);
+        if (!IsOneWay) CompletePromise(error);
+        else if (error is not null) silo.Log.LogOneWayCallFailed(Describe(), error);
     }
 
-    protected abstract void SettlePromise(Exception? error);
+    protected abstract void CompletePromise(Exception? error);
 }
 
-internal sealed class GrainCall<T>(VirtualSilo host, GrainId target, IInvokable invokable, InvokeMethodOptions options)
-    : GrainCall(host, target, invokable, options)
+internal sealed class GrainCall<T>(VirtualSilo silo, GrainId target, IInvokable invokable, InvokeMethodOptions options)
+    : GrainCall(silo, target, invokable, options)
 {
     private readonly TaskCompletionSource<T?> _promise = new();
 
@@ -53,21 +53,21 @@ internal sealed class GrainCall<T>(VirtualSilo host, GrainId target, IInvokable 
 
     internal override void Fail(Exception error) => _promise.TrySetException(error);
 
-    protected override void SettlePromise(Exception? error)
+    protected override void CompletePromise(Exception? error)
     {
         if (error is not null) _promise.TrySetException(error);
-        else _promise.TrySetResult(Answer!.GetResult<T>());
+        else _promise.TrySetResult(CallResponse!.GetResult<T>());
     }
 }
 
-internal static class Outcomes
+internal static class TaskOutcomeExtensions
 {
-    internal static Exception ErrorOf(Task task) => task.Exception?.InnerException ?? new TaskCanceledException(task);
+    internal static Exception GetTaskException(Task task) => task.Exception?.InnerException ?? new TaskCanceledException(task);
 
     internal static void TrySetFromTask(this TaskCompletionSource promise, Task outcome)
     {
         if (outcome.IsCompletedSuccessfully) promise.TrySetResult();
-        else promise.TrySetException(ErrorOf(outcome));
+        else promise.TrySetException(GetTaskException(outcome));
     }
 }
 

@@ -3,22 +3,25 @@ namespace Cavra.Actors.Simulation.Silos;
 public sealed partial class VirtualSilo
 {
     public TGrainInterface GetGrain<TGrainInterface>(Guid primaryKey, string? grainClassNamePrefix = null)
-        where TGrainInterface : IGrainWithGuidKey => Get<TGrainInterface>(GrainIdKeyExtensions.CreateGuidKey(primaryKey), grainClassNamePrefix);
+        where TGrainInterface : IGrainWithGuidKey =>
+            CreateGrainReference<TGrainInterface>(GrainIdKeyExtensions.CreateGuidKey(primaryKey), grainClassNamePrefix);
 
     public TGrainInterface GetGrain<TGrainInterface>(long primaryKey, string? grainClassNamePrefix = null)
-        where TGrainInterface : IGrainWithIntegerKey => Get<TGrainInterface>(GrainIdKeyExtensions.CreateIntegerKey(primaryKey), grainClassNamePrefix);
+        where TGrainInterface : IGrainWithIntegerKey =>
+            CreateGrainReference<TGrainInterface>(GrainIdKeyExtensions.CreateIntegerKey(primaryKey), grainClassNamePrefix);
 
     public TGrainInterface GetGrain<TGrainInterface>(string primaryKey, string? grainClassNamePrefix = null)
-        where TGrainInterface : IGrainWithStringKey => Get<TGrainInterface>(IdSpan.Create(primaryKey), grainClassNamePrefix);
+        where TGrainInterface : IGrainWithStringKey => CreateGrainReference<TGrainInterface>(IdSpan.Create(primaryKey), grainClassNamePrefix);
 
     public TGrainInterface GetGrain<TGrainInterface>(GrainId grainId) where TGrainInterface : IAddressable =>
-        (TGrainInterface)(object)References.Create(typeof(TGrainInterface), grainId);
+        (TGrainInterface)(object)References.CreateReference(typeof(TGrainInterface), grainId);
 
     public TGrainObserverInterface CreateObjectReference<TGrainObserverInterface>(IGrainObserver obj)
-        where TGrainObserverInterface : IGrainObserver => (TGrainObserverInterface)(object)Observers.Add(typeof(TGrainObserverInterface), obj);
+        where TGrainObserverInterface : IGrainObserver =>
+            (TGrainObserverInterface)(object)Observers.AddObserver(typeof(TGrainObserverInterface), obj);
 
     public void DeleteObjectReference<TGrainObserverInterface>(IGrainObserver obj)
-        where TGrainObserverInterface : IGrainObserver => Observers.Remove(obj);
+        where TGrainObserverInterface : IGrainObserver => Observers.RemoveObserver(obj);
 
     // These members of the Orleans grain factory are not supported because no grain uses them.
     public TGrainInterface GetGrain<TGrainInterface>(Guid primaryKey, string keyExtension, string? grainClassNamePrefix = null)
@@ -45,12 +48,12 @@ public sealed partial class VirtualSilo
 
     public IAddressable GetGrain(Type interfaceType, IdSpan grainKey) => throw new NotSupportedException();
 
-    private TGrainInterface Get<TGrainInterface>(IdSpan key, string? classNamePrefix)
+    private TGrainInterface CreateGrainReference<TGrainInterface>(IdSpan key, string? classNamePrefix)
     {
-        GrainClass? grainClass;
-        if (classNamePrefix is not null) grainClass = _catalog.ClassOf(typeof(TGrainInterface), classNamePrefix);
+        GrainClassMetadata? grainClass;
+        if (classNamePrefix is not null) grainClass = _catalog.GetGrainClass(typeof(TGrainInterface), classNamePrefix);
         else if (!_classes.TryGetValue(typeof(TGrainInterface), out grainClass))
-            grainClass = _classes.GetOrAdd(typeof(TGrainInterface), _catalog.ClassOf(typeof(TGrainInterface), null));
-        return (TGrainInterface)(object)References.Create(typeof(TGrainInterface), GrainId.Create(grainClass.GrainType, key));
+            grainClass = _classes.GetOrAdd(typeof(TGrainInterface), _catalog.GetGrainClass(typeof(TGrainInterface), null));
+        return (TGrainInterface)(object)References.CreateReference(typeof(TGrainInterface), GrainId.Create(grainClass.GrainType, key));
     }
 }

@@ -8,13 +8,13 @@ public sealed partial class VirtualSilo
     /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
-        if (_stage != HostStage.Created)
+        if (_stage != VirtualSiloStage.Created)
             throw new InvalidOperationException($"The grain host is {_stage} and cannot start.");
-        _stage = HostStage.Running;
-        _collector = Timers.Create(Time, static self => ((VirtualSilo)self!).CollectIdle(), this);
-        ArmCollector();
+        _stage = VirtualSiloStage.Running;
+        _collectionTimer = NonCapturingTimerFactory.CreateStoppedTimer(Time, static self => ((VirtualSilo)self!).CollectIdle(), this);
+        ScheduleIdleCollection();
         await Reminders.StartAsync();
-        Log.Started(Options.Types().Count());
+        Log.LogStarted(Options.GetGrainTypes().Count());
     }
 
     /// <summary>
@@ -25,26 +25,26 @@ public sealed partial class VirtualSilo
     /// </summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
-        if (_stage != HostStage.Running)
+        if (_stage != VirtualSiloStage.Running)
             return;
-        _stage = HostStage.Draining;
+        _stage = VirtualSiloStage.Draining;
         await StopTimersAsync();
         using var deadline = new CancellationTokenSource(Options.ShutdownTimeout, Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            await DrainAsync(either.Token);
-            await DeactivateAllAsync(either.Token);
+            await DrainCallsAsync(linkedSource.Token);
+            await DeactivateAllAsync(linkedSource.Token);
         }
         catch (OperationCanceledException)
         {
             // The remaining activations are abandoned below.
         }
 
-        _stage = HostStage.Stopped;
-        var rest = Directory.All();
-        Abandon(rest, new GrainHostUnavailableException("The grain host stopped before the call ended; whether it takes effect is not known."));
-        Log.Stopped(rest.Count);
+        _stage = VirtualSiloStage.Stopped;
+        var remaining = Directory.GetActivations();
+        AbandonActivations(remaining, new GrainHostUnavailableException("The grain host stopped before the call ended; whether it takes effect is not known."));
+        Log.LogStopped(remaining.Count);
     }
 
     /// <summary>
@@ -53,39 +53,39 @@ public sealed partial class VirtualSilo
     /// </summary>
     public void Crash()
     {
-        _stage = HostStage.Crashed;
-        _collector?.Dispose();
-        Reminders.Abandon();
-        Abandon(Directory.All(), new GrainHostUnavailableException("The grain host crashed; whether the call took effect is not known."));
+        _stage = VirtualSiloStage.Crashed;
+        _collectionTimer?.Dispose();
+        Reminders.StopImmediately();
+        AbandonActivations(Directory.GetActivations(), new GrainHostUnavailableException("The grain host crashed; whether the call took effect is not known."));
     }
 
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
         await StopAsync(new CancellationToken(canceled: true));
-        _collector?.Dispose();
+        _collectionTimer?.Dispose();
         Timeouts.Dispose();
     }
 
     private async Task StopTimersAsync()
     {
-        _collector?.Dispose();
+        _collectionTimer?.Dispose();
         await Reminders.StopAsync();
     }
 
-    private async Task DrainAsync(CancellationToken deadline)
+    private async Task DrainCallsAsync(CancellationToken deadline)
     {
         bool busy;
         do
         {
             busy = false;
-            foreach (var activation in Directory.All())
+            foreach (var activation in Directory.GetActivations())
             {
-                var quiet = activation.WhenQuiet();
-                if (quiet.IsCompleted)
+                var idleTask = activation.WaitUntilIdleAsync();
+                if (idleTask.IsCompleted)
                     continue;
                 busy = true;
-                await quiet.WaitAsync(deadline);
+                await idleTask.WaitAsync(deadline);
             }
         }
         while (busy);
@@ -94,21 +94,21 @@ public sealed partial class VirtualSilo
     // A deactivation may call other grains and reactivate them. The next iteration deactivates those grains.
     private async Task DeactivateAllAsync(CancellationToken deadline)
     {
-        while (Directory.All() is { Count: > 0 } all)
+        while (Directory.GetActivations() is { Count: > 0 } activations)
         {
-            foreach (var activation in all)
+            foreach (var activation in activations)
                 activation.Deactivate(new DeactivationReason(DeactivationReasonCode.ShuttingDown, "The grain host stops."), drainFirst: true);
-            await Task.WhenAll(all.ConvertAll(static a => a.Deactivated)).WaitAsync(deadline);
+            await Task.WhenAll(activations.ConvertAll(static a => a.Deactivated)).WaitAsync(deadline);
         }
     }
 
-    private void Abandon(List<Activation> activations, GrainHostUnavailableException error)
+    private void AbandonActivations(List<Activation> activations, GrainHostUnavailableException error)
     {
-        Observers.Kill(error);
+        Observers.KillAllQueues(error);
         foreach (var activation in activations)
         {
             activation.Kill(error);
-            Directory.Remove(activation);
+            Directory.RemoveActivation(activation);
         }
 
         Timeouts.Dispose();
@@ -116,11 +116,11 @@ public sealed partial class VirtualSilo
 
     private void CollectIdle()
     {
-        if (_stage != HostStage.Running)
+        if (_stage != VirtualSiloStage.Running)
             return;
-        Directory.Collect(Time.GetTimestamp());
-        ArmCollector();
+        Directory.CollectIdleActivations(Time.GetTimestamp());
+        ScheduleIdleCollection();
     }
 
-    private void ArmCollector() => _collector!.Change(Options.Collection.CollectionQuantum, Timeout.InfiniteTimeSpan);
+    private void ScheduleIdleCollection() => _collectionTimer!.Change(Options.Collection.CollectionQuantum, Timeout.InfiniteTimeSpan);
 }

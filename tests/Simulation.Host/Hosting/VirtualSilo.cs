@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.Simulation.Silos;
 
-internal enum HostStage
+internal enum VirtualSiloStage
 {
     Created,
     Running,
@@ -15,15 +15,15 @@ internal enum HostStage
 }
 
 /// <summary>
-/// Hosts grains in the current process. Register it with <see cref="VirtualSiloServices.AddVirtualSilo"/>. Other code uses it as
+/// Hosts grains in the current process. Register it with <see cref="VirtualSiloServiceExtensions.AddVirtualSilo"/>. Other code uses it as
 /// <see cref="IGrainFactory"/> or <see cref="IClusterClient"/>.
 /// </summary>
 public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<Type, GrainClass> _classes = new();
+    private readonly ConcurrentDictionary<Type, GrainClassMetadata> _classes = new();
     private readonly GrainCatalog _catalog;
-    private volatile HostStage _stage;
-    private ITimer? _collector;
+    private volatile VirtualSiloStage _stage;
+    private ITimer? _collectionTimer;
 
     /// <summary>Called by the dependency injection container.</summary>
     public VirtualSilo(IServiceProvider services, VirtualSiloOptions options)
@@ -33,13 +33,13 @@ public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
         Options = options;
         Time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         Executor = services.GetService<ITurnExecutor>() ?? new ThreadPoolTurnExecutor();
-        Log = new HostLog(services.GetService<ILogger<VirtualSilo>>() ?? NullLogger<VirtualSilo>.Instance);
-        Lifetimes = services.GetRequiredService<ServiceLifetimes>();
-        Timeouts = new CallTimeouts(Time, options.CallTimeout);
+        Log = new VirtualSiloLog(services.GetService<ILogger<VirtualSilo>>() ?? NullLogger<VirtualSilo>.Instance);
+        Lifetimes = services.GetRequiredService<ServiceLifetimeLookup>();
+        Timeouts = new CallTimeoutMonitor(Time, options.CallTimeout);
         Directory = new GrainDirectory(this);
         Observers = new ObserverRegistry(this);
-        References = new References(this);
-        Runtime = new SiloRuntime(this);
+        References = new VirtualGrainReferenceRuntime(this);
+        Runtime = new VirtualGrainRuntime(this);
         Reminders = new ReminderService(this, services.GetService<IReminderStore>());
         _catalog = new GrainCatalog(options);
     }
@@ -56,58 +56,58 @@ public sealed partial class VirtualSilo : IClusterClient, IAsyncDisposable
 
     internal ITurnExecutor Executor { get; }
 
-    internal HostLog Log { get; }
+    internal VirtualSiloLog Log { get; }
 
-    internal ServiceLifetimes Lifetimes { get; }
+    internal ServiceLifetimeLookup Lifetimes { get; }
 
-    internal CallTimeouts Timeouts { get; }
+    internal CallTimeoutMonitor Timeouts { get; }
 
     internal GrainDirectory Directory { get; }
 
     internal ObserverRegistry Observers { get; }
 
-    internal References References { get; }
+    internal VirtualGrainReferenceRuntime References { get; }
 
-    internal SiloRuntime Runtime { get; }
+    internal VirtualGrainRuntime Runtime { get; }
 
     internal ReminderService Reminders { get; }
 
-    internal HostStage Stage => _stage;
+    internal VirtualSiloStage Stage => _stage;
 
     /// <summary>
     /// Returns the exception that rejects the call, or null if the silo accepts the call. While the silo drains, it accepts only calls from
     /// grains.
     /// </summary>
-    internal Exception? Refusal(GrainCall call) => _stage switch
+    internal Exception? GetCallRejection(GrainCall call) => _stage switch
     {
-        HostStage.Running => null,
-        HostStage.Draining when Request.Current is not null => null,
-        HostStage.Created => new GrainHostUnavailableException($"{call.Describe()}: the grain host has not started."),
-        HostStage.Draining => new GrainHostUnavailableException($"{call.Describe()}: the grain host stops and takes no new calls."),
+        VirtualSiloStage.Running => null,
+        VirtualSiloStage.Draining when TurnRequest.Current is not null => null,
+        VirtualSiloStage.Created => new GrainHostUnavailableException($"{call.Describe()}: the grain host has not started."),
+        VirtualSiloStage.Draining => new GrainHostUnavailableException($"{call.Describe()}: the grain host stops and takes no new calls."),
         _ => new GrainHostUnavailableException($"{call.Describe()}: the grain host has stopped."),
     };
 
-    internal bool Hosts(GrainId id) => _catalog.TryFind(id, out _);
+    internal bool HasGrainClass(GrainId id) => _catalog.TryGetGrainClass(id, out _);
 
-    internal void Dispatch(GrainCall call)
+    internal void DispatchCall(GrainCall call)
     {
-        call.Caller = call.IsOneWay ? null : Request.Current;
+        call.Caller = call.IsOneWay ? null : TurnRequest.Current;
         call.SentAt = Time.GetTimestamp();
-        if (Refusal(call) is { } refusal)
+        if (GetCallRejection(call) is { } rejection)
         {
-            call.Fail(refusal);
+            call.Fail(rejection);
             return;
         }
 
-        if (ObserverRegistry.Is(call.Target))
+        if (ObserverRegistry.IsObserverId(call.Target))
         {
-            if (Observers.Find(call.Target)?.TryAccept(call) != true)
+            if (Observers.FindQueue(call.Target)?.TryAcceptRequest(call) != true)
                 call.Fail(new GrainHostUnavailableException($"{call.Describe()}: the observer was deleted or collected."));
             return;
         }
 
-        var grainClass = _catalog.ClassOf(call.Target);
-        while (!Directory.Locate(grainClass, call.Target).TryAccept(call))
+        var grainClass = _catalog.GetGrainClass(call.Target);
+        while (!Directory.GetOrCreateActivation(grainClass, call.Target).TryAcceptRequest(call))
         {
         }
     }

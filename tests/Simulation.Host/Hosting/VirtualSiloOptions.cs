@@ -5,14 +5,14 @@ namespace Cavra.Actors.Simulation.Silos;
 /// <summary>Configures the limits and grain classes of a virtual silo.</summary>
 public sealed class VirtualSiloOptions
 {
-    private static readonly TimeSpan LongestCall = TimeSpan.FromDays(365);
+    private static readonly TimeSpan MaxCallTimeout = TimeSpan.FromDays(365);
     private readonly HashSet<Type> _types = [];
 
     /// <summary>
     /// The maximum number of calls queued for one activation. Further calls fail with <see cref="GrainOverloadedException"/>. Defaults to
     /// 10,000 and must be at least 1.
     /// </summary>
-    public int MailboxLimit { get; set; } = 10_000;
+    public int MaxMailboxSize { get; set; } = 10_000;
 
     /// <summary>
     /// How long a caller waits for a response before it gets a <see cref="TimeoutException"/>. Defaults to 30 seconds. Must be positive and
@@ -29,7 +29,7 @@ public sealed class VirtualSiloOptions
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The settings for idle collection, and the activation and deactivation timeouts.</summary>
-    public GrainCollectionOptions Collection { get; } = new();
+    public ActivationLifetimeOptions Collection { get; } = new();
 
     /// <summary>The minimum period of a reminder. The first tick may be due sooner. Defaults to one minute, as in Orleans.</summary>
     public TimeSpan MinimumReminderPeriod { get; set; } = TimeSpan.FromMinutes(1);
@@ -42,12 +42,12 @@ public sealed class VirtualSiloOptions
     /// <summary>
     /// The maximum number of reminders loaded in one poll. The remaining reminders are loaded after these have fired. Defaults to 10,000.
     /// </summary>
-    public int ReminderBatch { get; set; } = 10_000;
+    public int MaxReminderBatchSize { get; set; } = 10_000;
 
     /// <summary>Registers every grain class in the assembly.</summary>
     public VirtualSiloOptions AddGrains(Assembly assembly)
     {
-        _types.UnionWith(GrainCatalog.ClassesOf(assembly));
+        _types.UnionWith(GrainCatalog.FindGrainClasses(assembly));
         return this;
     }
 
@@ -57,29 +57,29 @@ public sealed class VirtualSiloOptions
         return this;
     }
 
-    internal IEnumerable<Type> Types() => _types;
+    internal IEnumerable<Type> GetGrainTypes() => _types;
 
     /// <summary>Throws at startup if a limit is out of range.</summary>
     internal void Validate()
     {
-        Require(MailboxLimit >= 1, nameof(MailboxLimit), "at least 1");
-        Require(CallTimeout > TimeSpan.Zero && CallTimeout <= LongestCall, nameof(CallTimeout), "more than zero, at most 365 days");
-        Require(TurnsPerQuantum is >= 1 and <= 10_000, nameof(TurnsPerQuantum), "1 to 10,000");
-        Require(ShutdownTimeout >= TimeSpan.Zero, nameof(ShutdownTimeout), "not negative");
-        Require(ReminderPollInterval > TimeSpan.Zero, nameof(ReminderPollInterval), "more than zero");
-        Require(ReminderBatch >= 1, nameof(ReminderBatch), "at least 1");
-        Require(Collection.CollectionQuantum > TimeSpan.Zero, nameof(Collection.CollectionQuantum), "more than zero");
+        ThrowIfInvalid(MaxMailboxSize >= 1, nameof(MaxMailboxSize), "at least 1");
+        ThrowIfInvalid(CallTimeout > TimeSpan.Zero && CallTimeout <= MaxCallTimeout, nameof(CallTimeout), "more than zero, at most 365 days");
+        ThrowIfInvalid(TurnsPerQuantum is >= 1 and <= 10_000, nameof(TurnsPerQuantum), "1 to 10,000");
+        ThrowIfInvalid(ShutdownTimeout >= TimeSpan.Zero, nameof(ShutdownTimeout), "not negative");
+        ThrowIfInvalid(ReminderPollInterval > TimeSpan.Zero, nameof(ReminderPollInterval), "more than zero");
+        ThrowIfInvalid(MaxReminderBatchSize >= 1, nameof(MaxReminderBatchSize), "at least 1");
+        ThrowIfInvalid(Collection.CollectionQuantum > TimeSpan.Zero, nameof(Collection.CollectionQuantum), "more than zero");
     }
 
-    private static void Require(bool holds, string name, string range)
+    private static void ThrowIfInvalid(bool isValid, string name, string range)
     {
-        if (!holds)
+        if (!isValid)
             throw new InvalidOperationException($"{nameof(VirtualSiloOptions)}.{name} must be {range}.");
     }
 }
 
 /// <summary>Configures idle collection, and the activation and deactivation timeouts.</summary>
-public class GrainCollectionOptions
+public class ActivationLifetimeOptions
 {
     /// <summary>How often the silo checks for idle activations. Defaults to one minute.</summary>
     public TimeSpan CollectionQuantum { get; set; } = TimeSpan.FromMinutes(1);

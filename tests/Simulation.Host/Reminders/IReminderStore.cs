@@ -6,7 +6,7 @@ namespace Cavra.Actors.Simulation.Silos;
 /// <param name="StartAt">The due time of the first tick.</param>
 /// <param name="Period">The interval between ticks.</param>
 /// <param name="NextDue">The due time of the next tick. Due reminders are read in this order.</param>
-/// <param name="ETag">Changes with every <see cref="IReminderStore.UpsertRow"/>, which ignores the value passed to it.</param>
+/// <param name="ETag">Changes with every <see cref="IReminderStore.UpsertRowAsync"/>, which ignores the value passed to it.</param>
 public sealed record StoredReminder(
     GrainId GrainId,
     string ReminderName,
@@ -23,26 +23,26 @@ public sealed record StoredReminder(
 public interface IReminderStore
 {
     /// <summary>Returns the reminder, or null if it does not exist.</summary>
-    Task<StoredReminder?> ReadRow(GrainId grainId, string reminderName);
+    Task<StoredReminder?> ReadRowAsync(GrainId grainId, string reminderName);
 
     /// <summary>Returns all reminders of a grain.</summary>
-    Task<IReadOnlyList<StoredReminder>> ReadRows(GrainId grainId);
+    Task<IReadOnlyList<StoredReminder>> ReadRowsAsync(GrainId grainId);
 
     /// <summary>
     /// Returns up to <paramref name="limit"/> reminders whose <see cref="StoredReminder.NextDue"/> is at or before
     /// <paramref name="until"/>, earliest first.
     /// </summary>
-    Task<IReadOnlyList<StoredReminder>> ReadDue(DateTimeOffset until, int limit);
+    Task<IReadOnlyList<StoredReminder>> ReadDueRowsAsync(DateTimeOffset until, int limit);
 
     /// <summary>Inserts or unconditionally replaces the reminder, and returns its new ETag.</summary>
-    Task<string> UpsertRow(StoredReminder entry);
+    Task<string> UpsertRowAsync(StoredReminder entry);
 
     /// <summary>
     /// Updates <see cref="StoredReminder.NextDue"/> after a tick, without changing the ETag. Returns false and changes nothing if the
     /// reminder does not exist or its ETag differs.
     /// </summary>
-    Task<bool> AdvanceRow(GrainId grainId, string reminderName, string eTag, DateTimeOffset nextDue);
+    Task<bool> AdvanceRowAsync(GrainId grainId, string reminderName, string eTag, DateTimeOffset nextDue);
 
     /// <summary>Removes the reminder. Returns false and changes nothing if the reminder does not exist or its ETag differs.</summary>
-    Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag);
+    Task<bool> RemoveRowAsync(GrainId grainId, string reminderName, string eTag);
 }

@@ -8,33 +8,33 @@ namespace Cavra.Actors.Simulation.Silos;
 internal sealed partial class ReminderService
 {
     // Limits concurrent ticks: after a long downtime, thousands of reminders are due, and each one activates a grain.
-    private const int MostFiring = 256;
+    private const int MaxConcurrentTicks = 256;
 
-    private readonly VirtualSilo _host;
-    private readonly IReminderStore? _table;
-    private readonly LocalQueue _queue;
+    private readonly VirtualSilo _silo;
+    private readonly IReminderStore? _store;
+    private readonly StandaloneTurnQueue _queue;
     private readonly ITimer _timer;
 
-    internal ReminderService(VirtualSilo host, IReminderStore? table)
+    internal ReminderService(VirtualSilo silo, IReminderStore? store)
     {
-        (_host, _table) = (host, table);
-        _queue = new LocalQueue(host, "the reminder service", reentrant: true);
-        _timer = Timers.Create(host.Time, static self => ((ReminderService)self!).Wake(), this);
+        (_silo, _store) = (silo, store);
+        _queue = new StandaloneTurnQueue(silo, "the reminder service", reentrant: true);
+        _timer = NonCapturingTimerFactory.CreateStoppedTimer(silo.Time, static self => ((ReminderService)self!).QueueDueWork(), this);
     }
 
-    private IReminderStore Table => _table ?? throw new ReminderException("No reminder table is registered with this host.");
+    private IReminderStore RequiredStore => _store ?? throw new ReminderException("No reminder table is registered with this host.");
 
     internal async Task StartAsync()
     {
-        if (_table is not null)
-            await _queue.Run("the start of reminders", PollAsync);
+        if (_store is not null)
+            await _queue.RunOnQueueAsync("the start of reminders", PollStoreAsync);
     }
 
     /// <summary>Stops firing reminders. Ticks in progress finish like any other call.</summary>
     internal Task StopAsync()
     {
         _timer.Dispose();
-        return _queue.Run("the end of reminders", () =>
+        return _queue.RunOnQueueAsync("the end of reminders", () =>
         {
             _stopped = true;
             return Task.CompletedTask;
@@ -42,55 +42,56 @@ internal sealed partial class ReminderService
     }
 
     /// <summary>Returns a task that completes when the service has no work in progress.</summary>
-    internal Task WhenQuiet() => _queue.WhenQuiet();
+    internal Task WaitUntilIdleAsync() => _queue.WaitUntilIdleAsync();
 
-    internal void Abandon()
+    internal void StopImmediately()
     {
         _timer.Dispose();
         _queue.Kill(new GrainHostUnavailableException("The grain host crashed."));
     }
 
-    internal async Task<IGrainReminder> RegisterAsync(GrainId grain, string name, TimeSpan dueTime, TimeSpan period)
+    internal async Task<IGrainReminder> RegisterReminderAsync(GrainId grain, string name, TimeSpan dueTime, TimeSpan period)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(dueTime, TimeSpan.Zero);
-        if (period < _host.Options.MinimumReminderPeriod)
+        if (period < _silo.Options.MinimumReminderPeriod)
             throw new ArgumentException(
-                $"Cannot register reminder {name} as requested period ({period}) is less than minimum allowed reminder period ({_host.Options.MinimumReminderPeriod})",
+                $"Cannot register reminder {name} as requested period ({period}) is less than minimum allowed reminder period ({_silo.Options.MinimumReminderPeriod})",
                 nameof(period)
             );
-        var due = _host.Time.GetUtcNow() + dueTime;
+        var due = _silo.Time.GetUtcNow() + dueTime;
         var entry = new StoredReminder(grain, name, due, period, due, "");
-        entry = entry with { ETag = await Table.UpsertRow(entry) };
-        await _queue.Run("a reminder's registration", () =>
+        entry = entry with { ETag = await RequiredStore.UpsertRowAsync(entry) };
+        await _queue.RunOnQueueAsync("a reminder's registration", () =>
         {
-            Changed(entry.GrainId, name);
-            Keep(entry);
+            RecordChangeDuringPoll(entry.GrainId, name);
+            ScheduleIfUpcoming(entry);
             return Task.CompletedTask;
         });
-        return new Registered(name, entry.ETag);
+        return new RegisteredReminder(name, entry.ETag);
     }
 
-    internal async Task UnregisterAsync(GrainId grain, IGrainReminder reminder)
+    internal async Task UnregisterReminderAsync(GrainId grain, IGrainReminder reminder)
     {
-        if (reminder is not Registered registered)
+        if (reminder is not RegisteredReminder registered)
             throw new ArgumentException("The reminder is not one of this host's.", nameof(reminder));
-        if (!await Table.RemoveRow(grain, registered.ReminderName, registered.ETag))
+        if (!await RequiredStore.RemoveRowAsync(grain, registered.ReminderName, registered.ETag))
             throw new ReminderException($"Could not unregister reminder {registered.ReminderName} of {grain}: it is gone or was set anew.");
-        await _queue.Run("a reminder's end", () =>
+        await _queue.RunOnQueueAsync("a reminder's end", () =>
         {
-            Changed(grain, registered.ReminderName);
-            _soon.Remove((grain, registered.ReminderName));
+            RecordChangeDuringPoll(grain, registered.ReminderName);
+            _upcoming.Remove((grain, registered.ReminderName));
             return Task.CompletedTask;
         });
     }
 
-    internal async Task<IGrainReminder?> FindAsync(GrainId grain, string name) =>
-        await Table.ReadRow(grain, name) is { } row ? new Registered(name, row.ETag) : null;
+    internal async Task<IGrainReminder?> FindReminderAsync(GrainId grain, string name) =>
+        await RequiredStore.ReadRowAsync(grain, name) is { } row ? new RegisteredReminder(name, row.ETag) : null;
 
-    internal async Task<List<IGrainReminder>> AllAsync(GrainId grain) =>
-        [.. (await Table.ReadRows(grain)).Select(row => new Registered(row.ReminderName, row.ETag))];
+    internal async Task<List<IGrainReminder>> GetRemindersAsync(GrainId grain) =>
+        [.. (await RequiredStore.ReadRowsAsync(grain)).Select(row => new RegisteredReminder(row.ReminderName, row.ETag))];
 
-    private void Wake() => _ = _queue.Run("reminders that are due", () => _host.Time.GetUtcNow() >= _nextPoll ? PollAsync() : FireDueAsync());
+    private void QueueDueWork() =>
+        _ = _queue.RunOnQueueAsync("reminders that are due", () => _silo.Time.GetUtcNow() >= _nextPoll ? PollStoreAsync() : FireDueRemindersAsync());
 
-    private sealed record Registered(string ReminderName, string ETag) : IGrainReminder;
+    private sealed record RegisteredReminder(string ReminderName, string ETag) : IGrainReminder;
 }

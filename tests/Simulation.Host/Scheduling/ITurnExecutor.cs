@@ -9,8 +9,8 @@ public interface ITurnExecutor
 {
     /// <summary>Schedules a queue that has work. The queue must not run before this method returns.</summary>
     /// <param name="queue">The queue of one activation, observer or subscriber.</param>
-    /// <param name="again">True if the queue has just used up its quantum and should yield to other queues.</param>
-    void Schedule(IThreadPoolWorkItem queue, bool again);
+    /// <param name="isYielding">True if the queue has just used up its quantum and should yield to other queues.</param>
+    void ScheduleQueue(IThreadPoolWorkItem queue, bool isYielding);
 }
 
 /// <summary>
@@ -20,15 +20,15 @@ public interface ITurnExecutor
 /// </summary>
 internal sealed class ThreadPoolTurnExecutor : ITurnExecutor
 {
-    private const int NearInARow = 16;
+    private const int MaxConsecutiveLocal = 16;
 
     [ThreadStatic]
-    private static int _near;
+    private static int _consecutiveLocal;
 
-    public void Schedule(IThreadPoolWorkItem queue, bool again)
+    public void ScheduleQueue(IThreadPoolWorkItem queue, bool isYielding)
     {
-        var near = !again && ++_near < NearInARow;
-        if (!near) _near = 0;
-        ThreadPool.UnsafeQueueUserWorkItem(queue, preferLocal: near);
+        var preferLocal = !isYielding && ++_consecutiveLocal < MaxConsecutiveLocal;
+        if (!preferLocal) _consecutiveLocal = 0;
+        ThreadPool.UnsafeQueueUserWorkItem(queue, preferLocal: preferLocal);
     }
 }

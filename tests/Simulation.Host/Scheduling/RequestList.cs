@@ -3,13 +3,13 @@ namespace Cavra.Actors.Simulation.Silos;
 /// <summary>An intrusive linked list of requests. It allocates no memory and removes any element in constant time.</summary>
 internal struct RequestList
 {
-    internal Request? First { get; private set; }
+    internal TurnRequest? First { get; private set; }
 
-    internal Request? Last { get; private set; }
+    internal TurnRequest? Last { get; private set; }
 
     internal int Count { get; private set; }
 
-    internal void Add(Request request)
+    internal void Add(TurnRequest request)
     {
         request.Previous = Last;
         request.Next = null;
@@ -21,7 +21,7 @@ internal struct RequestList
         Count++;
     }
 
-    internal void Remove(Request request)
+    internal void Remove(TurnRequest request)
     {
         if (request.Previous is null)
             First = request.Next;
@@ -35,15 +35,15 @@ internal struct RequestList
         Count--;
     }
 
-    internal List<Request> Clear()
+    internal List<TurnRequest> RemoveAll()
     {
-        var all = new List<Request>(Count);
+        var removed = new List<TurnRequest>(Count);
         while (First is { } request)
         {
             Remove(request);
-            all.Add(request);
+            removed.Add(request);
         }
 
-        return all;
+        return removed;
     }
 }

@@ -12,14 +12,14 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
 {
     private readonly Random _random = new(seed);
     private readonly List<Action> _ready = [];
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
 
     /// <summary>The number of work items that have run.</summary>
-    public long Steps { get; private set; }
+    public long StepCount { get; private set; }
 
-    public void Schedule(IThreadPoolWorkItem queue, bool again) => Add(queue.Execute);
+    public void ScheduleQueue(IThreadPoolWorkItem queue, bool isYielding) => AddReadyWork(queue.Execute);
 
-    public override void Post(SendOrPostCallback d, object? state) => Add(() => d(state));
+    public override void Post(SendOrPostCallback d, object? state) => AddReadyWork(() => d(state));
 
     public override void Send(SendOrPostCallback d, object? state) => d(state);
 
@@ -27,21 +27,21 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
 
     /// <summary>
     /// Runs <paramref name="main"/> to completion and returns its result. Throws if no work is runnable, or after
-    /// <paramref name="mostSteps"/> work items.
+    /// <paramref name="maxSteps"/> work items.
     /// </summary>
-    public T Run<T>(Func<Task<T>> main, long mostSteps = 10_000_000)
+    public T RunToCompletion<T>(Func<Task<T>> main, long maxSteps = 10_000_000)
     {
-        var outer = Current;
+        var previousContext = Current;
         SetSynchronizationContext(this);
         try
         {
             var task = main();
-            var last = Steps + mostSteps;
+            var stepLimit = StepCount + maxSteps;
             while (!task.IsCompleted)
             {
-                if (Steps >= last)
-                    throw new InvalidOperationException($"No end after {mostSteps} steps.");
-                if (!Step() && !time.FireNext())
+                if (StepCount >= stepLimit)
+                    throw new InvalidOperationException($"No end after {maxSteps} steps.");
+                if (!TryRunStep() && !time.TryFireNextTimer())
                     throw new InvalidOperationException("Nothing can run and no timer is set: the code waits for something that never comes.");
             }
 
@@ -51,21 +51,21 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
         }
         finally
         {
-            SetSynchronizationContext(outer);
+            SetSynchronizationContext(previousContext);
         }
     }
 
-    public void Run(Func<Task> main, long mostSteps = 10_000_000) => Run(async () =>
+    public void RunToCompletion(Func<Task> main, long maxSteps = 10_000_000) => RunToCompletion(async () =>
     {
         await main();
         return true;
-    }, mostSteps);
+    }, maxSteps);
 
     /// <summary>Runs one randomly chosen work item. Returns false if none is ready.</summary>
-    public bool Step()
+    public bool TryRunStep()
     {
         Action work;
-        lock (_gate)
+        lock (_lock)
         {
             if (_ready.Count == 0)
                 return false;
@@ -74,15 +74,15 @@ public sealed class SeededTurnExecutor(int seed, ManualTimeProvider time) : Sync
             _ready.RemoveAt(index);
         }
 
-        Steps++;
+        StepCount++;
         work();
         SetSynchronizationContext(this);
         return true;
     }
 
-    private void Add(Action work)
+    private void AddReadyWork(Action work)
     {
-        lock (_gate)
+        lock (_lock)
             _ready.Add(work);
     }
 }

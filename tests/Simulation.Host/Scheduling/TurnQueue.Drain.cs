@@ -9,37 +9,37 @@ internal abstract partial class TurnQueue
         var outerContext = ExecutionContext.Capture();
         var outerSynchronization = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
-        Drain();
+        RunQuantum();
         if (outerContext is not null)
             ExecutionContext.Restore(outerContext);
         SynchronizationContext.SetSynchronizationContext(outerSynchronization);
     }
 
-    private void Drain()
+    private void RunQuantum()
     {
         ExecutionContext.Restore(CleanContext);
-        for (var turns = Host.Options.TurnsPerQuantum; turns > 0; turns--)
+        for (var turns = Silo.Options.TurnsPerQuantum; turns > 0; turns--)
         {
-            if (!TryTakeTurn(out var continuation, out var request))
+            if (!TryDequeueTurn(out var continuation, out var request))
                 return;
             try
             {
                 if (continuation is not null)
                     continuation.Run();
                 else
-                    request!.Begin();
+                    request!.RunFirstTurn();
             }
             catch (Exception error)
             {
                 // Grain code reports failures through its tasks, so an exception here is a bug in the silo. The queue must keep running.
-                Host.Log.TurnFailed(Name, error);
+                Silo.Log.LogTurnFailed(Name, error);
             }
 
             // Reset the context. Otherwise, ambient values set outside an async method would leak into the next turn.
             ExecutionContext.Restore(CleanContext);
         }
 
-        lock (Gate)
+        lock (QueueLock)
         {
             if (!HasWork())
             {
@@ -48,32 +48,32 @@ internal abstract partial class TurnQueue
             }
         }
 
-        Host.Executor.Schedule(this, again: true);
+        Silo.Executor.ScheduleQueue(this, isYielding: true);
     }
 
-    private bool HasWork() => !Killed && (_firstContinuation is not null || FindStartable() is not null || NextOfLifecyclePeek());
+    private bool HasWork() => !IsKilled && (_firstContinuation is not null || FindStartableRequest() is not null || CanStartLifecycleRequest());
 
-    private bool NextOfLifecyclePeek() => _running.Count == 0 && HasLifecycleWork(_waiting.Count);
+    private bool CanStartLifecycleRequest() => _running.Count == 0 && HasLifecycleWork(_waiting.Count);
 
-    /// <summary>Returns whether <see cref="NextOfLifecycle"/> would return a request. Called under the lock.</summary>
+    /// <summary>Returns whether <see cref="CreateNextLifecycleRequest"/> would return a request. Called under the lock.</summary>
     private protected virtual bool HasLifecycleWork(int waiting) => false;
 
-    private bool TryTakeTurn(out Continuation? continuation, out Request? request)
+    private bool TryDequeueTurn(out RequestContinuation? continuation, out TurnRequest? request)
     {
-        lock (Gate)
+        lock (QueueLock)
         {
             continuation = null;
             request = null;
-            if (!Killed)
+            if (!IsKilled)
             {
                 // Alternate between continuations and new requests so that neither starves.
-                if (!_continuationLast)
-                    continuation = TakeContinuation();
+                if (!_lastTurnWasContinuation)
+                    continuation = DequeueContinuation();
                 if (continuation is null)
-                    request = TakeStartable();
+                    request = DequeueStartableRequest();
                 if (request is null)
-                    continuation ??= TakeContinuation();
-                _continuationLast = continuation is not null;
+                    continuation ??= DequeueContinuation();
+                _lastTurnWasContinuation = continuation is not null;
             }
 
             if (continuation is null && request is null)
@@ -82,7 +82,7 @@ internal abstract partial class TurnQueue
         }
     }
 
-    private Continuation? TakeContinuation()
+    private RequestContinuation? DequeueContinuation()
     {
         var first = _firstContinuation;
         if (first is null)
@@ -94,45 +94,45 @@ internal abstract partial class TurnQueue
         return first;
     }
 
-    private Request? TakeStartable()
+    private TurnRequest? DequeueStartableRequest()
     {
-        Request? request;
-        if (_running.Count == 0 && NextOfLifecycle(_waiting.Count) is { } lifecycle)
+        TurnRequest? request;
+        if (_running.Count == 0 && CreateNextLifecycleRequest(_waiting.Count) is { } lifecycle)
             (request, lifecycle.Queue) = (lifecycle, this);
-        else if ((request = FindStartable()) is not null)
+        else if ((request = FindStartableRequest()) is not null)
             RemoveWaiting(request);
         else
             return null;
         request.Stage = RequestStage.Running;
         _running.Add(request);
-        CountRunning(request, 1);
+        AdjustRunningCount(request, 1);
         return request;
     }
 
     /// <summary>
     /// Updates the counts of running requests. Requests that always interleave block no other request, so they are not counted.
     /// </summary>
-    private void CountRunning(Request request, int change)
+    private void AdjustRunningCount(TurnRequest request, int delta)
     {
         if (request.IsAlwaysInterleave)
             return;
         if (request.IsReadOnly)
-            _readOnlyRunning += change;
+            _readOnlyRunning += delta;
         else
-            _exclusiveRunning += change;
+            _exclusiveRunning += delta;
     }
 
-    private Request? FindStartable()
+    private TurnRequest? FindStartableRequest()
     {
         var first = _waiting.First;
-        if (first is null || MayBegin(first))
+        if (first is null || CanStartRequest(first))
             return first;
         // As in Orleans, a later request may overtake a blocked one. Only always-interleave and read-only requests can do so.
-        if (_overtakers > 0)
+        if (_overtakingCount > 0)
         {
             for (var request = first.Next; request is not null; request = request.Next)
             {
-                if (MayBegin(request))
+                if (CanStartRequest(request))
                     return request;
             }
         }

@@ -2,35 +2,35 @@ namespace Cavra.Actors.Simulation.Silos;
 
 internal abstract partial class TurnQueue
 {
-    private protected bool IsQuiet => _running.Count == 0 && _waiting.Count == 0;
+    private protected bool IsIdle => _running.Count == 0 && _waiting.Count == 0;
 
     internal int RunningCount => _running.Count;
 
     internal int WaitingCount => _waiting.Count;
 
     /// <summary>Returns a task that completes when no request is running or waiting.</summary>
-    internal Task WhenQuiet()
+    internal Task WaitUntilIdleAsync()
     {
-        lock (Gate)
+        lock (QueueLock)
         {
-            if (Killed || IsQuiet)
+            if (IsKilled || IsIdle)
                 return Task.CompletedTask;
-            _quiet ??= new TaskCompletionSource();
-            return _quiet.Task;
+            _idleSignal ??= new TaskCompletionSource();
+            return _idleSignal.Task;
         }
     }
 
     /// <summary>
     /// Fails the waiting and running requests that are past their deadline. Returns the next deadline, or null if there is none.
     /// </summary>
-    internal long? Expire(long now, long timeout)
+    internal long? ExpireOverdueRequests(long now, long timeout)
     {
-        List<(Request Request, string Text)>? expired = null;
+        List<(TurnRequest Request, string Text)>? expired = null;
         long? next = null;
-        lock (Gate)
+        lock (QueueLock)
         {
-            Collect(_waiting.First);
-            Collect(_running.First);
+            CollectOverdue(_waiting.First);
+            CollectOverdue(_running.First);
             if (expired is not null)
             {
                 foreach (var (request, _) in expired)
@@ -41,14 +41,14 @@ internal abstract partial class TurnQueue
                 }
             }
 
-            _watched = next is not null;
+            _timeoutCheckScheduled = next is not null;
         }
 
         foreach (var (request, text) in expired ?? [])
             request.Fail(new TimeoutException(text));
         return next;
 
-        void Collect(Request? first)
+        void CollectOverdue(TurnRequest? first)
         {
             for (var request = first; request is not null; request = request.Next)
             {
@@ -56,50 +56,50 @@ internal abstract partial class TurnQueue
                     continue;
                 var due = request.SentAt + timeout;
                 if (due <= now)
-                    (expired ??= []).Add((request, CallChain.DescribeTimeout(request, this, Host.Options.CallTimeout)));
+                    (expired ??= []).Add((request, CallChainInspector.DescribeTimeout(request, this, Silo.Options.CallTimeout)));
                 else if (next is null || due < next)
                     next = due;
             }
         }
     }
 
-    internal Request? FirstRunning => _running.First;
+    internal TurnRequest? FirstRunning => _running.First;
 
     /// <summary>
     /// Stops the queue immediately. No further turn runs, and all running and waiting requests fail with <paramref name="error"/>.
     /// </summary>
     internal virtual void Kill(Exception error)
     {
-        List<Request> owed;
-        TaskCompletionSource? quiet;
-        lock (Gate)
+        List<TurnRequest> pending;
+        TaskCompletionSource? idleSignal;
+        lock (QueueLock)
         {
-            if (Killed)
+            if (IsKilled)
                 return;
-            Killed = true;
+            IsKilled = true;
             _firstContinuation = _lastContinuation = null;
-            owed = _running.Clear();
-            owed.AddRange(_waiting.Clear());
-            (quiet, _quiet) = (_quiet, null);
+            pending = _running.RemoveAll();
+            pending.AddRange(_waiting.RemoveAll());
+            (idleSignal, _idleSignal) = (_idleSignal, null);
         }
 
-        foreach (var request in owed)
+        foreach (var request in pending)
             request.Fail(error);
-        quiet?.TrySetResult();
+        idleSignal?.TrySetResult();
     }
 
     /// <summary>Removes and returns all waiting requests, in order. Called under the lock.</summary>
-    private protected List<Request> TakeWaiting()
+    private protected List<TurnRequest> DequeueAllWaiting()
     {
-        _overtakers = 0;
-        return _waiting.Clear();
+        _overtakingCount = 0;
+        return _waiting.RemoveAll();
     }
 
     /// <summary>Adds the initial requests. Call this before the queue is visible to other threads.</summary>
-    private protected void Seed(List<Request> requests)
+    private protected void AddInitialRequests(List<TurnRequest> requests)
     {
         foreach (var request in requests)
             AddWaiting(request);
-        _watched = true;
+        _timeoutCheckScheduled = true;
     }
 }

@@ -11,134 +11,134 @@ internal abstract partial class TurnQueue : IThreadPoolWorkItem
 {
     private static readonly ExecutionContext CleanContext = CaptureCleanContext();
 
-    private protected readonly Lock Gate = new();
+    private protected readonly Lock QueueLock = new();
     private RequestList _waiting;
     private RequestList _running;
-    private Continuation? _firstContinuation;
-    private Continuation? _lastContinuation;
-    private TaskCompletionSource? _quiet;
+    private RequestContinuation? _firstContinuation;
+    private RequestContinuation? _lastContinuation;
+    private TaskCompletionSource? _idleSignal;
     private int _exclusiveRunning;
     private int _readOnlyRunning;
-    private int _overtakers;
+    private int _overtakingCount;
     private bool _scheduled;
-    private bool _continuationLast;
-    private bool _watched;
-    private protected bool Killed;
+    private bool _lastTurnWasContinuation;
+    private bool _timeoutCheckScheduled;
+    private protected bool IsKilled;
 
-    private protected TurnQueue(VirtualSilo host) => Host = host;
+    private protected TurnQueue(VirtualSilo silo) => Silo = silo;
 
-    internal VirtualSilo Host { get; }
+    internal VirtualSilo Silo { get; }
 
     /// <summary>The <see cref="TimeProvider.GetTimestamp"/> value when the queue was last used.</summary>
-    internal long LastUse { get; private protected set; }
+    internal long LastUsedAt { get; private protected set; }
 
     private protected virtual bool IsReentrant => false;
 
     /// <summary>Whether the queue still accepts requests.</summary>
-    private protected virtual bool IsOpen => !Killed;
+    private protected virtual bool IsOpen => !IsKilled;
 
     /// <summary>Returns false while no waiting request may start regardless of the reentrancy rules, for example before activation.</summary>
-    private protected virtual bool MayBeginAny(Request request) => true;
+    private protected virtual bool CanStartRequests(TurnRequest request) => true;
 
     /// <summary>Returns the next activation or deactivation request, if any. Called under the lock when no other request is running.</summary>
-    private protected virtual Request? NextOfLifecycle(int waiting) => null;
+    private protected virtual TurnRequest? CreateNextLifecycleRequest(int waiting) => null;
 
     internal abstract string Name { get; }
 
     /// <summary>Returns the holder of the object that receives the call.</summary>
-    internal abstract Orleans.Serialization.Invocation.ITargetHolder TargetOf(GrainCall call);
+    internal abstract Orleans.Serialization.Invocation.ITargetHolder GetCallTarget(GrainCall call);
 
-    internal virtual void CallFailed(GrainCall call, Exception error)
+    internal virtual void OnCallFailed(GrainCall call, Exception error)
     {
     }
 
     /// <summary>
     /// Enqueues or fails a request. Returns false if the queue has closed, in which case the sender must look up its successor.
     /// </summary>
-    internal bool TryAccept(Request request)
+    internal bool TryAcceptRequest(TurnRequest request)
     {
-        Exception? refusal = null;
-        bool schedule = false, watch = false;
-        lock (Gate)
+        Exception? rejection = null;
+        bool schedule = false, scheduleCheck = false;
+        lock (QueueLock)
         {
             if (!IsOpen)
                 return false;
-            var mayBegin = MayBegin(request);
-            if (!request.IsInternal && _waiting.Count >= Host.Options.MailboxLimit)
-                refusal = new GrainOverloadedException($"{request.Describe()} was refused: {_waiting.Count} calls wait for {Name} already.");
-            else if (!mayBegin && CallChain.WaitsForItself(request, this))
-                refusal = new GrainCallDeadlockException(CallChain.DescribeDeadlock(request, this));
+            var canStart = CanStartRequest(request);
+            if (!request.IsInternal && _waiting.Count >= Silo.Options.MaxMailboxSize)
+                rejection = new GrainOverloadedException($"{request.Describe()} was refused: {_waiting.Count} calls wait for {Name} already.");
+            else if (!canStart && CallChainInspector.WouldDeadlock(request, this))
+                rejection = new GrainCallDeadlockException(CallChainInspector.DescribeDeadlock(request, this));
             else
             {
                 AddWaiting(request);
                 // If the request cannot start now, the queue resumes when the blocking work completes.
-                schedule = (mayBegin || NextOfLifecyclePeek()) && Wake();
-                watch = !request.IsInternal && !_watched && (_watched = true);
+                schedule = (canStart || CanStartLifecycleRequest()) && TryMarkScheduled();
+                scheduleCheck = !request.IsInternal && !_timeoutCheckScheduled && (_timeoutCheckScheduled = true);
             }
         }
 
-        if (refusal is not null)
-            request.Fail(refusal);
-        if (watch)
-            Host.Timeouts.Watch(this, request.SentAt);
+        if (rejection is not null)
+            request.Fail(rejection);
+        if (scheduleCheck)
+            Silo.Timeouts.ScheduleCheck(this, request.SentAt);
         if (schedule)
-            Host.Executor.Schedule(this, again: false);
+            Silo.Executor.ScheduleQueue(this, isYielding: false);
         return true;
     }
 
-    internal void Post(Continuation continuation)
+    internal void EnqueueContinuation(RequestContinuation continuation)
     {
-        lock (Gate)
+        lock (QueueLock)
         {
-            if (Killed)
+            if (IsKilled)
                 return;
             if (_lastContinuation is null)
                 _firstContinuation = continuation;
             else
                 _lastContinuation.Next = continuation;
             _lastContinuation = continuation;
-            if (!Wake())
+            if (!TryMarkScheduled())
                 return;
         }
 
-        Host.Executor.Schedule(this, again: false);
+        Silo.Executor.ScheduleQueue(this, isYielding: false);
     }
 
     /// <summary>Removes a completed request from the running list.</summary>
-    internal void Completed(Request request)
+    internal void OnRequestCompleted(TurnRequest request)
     {
-        TaskCompletionSource? quiet = null;
-        lock (Gate)
+        TaskCompletionSource? idleSignal = null;
+        lock (QueueLock)
         {
             request.Stage = RequestStage.Done;
-            if (Killed)
+            if (IsKilled)
                 return;
             _running.Remove(request);
-            CountRunning(request, -1);
-            if (request.CountsAsUse)
-                LastUse = Host.Time.GetTimestamp();
-            if (_quiet is not null && IsQuiet)
-                (quiet, _quiet) = (_quiet, null);
+            AdjustRunningCount(request, -1);
+            if (request.ResetsIdleTime)
+                LastUsedAt = Silo.Time.GetTimestamp();
+            if (_idleSignal is not null && IsIdle)
+                (idleSignal, _idleSignal) = (_idleSignal, null);
         }
 
-        quiet?.TrySetResult();
+        idleSignal?.TrySetResult();
     }
 
     /// <summary>Schedules the queue after a state change that was made outside its turns.</summary>
-    private protected void Nudge()
+    private protected void EnsureScheduled()
     {
-        lock (Gate)
+        lock (QueueLock)
         {
-            if (!Wake())
+            if (!TryMarkScheduled())
                 return;
         }
 
-        Host.Executor.Schedule(this, again: false);
+        Silo.Executor.ScheduleQueue(this, isYielding: false);
     }
 
-    private protected bool MayBegin(Request request)
+    private protected bool CanStartRequest(TurnRequest request)
     {
-        if (!MayBeginAny(request))
+        if (!CanStartRequests(request))
             return false;
         if (_running.Count == 0 || IsReentrant || request.IsAlwaysInterleave)
             return true;
@@ -147,26 +147,26 @@ internal abstract partial class TurnQueue : IThreadPoolWorkItem
         return false;
     }
 
-    private void AddWaiting(Request request)
+    private void AddWaiting(TurnRequest request)
     {
         request.Queue = this;
         request.Stage = RequestStage.Waiting;
         _waiting.Add(request);
-        if (MayOvertake(request))
-            _overtakers++;
+        if (CanOvertake(request))
+            _overtakingCount++;
     }
 
-    private static bool MayOvertake(Request request) =>
+    private static bool CanOvertake(TurnRequest request) =>
         request.IsAlwaysInterleave || request.IsReadOnly;
 
-    private void RemoveWaiting(Request request)
+    private void RemoveWaiting(TurnRequest request)
     {
         _waiting.Remove(request);
-        if (MayOvertake(request))
-            _overtakers--;
+        if (CanOvertake(request))
+            _overtakingCount--;
     }
 
-    private bool Wake() => !_scheduled && !Killed && (_scheduled = true);
+    private bool TryMarkScheduled() => !_scheduled && !IsKilled && (_scheduled = true);
 
     private static ExecutionContext CaptureCleanContext()
     {

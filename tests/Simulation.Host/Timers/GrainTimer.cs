@@ -6,11 +6,11 @@ namespace Cavra.Actors.Simulation.Silos;
 /// </summary>
 internal sealed class GrainTimer : IGrainTimer
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly Activation _activation;
     private readonly Func<CancellationToken, Task> _callback;
     private readonly GrainTimerCreationOptions _options;
-    private readonly CancellationTokenSource _ends = new();
+    private readonly CancellationTokenSource _cancellation = new();
     private readonly ITimer _timer;
     private TimeSpan _period;
     private bool _ticking;
@@ -20,28 +20,28 @@ internal sealed class GrainTimer : IGrainTimer
 
     internal GrainTimer(Activation activation, Func<CancellationToken, Task> callback, GrainTimerCreationOptions options)
     {
-        Check(options.DueTime, options.Period);
+        ValidateDueTimeAndPeriod(options.DueTime, options.Period);
         _activation = activation;
         _callback = callback;
         _options = options;
         _period = options.Period;
-        _timer = Timers.Create(activation.Host.Time, static self => ((GrainTimer)self!).Fire(), this);
+        _timer = NonCapturingTimerFactory.CreateStoppedTimer(activation.Silo.Time, static self => ((GrainTimer)self!).EnqueueTick(), this);
     }
 
     internal void Start() => _timer.Change(_options.DueTime, Timeout.InfiniteTimeSpan);
 
     /// <summary>Stops the timer without canceling the callback's token, because no grain code may run after a crash.</summary>
-    internal void Abandon()
+    internal void StopWithoutCanceling()
     {
-        lock (_gate)
+        lock (_lock)
             _disposed = true;
         _timer.Dispose();
     }
 
     public void Change(TimeSpan dueTime, TimeSpan period)
     {
-        Check(dueTime, period);
-        lock (_gate)
+        ValidateDueTimeAndPeriod(dueTime, period);
+        lock (_lock)
         {
             if (_disposed)
                 return;
@@ -53,7 +53,7 @@ internal sealed class GrainTimer : IGrainTimer
 
     public void Dispose()
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (_disposed)
                 return;
@@ -61,11 +61,11 @@ internal sealed class GrainTimer : IGrainTimer
         }
 
         _timer.Dispose();
-        _ends.Cancel();
+        _cancellation.Cancel();
         _activation.RemoveTimer(this);
     }
 
-    private static void Check(TimeSpan dueTime, TimeSpan period)
+    private static void ValidateDueTimeAndPeriod(TimeSpan dueTime, TimeSpan period)
     {
         if (dueTime < TimeSpan.Zero && dueTime != Timeout.InfiniteTimeSpan)
             throw new ArgumentOutOfRangeException(nameof(dueTime), dueTime, "The due time must not be negative.");
@@ -73,11 +73,11 @@ internal sealed class GrainTimer : IGrainTimer
             throw new ArgumentOutOfRangeException(nameof(period), period, "The period must not be negative.");
     }
 
-    private void Fire()
+    private void EnqueueTick()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (_disposed || _activation.Host.Stage != HostStage.Running)
+            if (_disposed || _activation.Silo.Stage != VirtualSiloStage.Running)
                 return;
             if (_ticking)
             {
@@ -90,13 +90,13 @@ internal sealed class GrainTimer : IGrainTimer
             _changed = false;
         }
 
-        if (!_activation.TryAccept(new Tick(this)))
+        if (!_activation.TryAcceptRequest(new TimerTickRequest(this)))
             Dispose();
     }
 
-    private void Ticked()
+    private void OnTickCompleted()
     {
-        lock (_gate)
+        lock (_lock)
         {
             _ticking = false;
             if (_disposed)
@@ -109,23 +109,24 @@ internal sealed class GrainTimer : IGrainTimer
         }
     }
 
-    private sealed class Tick(GrainTimer timer) : Request
+    private sealed class TimerTickRequest(GrainTimer timer) : TurnRequest
     {
         internal override CallFlags Flags => timer._options.Interleave ? CallFlags.AlwaysInterleave : CallFlags.None;
 
-        internal override bool CountsAsUse => timer._options.KeepAlive;
+        internal override bool ResetsIdleTime => timer._options.KeepAlive;
 
         internal override string Describe() => $"a timer of {timer._activation.Name}";
 
         internal override void Fail(Exception error) => timer.Dispose();
 
-        protected override Task Invoke() => timer._ends.IsCancellationRequested ? Task.CompletedTask : timer._callback(timer._ends.Token);
+        protected override Task InvokeAsync() =>
+            timer._cancellation.IsCancellationRequested ? Task.CompletedTask : timer._callback(timer._cancellation.Token);
 
-        protected override void Settle(Task outcome)
+        protected override void DeliverOutcome(Task outcome)
         {
-            if (outcome.Exception is { } error && !timer._ends.IsCancellationRequested)
-                timer._activation.Host.Log.TimerFailed(timer._activation.Name, error.InnerException!);
-            timer.Ticked();
+            if (outcome.Exception is { } error && !timer._cancellation.IsCancellationRequested)
+                timer._activation.Silo.Log.LogTimerFailed(timer._activation.Name, error.InnerException!);
+            timer.OnTickCompleted();
         }
     }
 }

@@ -14,33 +14,33 @@ public class ModelFeedTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void WorkerHeardAndHeldToBeOffline_ShownOnlyWhenItsDrainEnds_IsRightOnlyFromOneOfTwoHosts(bool twoHosts)
+    public void WorkerStatus_OfflineSoonAfterHeartbeat_IsAllowedOnlyInSplitBrain(bool isSplitBrain)
     {
-        using var run = new RunContext(1, RunScope.Whole);
-        run.Model.Registers(Worker, room: 1);
-        run.Time.Advance(TimeSpan.FromMinutes(5));
-        run.Model.Heard(Worker, run.Time.GetUtcNow());
-        if (twoHosts) run.Sight.SplitUntil = run.Time.GetUtcNow();
-        run.Time.Advance(TimeSpan.FromSeconds(5));
-        var found = run.Time.GetUtcNow();
+        using var context = new SimulationContext(1, SimulationScope.Full);
+        context.Model.OnWorkerRegistered(Worker, capacity: 1);
+        context.Time.Advance(TimeSpan.FromMinutes(5));
+        context.Model.OnHeartbeat(Worker, context.Time.GetUtcNow());
+        if (isSplitBrain) context.GroundTruth.SplitUntil = context.Time.GetUtcNow();
+        context.Time.Advance(TimeSpan.FromSeconds(5));
+        var unhealthyAt = context.Time.GetUtcNow();
 
-        run.Model.Stores(Row(WorkerState.Draining, found));
-        run.Time.Advance(TimeSpan.FromMinutes(5));
-        run.Model.Stores(Row(WorkerState.Offline, found));
+        context.Model.OnWorkerStored(CreateWorkerRecord(WorkerState.Draining, unhealthyAt));
+        context.Time.Advance(TimeSpan.FromMinutes(5));
+        context.Model.OnWorkerStored(CreateWorkerRecord(WorkerState.Offline, unhealthyAt));
 
-        if (twoHosts) run.Violations.ShouldBeEmpty();
-        else run.Violations.ShouldHaveSingleItem().ShouldContain("offline 5.000 s after it was heard");
+        if (isSplitBrain) context.Violations.ShouldBeEmpty();
+        else context.Violations.ShouldHaveSingleItem().ShouldContain("offline 5.000 s after it was heard");
     }
 
-    private static WorkerRecord Row(WorkerState state, DateTimeOffset found) => new()
+    private static WorkerRecord CreateWorkerRecord(WorkerState state, DateTimeOffset unhealthyAt) => new()
     {
         WorkerId = new(Worker),
         Version = 1,
         Registration = new() { WorkerId = Worker, Capabilities = ["shell"], NetworkSegment = "local", Environments = [TargetEnvironment.Dev] },
         State = state,
-        RegisteredAt = found,
-        UpdatedAt = found,
-        LastUnhealthyAt = found,
+        RegisteredAt = unhealthyAt,
+        UpdatedAt = unhealthyAt,
+        LastUnhealthyAt = unhealthyAt,
         Registered = true,
     };
 }

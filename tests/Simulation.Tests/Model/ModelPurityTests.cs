@@ -4,9 +4,9 @@ public class ModelPurityTests
 {
     /// <summary>The model is the reference that the grains are checked against, so it must not use their code or types.</summary>
     [Fact]
-    public void TheModel_UsesNothingOfTheSystem()
+    public void Model_SourceFiles_ImportNoProductionNamespaces()
     {
-        var folder = Path.Combine(SourceTree.Find(), "tests", "Simulation", "Model");
+        var folder = Path.Combine(SourceRootLocator.FindRoot(), "tests", "Simulation", "Model");
         var files = Directory.GetFiles(folder, "*.cs");
 
         files.Length.ShouldBeGreaterThan(10);

@@ -2,7 +2,7 @@ namespace Cavra.Actors.Simulation;
 
 /// <summary>The categories of faults that a simulation run may inject.</summary>
 [Flags]
-public enum Faults
+public enum FaultKinds
 {
     None = 0,
 
@@ -41,7 +41,7 @@ public enum Faults
 /// </summary>
 internal sealed record FaultPlan
 {
-    public static FaultPlan Quiet { get; } = new();
+    public static FaultPlan NoFaults { get; } = new();
 
     public double StoreBefore { get; init; }
     public double StoreAfter { get; init; }
@@ -72,35 +72,35 @@ internal sealed record FaultPlan
     /// <summary>Weight of the fault that delays the server's timers for a period.</summary>
     public double Starved { get; init; }
 
-    public static FaultPlan Draw(Dice dice, Faults allowed)
+    public static FaultPlan CreateRandom(SeededRandom random, FaultKinds allowed)
     {
-        var plan = new FaultPlan { WorkerRefuses = dice.Rate(0.1) };
-        if (allowed.HasFlag(Faults.Store))
+        var plan = new FaultPlan { WorkerRefuses = random.NextRate(0.1) };
+        if (allowed.HasFlag(FaultKinds.Store))
             plan = plan with
             {
-                StoreBefore = dice.Rate(0.1),
-                StoreAfter = dice.Rate(0.1),
-                StoreConflict = dice.Rate(0.05),
-                StoreOverloaded = dice.Rate(0.05),
-                StoreSlow = dice.Rate(0.2),
-                Outage = dice.Rate(1),
+                StoreBefore = random.NextRate(0.1),
+                StoreAfter = random.NextRate(0.1),
+                StoreConflict = random.NextRate(0.05),
+                StoreOverloaded = random.NextRate(0.05),
+                StoreSlow = random.NextRate(0.2),
+                Outage = random.NextRate(1),
             };
-        if (allowed.HasFlag(Faults.Network))
+        if (allowed.HasFlag(FaultKinds.Network))
             plan = plan with
             {
-                Drop = dice.Rate(0.1),
-                Duplicate = dice.Rate(0.3),
-                Reorder = dice.Rate(0.2),
-                Slow = dice.Rate(0.2),
-                Partition = dice.Rate(1),
-                Cut = dice.Rate(1),
+                Drop = random.NextRate(0.1),
+                Duplicate = random.NextRate(0.3),
+                Reorder = random.NextRate(0.2),
+                Slow = random.NextRate(0.2),
+                Partition = random.NextRate(1),
+                Cut = random.NextRate(1),
             };
-        if (allowed.HasFlag(Faults.Host)) plan = plan with { HostCrash = dice.Rate(1), CrashAtCommit = dice.Rate(0.02) };
-        if (allowed.HasFlag(Faults.Workers)) plan = plan with { WorkerCrash = dice.Rate(1), Drain = dice.Rate(0.5) };
-        if (allowed.HasFlag(Faults.Zombies)) plan = plan with { Freeze = dice.Rate(1) };
-        if (allowed.HasFlag(Faults.People)) plan = plan with { People = dice.Rate(0.6) };
-        if (allowed.HasFlag(Faults.Split)) plan = plan with { Split = dice.Rate(0.1) };
-        if (allowed.HasFlag(Faults.Flags)) plan = plan with { Backout = dice.Rate(0.05) };
+        if (allowed.HasFlag(FaultKinds.Host)) plan = plan with { HostCrash = random.NextRate(1), CrashAtCommit = random.NextRate(0.02) };
+        if (allowed.HasFlag(FaultKinds.Workers)) plan = plan with { WorkerCrash = random.NextRate(1), Drain = random.NextRate(0.5) };
+        if (allowed.HasFlag(FaultKinds.Zombies)) plan = plan with { Freeze = random.NextRate(1) };
+        if (allowed.HasFlag(FaultKinds.People)) plan = plan with { People = random.NextRate(0.6) };
+        if (allowed.HasFlag(FaultKinds.Split)) plan = plan with { Split = random.NextRate(0.1) };
+        if (allowed.HasFlag(FaultKinds.Flags)) plan = plan with { Backout = random.NextRate(0.05) };
         return plan;
     }
 }

@@ -8,49 +8,50 @@ namespace Cavra.Actors.Simulation;
 /// Checks per-host executions against the step's rollout: no host runs twice, concurrency stays within the limit, no host starts after the
 /// failure limit, and no host is rolled back twice. It is independent of how the next host is selected.
 /// </summary>
-internal sealed class RolloutChecker(RunContext run, SimulatedStore store)
+internal sealed class RolloutChecker(SimulationContext run, SimulatedStore store)
 {
-    private readonly Dictionary<RunKey, Seen> _runs = [];
+    private readonly Dictionary<RunKey, ObservedRollout> _runs = [];
 
-    public void Begins(CommandFrame command, string host)
+    public void OnHostStarted(CommandFrame command, string host)
     {
-        var (key, seen) = Of(command);
-        var session = store.Find(command.SessionId)!;
+        var (key, progress) = GetOrAddProgress(command);
+        var session = store.FindSession(command.SessionId)!;
         var rollout = session.Plan.Steps[command.StepNumber - 1].Rollout!;
-        var known = session.State!.Steps[command.StepNumber - 1].Hosts.GetValueOrDefault(host)?.State;
-        if (!seen.Begun.Add(host))
-            run.Violated("rollout", $"{key} runs on {host} a second time");
-        if (!command.IsRollback && known == StepState.Succeeded)
-            run.Violated("rollout", $"{key} runs on {host}, where the step has succeeded");
-        if (command.IsRollback && known == StepState.RolledBack)
-            run.Violated("rollout", $"{key} takes the step back on {host} a second time");
-        if (!command.IsRollback && seen.Failed >= rollout.StopAfter)
-            run.Violated("rollout", $"{key} runs on {host} after {seen.Failed} failed hosts");
-        if (++seen.Running > rollout.AtOnce)
-            run.Violated("rollout", $"{key} runs on {seen.Running} hosts at once");
+        var hostState = session.State!.Steps[command.StepNumber - 1].Hosts.GetValueOrDefault(host)?.State;
+        if (!progress.Started.Add(host))
+            run.ReportViolation("rollout", $"{key} runs on {host} a second time");
+        if (!command.IsRollback && hostState == StepState.Succeeded)
+            run.ReportViolation("rollout", $"{key} runs on {host}, where the step has succeeded");
+        if (command.IsRollback && hostState == StepState.RolledBack)
+            run.ReportViolation("rollout", $"{key} takes the step back on {host} a second time");
+        if (!command.IsRollback && progress.Failed >= rollout.StopAfter)
+            run.ReportViolation("rollout", $"{key} runs on {host} after {progress.Failed} failed hosts");
+        if (++progress.Running > rollout.AtOnce)
+            run.ReportViolation("rollout", $"{key} runs on {progress.Running} hosts at once");
     }
 
-    public void Ends(CommandFrame command, string host, bool isGood)
+    public void OnHostEnded(CommandFrame command, string host, bool succeeded)
     {
-        var (_, seen) = Of(command);
-        if (seen.Begun.Count > 1 && seen.Running > 1 && host != seen.Oldest(command)) run.Reach(Situation.HostsOutOfOrder);
-        seen.Ended.Add(host);
-        seen.Running--;
-        seen.Failed += isGood ? 0 : 1;
-        if (command.IsRollback && isGood) run.Reach(Situation.HostTakenBack);
-        else if (!isGood && seen.Begun.Count < command.Hosts.Length) run.Reach(Situation.RolloutStopped);
+        var (_, progress) = GetOrAddProgress(command);
+        if (progress.Started.Count > 1 && progress.Running > 1 && host != progress.GetFirstRunningHost(command))
+            run.RecordSituation(CoverageSituation.HostsOutOfOrder);
+        progress.Ended.Add(host);
+        progress.Running--;
+        progress.Failed += succeeded ? 0 : 1;
+        if (command.IsRollback && succeeded) run.RecordSituation(CoverageSituation.HostRolledBack);
+        else if (!succeeded && progress.Started.Count < command.Hosts.Length) run.RecordSituation(CoverageSituation.RolloutStopped);
     }
 
-    private (RunKey Key, Seen Seen) Of(CommandFrame command)
+    private (RunKey Key, ObservedRollout Seen) GetOrAddProgress(CommandFrame command)
     {
         var key = new RunKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
-        if (!_runs.TryGetValue(key, out var seen)) _runs[key] = seen = new();
-        return (key, seen);
+        if (!_runs.TryGetValue(key, out var progress)) _runs[key] = progress = new();
+        return (key, progress);
     }
 
-    private sealed class Seen
+    private sealed class ObservedRollout
     {
-        public HashSet<string> Begun { get; } = new(StringComparer.Ordinal);
+        public HashSet<string> Started { get; } = new(StringComparer.Ordinal);
 
         public HashSet<string> Ended { get; } = new(StringComparer.Ordinal);
 
@@ -58,6 +59,6 @@ internal sealed class RolloutChecker(RunContext run, SimulatedStore store)
 
         public int Failed { get; set; }
 
-        public string Oldest(CommandFrame command) => command.Hosts.First(h => Begun.Contains(h) && !Ended.Contains(h));
+        public string GetFirstRunningHost(CommandFrame command) => command.Hosts.First(h => Started.Contains(h) && !Ended.Contains(h));
     }
 }

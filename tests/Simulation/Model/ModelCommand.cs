@@ -4,13 +4,13 @@ namespace Cavra.Actors.Simulation.Model;
 /// <param name="Kind"><c>create</c>, <c>vote</c>, <c>pause</c>, <c>cancel</c>, <c>rollback</c>, <c>answer</c> or <c>directive</c>.</param>
 internal sealed record ModelCommand(string Kind, string Actor, long Session)
 {
-    public ImmutableArray<string> Held { get; init; } = [];
+    public ImmutableArray<string> Roles { get; init; } = [];
 
     /// <summary>The directive's name, if the command is a directive.</summary>
     public string? Directive { get; init; }
 
     /// <summary>The reason that the caller gave.</summary>
-    public string? Words { get; init; }
+    public string? Reason { get; init; }
 
     /// <summary>For a pause, whether it stops the running command.</summary>
     public bool IsUrgent { get; init; }
@@ -35,108 +35,112 @@ internal sealed record ModelCommand(string Kind, string Actor, long Session)
     public string? Key { get; init; }
 
     /// <summary>A key that is equal for commands whose effects are indistinguishable.</summary>
-    public string Signature => $"{Kind} {Actor} {Session} {Directive} {Words} {Step} {Approved}";
+    public string Signature => $"{Kind} {Actor} {Session} {Directive} {Reason} {Step} {Approved}";
 }
 
 /// <summary>Computes the reply that the contract requires for a command in a given state.</summary>
-internal static class Answers
+internal static class ExpectedReplyCalculator
 {
     /// <summary>The command takes effect.</summary>
     public const string Accepted = "accepted";
 
     /// <summary>The requested state already holds, so the command succeeds without an effect.</summary>
-    public const string Already = "already";
+    public const string AlreadyApplied = "already";
 
     /// <summary>The reply depends on the approval task.</summary>
-    public const string AskTask = "task";
+    public const string DependsOnTask = "task";
 
-    public static string To(ModelSession s, ModelCommand c) => c.Kind switch
+    public static string GetReply(ModelSession session, ModelCommand command) => command.Kind switch
     {
         "create" => "already_exists",
-        "vote" => ToVote(s, c),
-        "pause" => s.State switch
+        "vote" => GetVoteReply(session, command),
+        "pause" => session.State switch
         {
-            _ when s.Ended => "already_ended",
-            "paused" => Already,
+            _ when session.HasEnded => "already_ended",
+            "paused" => AlreadyApplied,
             "rollback" => "rollback_running",
-            "executing" when s.Run is { StopBy: not null } || (s.Run is not null && s.PauseAsked && !c.IsUrgent) => Already,
+            "executing" when session.Execution is { StopBy: not null }
+                || (session.Execution is not null && session.IsPauseRequested && !command.IsUrgent) => AlreadyApplied,
             _ => Accepted,
         },
-        "cancel" => s.Ended ? "already_ended" : Accepted,
-        "rollback" => ToRollback(s, c),
-        "directive" => ToDirective(s, c),
-        "answer" => ToAnswer(s, c),
-        _ => throw new Objection($"{c.Kind} is no command"),
+        "cancel" => session.HasEnded ? "already_ended" : Accepted,
+        "rollback" => GetRollbackReply(session, command),
+        "directive" => GetDirectiveReply(session, command),
+        "answer" => GetAnswerReply(session, command),
+        _ => throw new Objection($"{command.Kind} is no command"),
     };
 
     /// <summary>Returns the expected reply to a vote on the given version of a task at the given time.</summary>
-    public static string ToVote(ModelTask t, ModelCommand c, DateTimeOffset now)
+    public static string GetTaskVoteReply(ModelApprovalTask task, ModelCommand command, DateTimeOffset now)
     {
-        if (t.State is "approved" or "rejected") return "already_decided";
-        if (t is { State: "expired", Reason: "voided" }) return "not_awaiting_approval";
-        if (t.State == "expired" || now >= t.ExpiresAt) return "approval_expired";
-        var vote = new ModelVote(c.Actor, c.Approved, c.Held);
-        if (c.Actor == t.RequestedBy) return "self_approval";
-        if (c.ApproverRole is { } role && !c.Held.Contains(role)) return "role_not_held";
-        if (c.Digest is { } digest && digest != t.Digest) return "digest_mismatch";
-        if (t.Votes.Any(v => v.By == c.Actor)) return "already_voted";
-        var counts = c.Approved ? QuorumRule.Advances(t.Quorum, t.Votes, vote, t.RequestedBy) : QuorumRule.Names(t.Quorum, vote);
+        if (task.State is "approved" or "rejected") return "already_decided";
+        if (task is { State: "expired", Reason: "voided" }) return "not_awaiting_approval";
+        if (task.State == "expired" || now >= task.ExpiresAt) return "approval_expired";
+        var vote = new ModelVote(command.Actor, command.Approved, command.Roles);
+        if (command.Actor == task.RequestedBy) return "self_approval";
+        if (command.ApproverRole is { } role && !command.Roles.Contains(role)) return "role_not_held";
+        if (command.Digest is { } digest && digest != task.Digest) return "digest_mismatch";
+        if (task.Votes.Any(v => v.By == command.Actor)) return "already_voted";
+        var counts = command.Approved
+            ? ModelQuorumEvaluator.WouldAdvanceQuorum(task.Quorum, task.Votes, vote, task.RequestedBy)
+            : ModelQuorumEvaluator.HasQuorumRole(task.Quorum, vote);
         return counts ? Accepted : "not_eligible";
     }
 
-    private static string ToVote(ModelSession s, ModelCommand c)
+    private static string GetVoteReply(ModelSession session, ModelCommand command)
     {
-        if (c.Step is not { } step || step < 1 || step > s.Steps.Length) return "no_such_step";
-        if (s.Open is { } open && open.Steps.Contains(step) && (c.ApprovalId is null || c.ApprovalId == open.Id)) return AskTask;
-        var meant = s.Gates.LastOrDefault(g => c.ApprovalId is null ? g.Steps.Contains(step) : g.Id == c.ApprovalId);
-        return meant?.State switch
+        if (command.Step is not { } step || step < 1 || step > session.Steps.Length) return "no_such_step";
+        if (session.OpenGate is { } open && open.Steps.Contains(step) && (command.ApprovalId is null || command.ApprovalId == open.Id))
+            return DependsOnTask;
+        var targetGate = session.Gates.LastOrDefault(g => command.ApprovalId is null ? g.Steps.Contains(step) : g.Id == command.ApprovalId);
+        return targetGate?.State switch
         {
             "approved" or "rejected" => "already_decided",
-            "expired" when c.ApprovalId is not null => "approval_expired",
+            "expired" when command.ApprovalId is not null => "approval_expired",
             _ => "not_awaiting_approval",
         };
     }
 
-    private static string ToDirective(ModelSession s, ModelCommand c)
+    private static string GetDirectiveReply(ModelSession session, ModelCommand command)
     {
-        if (s.State != "paused") return "not_paused";
-        var asked = SessionRules.Asked(s);
-        if (asked is not null && (c.Directive == "resume" || (asked.TakesBack && c.Directive != "cancel"))) return "question_open";
-        return c.Directive switch
+        if (session.State != "paused") return "not_paused";
+        var question = SessionReferenceModel.FindOpenQuestion(session);
+        if (question is not null && (command.Directive == "resume" || (question.IsRollback && command.Directive != "cancel"))) return "question_open";
+        return command.Directive switch
         {
-            "rollback" when s.ToTakeBack().IsEmpty => "nothing_to_roll_back",
-            "retry" when !SessionRules.Again(s).Any() => "nothing_to_retry",
+            "rollback" when session.GetStepsToRollBack().IsEmpty => "nothing_to_roll_back",
+            "retry" when !SessionReferenceModel.GetStepsToRetry(session).Any() => "nothing_to_retry",
             _ => Accepted,
         };
     }
 
-    private static string ToAnswer(ModelSession s, ModelCommand c)
+    private static string GetAnswerReply(ModelSession session, ModelCommand command)
     {
-        if (s.Ended) return "already_ended";
-        if (s.State != "paused") return "no_question";
-        if (c.Step is not { } step || step < 1 || step > s.Steps.Length) return "no_such_step";
-        if (SessionRules.Asked(s)?.Step != step) return "no_question";
-        if (c.IsProgram) return "not_eligible";
-        return c.Answer is null or "done" ? Accepted : "answer_invalid";
+        if (session.HasEnded) return "already_ended";
+        if (session.State != "paused") return "no_question";
+        if (command.Step is not { } step || step < 1 || step > session.Steps.Length) return "no_such_step";
+        if (SessionReferenceModel.FindOpenQuestion(session)?.Step != step) return "no_question";
+        if (command.IsProgram) return "not_eligible";
+        return command.Answer is null or "done" ? Accepted : "answer_invalid";
     }
 
-    private static string ToRollback(ModelSession s, ModelCommand c)
+    private static string GetRollbackReply(ModelSession session, ModelCommand command)
     {
-        if (s.Ended) return "already_ended";
-        if (s.State == "rollback") return "rollback_running";
-        if (s.State is "queued" or "assigning_worker") return "nothing_to_roll_back";
-        if (SessionRules.Asked(s) is { TakesBack: true }) return "question_open";
-        if (c.Step is { } step)
+        if (session.HasEnded) return "already_ended";
+        if (session.State == "rollback") return "rollback_running";
+        if (session.State is "queued" or "assigning_worker") return "nothing_to_roll_back";
+        if (SessionReferenceModel.FindOpenQuestion(session) is { IsRollback: true }) return "question_open";
+        if (command.Step is { } step)
         {
-            if (step < 1 || step > s.Steps.Length) return "no_such_step";
-            var running = s.Run?.Step == step && s.Plan.Steps[step - 1].HasRollback;
-            if (!running && !s.CanTakeBack(step)) return "nothing_to_roll_back";
+            if (step < 1 || step > session.Steps.Length) return "no_such_step";
+            var running = session.Execution?.Step == step && session.Plan.Steps[step - 1].HasRollback;
+            if (!running && !session.CanRollBack(step)) return "nothing_to_roll_back";
         }
-        else if (s.Run is null && s.ToTakeBack().IsEmpty)
+        else if (session.Execution is null && session.GetStepsToRollBack().IsEmpty)
         {
             return "nothing_to_roll_back";
         }
 
-        return s.Run is { StopFor: not null } ? Already : Accepted;
+        return session.Execution is { StopForRollbackStep: not null } ? AlreadyApplied : Accepted;
     }
 }

@@ -8,7 +8,7 @@ internal sealed record ModelSession
 {
     public required long Id { get; init; }
 
-    public required PlanFacts Plan { get; init; }
+    public required ModelPlan Plan { get; init; }
 
     public required string RequestedBy { get; init; }
 
@@ -16,33 +16,33 @@ internal sealed record ModelSession
 
     public string? Reason { get; init; }
 
-    public long LastId { get; init; }
+    public long LastEventId { get; init; }
 
-    public DateTimeOffset LastAt { get; init; }
+    public DateTimeOffset LastEventAt { get; init; }
 
     /// <summary>The number of the current or next step.</summary>
     public int Cursor { get; init; } = 1;
 
     /// <summary>The step at which a user last resumed the session.</summary>
-    public int ResumedAt { get; init; }
+    public int ResumedAtStep { get; init; }
 
     public ImmutableArray<ModelStep> Steps { get; init; } = [];
 
     public ModelPlacement Placement { get; init; } = ModelPlacement.None;
 
     /// <summary>The number of assignments so far. The next assignment's fence is this value plus one.</summary>
-    public int Fences { get; init; }
+    public int AssignmentCount { get; init; }
 
     /// <summary>The number of assignment attempts used in the current search for a worker.</summary>
-    public int Retries { get; init; }
+    public int AssignmentRetries { get; init; }
 
-    public ModelRun? Run { get; init; }
+    public ModelStepExecution? Execution { get; init; }
 
     public ImmutableArray<ModelGate> Gates { get; init; } = [];
 
     public ModelRollback? Rollback { get; init; }
 
-    public bool PauseAsked { get; init; }
+    public bool IsPauseRequested { get; init; }
 
     public DateTimeOffset PausedAt { get; init; }
 
@@ -53,42 +53,42 @@ internal sealed record ModelSession
     public DateTimeOffset? WaitUntil { get; init; }
 
     /// <summary>The event that must follow in the same commit.</summary>
-    public Debt Owes { get; init; } = Debt.Nothing;
+    public RequiredFollowUp FollowUp { get; init; } = RequiredFollowUp.Nothing;
 
-    public bool Ended => State is "completed" or "failed" or "cancelled";
+    public bool HasEnded => State is "completed" or "failed" or "cancelled";
 
-    public ModelGate? Open => Gates is [.., { Open: true } last] ? last : null;
+    public ModelGate? OpenGate => Gates is [.., { IsOpen: true } last] ? last : null;
 
-    public bool Ready => Placement is { Kind: "held", Lost: false };
+    public bool HasReadyWorker => Placement is { Kind: "held", Lost: false };
 
     /// <summary>The number of the next step to run, starting at the cursor. One past the last step if none remains.</summary>
-    public int Next => Steps.FirstOrDefault(s => s.Number >= Cursor && s.Ahead)?.Number ?? Steps.Length + 1;
+    public int NextStep => Steps.FirstOrDefault(s => s.Number >= Cursor && s.IsUpcoming)?.Number ?? Steps.Length + 1;
 
-    public ModelStep StepAt(int number) => Steps[number - 1];
+    public ModelStep GetStep(int number) => Steps[number - 1];
 
-    public ModelSession With(int number, Func<ModelStep, ModelStep> change) =>
+    public ModelSession WithStep(int number, Func<ModelStep, ModelStep> change) =>
         this with
         {
             Steps = Steps.SetItem(number - 1, change(Steps[number - 1])),
         };
 
-    public ModelSession With(string gate, Func<ModelGate, ModelGate> change)
+    public ModelSession WithGate(string approvalId, Func<ModelGate, ModelGate> change)
     {
-        var at = Gates.Select((g, i) => (g, i)).Last(p => p.g.Id == gate).i;
-        return this with { Gates = Gates.SetItem(at, change(Gates[at])) };
+        var index = Gates.Select((g, i) => (g, i)).Last(p => p.g.Id == approvalId).i;
+        return this with { Gates = Gates.SetItem(index, change(Gates[index])) };
     }
 
     /// <summary>Returns the steps that a full rollback covers, last step first: those that ran and define a rollback.</summary>
-    public ImmutableArray<int> ToTakeBack(int? failed = null) =>
+    public ImmutableArray<int> GetStepsToRollBack(int? failedStep = null) =>
         [
             .. Steps
                 .Reverse()
-                .Where(s => CanTakeBack(s.Number) && (s.Number != failed || Plan.Steps[s.Number - 1].RollbackOnFailure))
+                .Where(s => CanRollBack(s.Number) && (s.Number != failedStep || Plan.Steps[s.Number - 1].RollbackOnFailure))
                 .Select(s => s.Number),
         ];
 
-    public bool CanTakeBack(int number) => Plan.Steps[number - 1] is { HasRollback: true } facts
-        && (facts.IsAsked ? StepAt(number).State == "succeeded" : !StepAt(number).Acted.IsEmpty && StepAt(number).State != "running");
+    public bool CanRollBack(int number) => Plan.Steps[number - 1] is { HasRollback: true } facts
+        && (facts.IsManual ? GetStep(number).State == "succeeded" : !GetStep(number).AttemptsWithEffects.IsEmpty && GetStep(number).State != "running");
 }
 
 internal sealed record ModelStep(int Number)
@@ -105,10 +105,10 @@ internal sealed record ModelStep(int Number)
     public int Attempt { get; init; } = 1;
 
     /// <summary>Whether policy ever decided on a command for this step.</summary>
-    public bool Ran { get; init; }
+    public bool HasRun { get; init; }
 
     /// <summary>The attempts that may have had side effects and have not been rolled back.</summary>
-    public ImmutableSortedSet<int> Acted { get; init; } = [];
+    public ImmutableSortedSet<int> AttemptsWithEffects { get; init; } = [];
 
     /// <summary>The keys of the attempts whose results were accepted.</summary>
     public ImmutableHashSet<string> Results { get; init; } = [];
@@ -121,7 +121,7 @@ internal sealed record ModelStep(int Number)
     public DateTimeOffset? NotBefore { get; init; }
 
     /// <summary>The result of the step's preview, or null before the preview has run.</summary>
-    public string? Seen { get; init; }
+    public string? PreviewResult { get; init; }
 
     /// <summary>The step's digest for each preview result.</summary>
     public ImmutableDictionary<string, string> Digests { get; init; } = ImmutableDictionary<string, string>.Empty;
@@ -129,9 +129,9 @@ internal sealed record ModelStep(int Number)
     public int RollbackAttempt { get; init; }
 
     /// <summary>The key of the attempt whose outcome is unknown, if any.</summary>
-    public string? Unknown { get; init; }
+    public string? UnknownAttemptKey { get; init; }
 
-    public bool Ahead => State is "pending" or "awaiting_approval" or "approved";
+    public bool IsUpcoming => State is "pending" or "awaiting_approval" or "approved";
 }
 
 /// <summary>A session's assigned worker, or the state of its search for one.</summary>
@@ -155,7 +155,7 @@ internal sealed record ModelPlacement(string Kind)
 }
 
 /// <summary>A command that has been dispatched to a worker.</summary>
-internal sealed record ModelRun(string Assignment, int Step, int Attempt, bool IsRollback, DateTimeOffset ResultBy)
+internal sealed record ModelStepExecution(string Assignment, int Step, int Attempt, bool IsRollback, DateTimeOffset ResultBy)
 {
     public bool Started { get; init; }
 
@@ -164,7 +164,7 @@ internal sealed record ModelRun(string Assignment, int Step, int Attempt, bool I
     public long Bytes { get; init; }
 
     /// <summary>Set when the command is being stopped for a rollback: the step to roll back, or 0 for all steps.</summary>
-    public int? StopFor { get; init; }
+    public int? StopForRollbackStep { get; init; }
 
     /// <summary>The deadline for the command to stop, for a rollback or a pause.</summary>
     public DateTimeOffset? StopBy { get; init; }
@@ -197,13 +197,13 @@ internal sealed record ModelGate(string Id, ImmutableArray<int> Steps, Immutable
     /// <summary>The worker that held the session when the approval was requested.</summary>
     public string? Worker { get; init; }
 
-    public bool Open => State is "pending" or "notified";
+    public bool IsOpen => State is "pending" or "notified";
 
-    public bool Covers(int step, int attempt) => Steps.IndexOf(step) is var at and >= 0 && Attempts[at] == attempt;
+    public bool CoversAttempt(int step, int attempt) => Steps.IndexOf(step) is var index and >= 0 && Attempts[index] == attempt;
 }
 
 /// <summary>A vote, with the roles that the voter held at the time.</summary>
-internal sealed record ModelVote(string By, bool Approved, ImmutableArray<string> Held);
+internal sealed record ModelVote(string By, bool Approved, ImmutableArray<string> Roles);
 
 /// <summary>A rollback in progress.</summary>
 internal sealed record ModelRollback(ImmutableArray<int> Remaining, string Then, string? Cause)
@@ -212,20 +212,20 @@ internal sealed record ModelRollback(ImmutableArray<int> Remaining, string Then,
     /// Whether the rollback was requested during a pause. The events then do not show whether it came from a directive, which keeps the
     /// pause's reason, or from a manual rollback.
     /// </summary>
-    public bool CauseOpen { get; init; }
+    public bool IsCauseAmbiguous { get; init; }
 }
 
 /// <summary>
 /// The event that must follow, and the step that it concerns. <paramref name="Reason"/> is the session's reason after that event.
 /// </summary>
-internal sealed record Debt(string Kind, int Step = 0, string? Reason = null)
+internal sealed record RequiredFollowUp(string Kind, int Step = 0, string? Reason = null)
 {
-    public static Debt Nothing { get; } = new("nothing");
+    public static RequiredFollowUp Nothing { get; } = new("nothing");
 
     /// <summary>The session must continue with the next item in the plan.</summary>
-    public static Debt Forward { get; } = new("forward");
+    public static RequiredFollowUp Forward { get; } = new("forward");
 
-    public static Debt Search { get; } = new("search");
+    public static RequiredFollowUp WorkerSearch { get; } = new("search");
 
     public ModelRollback? Rollback { get; init; }
 
@@ -236,7 +236,7 @@ internal sealed record Debt(string Kind, int Step = 0, string? Reason = null)
     public bool AwaitsConfirmation { get; init; }
 
     /// <summary>Whether the failure is handled late because the rest of the step's group ran first.</summary>
-    public bool IsLate { get; init; }
+    public bool IsDeferred { get; init; }
 
     /// <summary>For a retry, the group whose failed steps are also retried.</summary>
     public string? Group { get; init; }

@@ -7,64 +7,66 @@ namespace Cavra.Actors.Simulation;
 /// <summary>Simulates answers to manual steps. Most arrive promptly, but some are late, duplicated, invalid or missing.</summary>
 internal sealed partial class SimulatedTicket
 {
-    private static readonly Actor Bot = Person("bot", "operator") with { Source = SessionSource.Account };
+    private static readonly Actor Bot = CreateActor("bot", "operator") with { Source = SessionSource.Account };
 
-    private async Task Answer(Session state, OpenQuestion open)
+    private async Task AnswerQuestionAsync(Session state, OpenQuestion question)
     {
-        var (id, step) = (state.Id, open.Step.Number);
-        if (!Mischief)
+        var (id, step) = (state.Id, question.Step.Number);
+        if (!ShouldMisbehave)
         {
-            if (!run.Calm && run.Strikes(0.2, "CouldNot")) await Say(id, new() { Actor = Olga, StepNumber = step, CouldNot = Words() });
-            else await Say(id, Done(Olga, step));
+            if (!run.FaultsStopped && run.ShouldInjectFault(0.2, "CouldNot"))
+                await SendAnswerAsync(id, new() { Actor = Olga, StepNumber = step, CouldNot = CreateUniqueReason() });
+            else await SendAnswerAsync(id, CreateDoneAnswer(Olga, step));
             return;
         }
 
-        switch (_dice.Between(0, 6))
+        switch (_random.NextInt(0, 6))
         {
             case 0:
-                run.Reach(Situation.AnsweredTwice);
-                await Task.WhenAll(Say(id, Done(Olga, step)), Say(id, Done(Ben, step)));
+                run.RecordSituation(CoverageSituation.AnsweredTwice);
+                await Task.WhenAll(SendAnswerAsync(id, CreateDoneAnswer(Olga, step)), SendAnswerAsync(id, CreateDoneAnswer(Ben, step)));
                 return;
             case 1:
-                await Task.WhenAll(Say(id, Done(Olga, step)), Say(id, new() { Actor = Ben, StepNumber = step, CouldNot = Words() }));
+                await Task.WhenAll(SendAnswerAsync(id, CreateDoneAnswer(Olga, step)),
+                    SendAnswerAsync(id, new() { Actor = Ben, StepNumber = step, CouldNot = CreateUniqueReason() }));
                 return;
             case 2:
-                await Say(id, Done(Olga, step) with { Answer = "maybe" });
+                await SendAnswerAsync(id, CreateDoneAnswer(Olga, step) with { Answer = "maybe" });
                 return;
             case 3:
-                await Say(id, Done(Olga, _dice.Between(0, state.Steps.Length + 1)));
+                await SendAnswerAsync(id, CreateDoneAnswer(Olga, _random.NextInt(0, state.Steps.Length + 1)));
                 return;
             case 4:
-                await Say(id, Done(Bot, step));
+                await SendAnswerAsync(id, CreateDoneAnswer(Bot, step));
                 return;
             case 5:
-                run.Note(_name, "nobody answers");
-                await run.Pause(run.Lasts(run.Plan.People, 60, 2400));
+                run.AddTimelineEntry(_name, "nobody answers");
+                await run.DelayAsync(run.NextFaultDuration(run.Plan.People, 60, 2400));
                 return;
             default:
-                await AtTheLastMoment(id, step, state.PausedAt + TimeSpan.FromSeconds(open.Question.TimeoutSeconds ?? 60));
+                await AnswerNearDeadlineAsync(id, step, state.PausedAt + TimeSpan.FromSeconds(question.Question.TimeoutSeconds ?? 60));
                 return;
         }
     }
 
     /// <summary>Sends answers around the moment when the question times out.</summary>
-    private async Task AtTheLastMoment(SessionId id, int step, DateTimeOffset? until)
+    private async Task AnswerNearDeadlineAsync(SessionId id, int step, DateTimeOffset? deadline)
     {
-        var left = (until ?? default) - run.Time.GetUtcNow();
-        await run.Pause(left > TimeSpan.FromSeconds(1) ? left - TimeSpan.FromSeconds(1) : TimeSpan.Zero);
+        var remaining = (deadline ?? default) - run.Time.GetUtcNow();
+        await run.DelayAsync(remaining > TimeSpan.FromSeconds(1) ? remaining - TimeSpan.FromSeconds(1) : TimeSpan.Zero);
         for (var tries = 0; tries < 3; tries++)
         {
-            await run.Pause(_dice.Seconds(0.2, 1.2));
-            if ((await Say(id, Done(Ben, step)))?.Refusal?.Code == "no_question") run.Reach(Situation.AnsweredLate);
+            await run.DelayAsync(_random.NextSeconds(0.2, 1.2));
+            if ((await SendAnswerAsync(id, CreateDoneAnswer(Ben, step)))?.Refusal?.Code == "no_question") run.RecordSituation(CoverageSituation.AnsweredLate);
         }
     }
 
-    private async Task<SessionReply?> Say(SessionId id, AnswerStep answer)
+    private async Task<SessionReply?> SendAnswerAsync(SessionId id, AnswerStep answer)
     {
-        var reply = await Ask(id, answer);
-        if (reply?.Refusal?.Code == "answer_invalid") run.Reach(Situation.AnsweredWrongly);
+        var reply = await SendCommandAsync(id, answer);
+        if (reply?.Refusal?.Code == "answer_invalid") run.RecordSituation(CoverageSituation.InvalidAnswer);
         return reply;
     }
 
-    private AnswerStep Done(Actor who, int step) => new() { Actor = who, StepNumber = step, Notes = Words() };
+    private AnswerStep CreateDoneAnswer(Actor actor, int step) => new() { Actor = actor, StepNumber = step, Notes = CreateUniqueReason() };
 }

@@ -6,63 +6,65 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Simulation;
 
 /// <summary>A ticket and its simulated users, who start its session and then vote, pause, cancel and answer until the session ends.</summary>
-internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host, SimulatedStore store, int number)
+internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCavraServer server, SimulatedStore store, int number)
 {
     private static readonly TenantId Tenant = new("demo");
-    private static readonly Actor Olga = Person("olga", "operator", "approver");
-    private static readonly Actor Anna = Person("anna", "approver");
-    private static readonly Actor Ben = Person("ben", "approver");
+    private static readonly Actor Olga = CreateActor("olga", "operator", "approver");
+    private static readonly Actor Anna = CreateActor("anna", "approver");
+    private static readonly Actor Ben = CreateActor("ben", "approver");
     private static readonly Actor[] Approvers = [Anna, Ben, Olga];
     private readonly string _name = $"INC-{number}";
-    private readonly Dice _dice = run.DiceOf($"INC-{number}");
-    private IdempotencyMark? _mark;
-    private int _calmRounds;
-    private int _strangers;
-    private int _said;
+    private readonly SeededRandom _random = run.GetRandom($"INC-{number}");
+    private IdempotencyMark? _idempotencyMark;
+    private int _faultFreeRounds;
+    private int _extraCreateCount;
+    private int _reasonCount;
 
-    private bool Mischief => run.Strikes(run.Plan.People);
+    private bool ShouldMisbehave => run.ShouldInjectFault(run.Plan.People);
 
-    public async Task Live()
+    public async Task SimulateLifecycleAsync()
     {
-        await run.Pause(_dice.Seconds(0, 40));
-        var plan = DrawnPlans.Draw(_dice, $"{number}");
-        _mark = new($"key-{number}", "body", "POST /executions");
+        await run.DelayAsync(_random.NextSeconds(0, 40));
+        var plan = RandomPlanGenerator.Generate(_random, $"{number}");
+        _idempotencyMark = new($"key-{number}", "body", "POST /executions");
         var session = new SessionId((number * 10) + 1);
-        var rival = Mischief ? Create(new SessionId(session.Value + 1), plan, _mark with { Key = $"rival-{number}" }) : Task.CompletedTask;
-        await Create(session, plan, _mark);
-        await rival;
-        await SeeThrough();
-        if (!run.Strikes(0.15, "AnotherSession")) return;
-        await Create(new SessionId(session.Value + 2), DrawnPlans.Draw(_dice, $"{number}-again"), _mark with { Key = $"again-{number}" });
-        await SeeThrough();
+        var competingCreate = ShouldMisbehave
+            ? CreateSessionWithRetriesAsync(new SessionId(session.Value + 1), plan, _idempotencyMark with { Key = $"rival-{number}" })
+            : Task.CompletedTask;
+        await CreateSessionWithRetriesAsync(session, plan, _idempotencyMark);
+        await competingCreate;
+        await DriveSessionsToEndAsync();
+        if (!run.ShouldInjectFault(0.15, "AnotherSession")) return;
+        await CreateSessionWithRetriesAsync(new SessionId(session.Value + 2), RandomPlanGenerator.Generate(_random, $"{number}-again"), _idempotencyMark with { Key = $"again-{number}" });
+        await DriveSessionsToEndAsync();
     }
 
     /// <summary>Acts on the ticket's active session until the ticket has none.</summary>
-    private async Task SeeThrough()
+    private async Task DriveSessionsToEndAsync()
     {
-        while (!run.Over)
+        while (!run.HasEnded)
         {
-            var live = store.Sessions.FirstOrDefault(s => s.Static.TicketId == _name && s.Row.IsActive);
-            if (live is null) return;
-            await run.Pause(_dice.Seconds(0.2, 6));
-            await Attend(live);
+            var active = store.Sessions.FirstOrDefault(s => s.Static.TicketId == _name && s.Row.IsActive);
+            if (active is null) return;
+            await run.DelayAsync(_random.NextSeconds(0.2, 6));
+            await ActOnSessionAsync(active);
         }
     }
 
-    private async Task Create(SessionId id, SessionPlan plan, IdempotencyMark mark)
+    private async Task CreateSessionWithRetriesAsync(SessionId id, SessionPlan plan, IdempotencyMark mark)
     {
-        for (var tries = 0; !run.Over; tries++)
+        for (var tries = 0; !run.HasEnded; tries++)
         {
             if (tries > 0)
             {
-                run.Reach(Situation.CreateRepeated);
-                await run.Pause(_dice.Seconds(0.5, 3));
+                run.RecordSituation(CoverageSituation.CreateRepeated);
+                await run.DelayAsync(_random.NextSeconds(0.5, 3));
             }
 
-            run.Sight.Creates++;
+            run.GroundTruth.CreateAttempts++;
 
             // Each retry gets a new session ID, as it does from the API. The idempotency key identifies the retries as one request.
-            var reply = await Ask(
+            var reply = await SendCommandAsync(
                 new SessionId(id.Value + (tries * 1000)),
                 new CreateSession
                 {
@@ -75,196 +77,198 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
             if (reply is null || reply.Refusal?.Code == "unavailable")
                 continue;
             if (reply.Replayed)
-                run.Reach(Situation.KeyReplayed);
+                run.RecordSituation(CoverageSituation.KeyReplayed);
             if (reply.Refusal?.Code == "ticket_busy")
-                Busy(mark);
+                CheckTicketBusyRefusal(mark);
             return;
         }
     }
 
-    private void Busy(IdempotencyMark mark)
+    private void CheckTicketBusyRefusal(IdempotencyMark mark)
     {
-        run.Reach(Situation.TicketBusy);
+        run.RecordSituation(CoverageSituation.TicketBusy);
         if (store.Sessions.FirstOrDefault(s => s.Static.IdempotencyKey == mark.Key) is { } own)
-            run.Violated("A02", $"{mark.Key} is told that its ticket is busy, though session {own.Id} is its own");
+            run.ReportViolation("A02", $"{mark.Key} is told that its ticket is busy, though session {own.Id} is its own");
     }
 
-    private async Task Attend(StoredSession live)
+    private async Task ActOnSessionAsync(SimulatedSessionRecord session)
     {
-        if (live.State is not { } state || state.Ended) return;
-        if (run.Calm) _calmRounds++;
+        if (session.State is not { } state || state.Ended) return;
+        if (run.FaultsStopped) _faultFreeRounds++;
         switch (state.State)
         {
             case SessionState.WaitingForApproval:
-                await Decide(state, live.Static.RequestedBy);
+                await ReviewApprovalAsync(state, session.Static.RequestedBy);
                 break;
-            case SessionState.Paused when SessionMachine.FindOpenQuestion(state) is { } open && !run.Strikes(0.1, "DirectsInstead"):
-                await Answer(state, open);
+            case SessionState.Paused when SessionMachine.FindOpenQuestion(state) is { } open && !run.ShouldInjectFault(0.1, "DirectsInstead"):
+                await AnswerQuestionAsync(state, open);
                 break;
             case SessionState.Paused:
-                if (run.Calm || _dice.Chance(0.4)) await Direct(state.Id);
+                if (run.FaultsStopped || _random.NextBool(0.4)) await SendRandomDirectiveAsync(state.Id);
                 break;
             default:
-                if (state is { State: SessionState.Executing, Run: null } && run.Strikes(0.3, "RollsBackBetween"))
-                    await Ask(state.Id, new RollBackSession(null, Words()) { Actor = Olga });
-                else if (IsOnHosts(state) && run.Strikes(0.05, "PausesRollout"))
-                    await Ask(state.Id, new PauseSession(Words()) { Actor = Olga, When = PauseAt.Host });
-                else if (Mischief && _dice.Chance(0.3))
-                    await Interfere(state.Id);
+                if (state is { State: SessionState.Executing, Run: null } && run.ShouldInjectFault(0.3, "RollsBackBetween"))
+                    await SendCommandAsync(state.Id, new RollBackSession(null, CreateUniqueReason()) { Actor = Olga });
+                else if (IsRunningRollout(state) && run.ShouldInjectFault(0.05, "PausesRollout"))
+                    await SendCommandAsync(state.Id, new PauseSession(CreateUniqueReason()) { Actor = Olga, When = PauseAt.Host });
+                else if (ShouldMisbehave && _random.NextBool(0.3))
+                    await SendDisruptiveCommandAsync(state.Id);
                 break;
         }
     }
 
-    private static bool IsOnHosts(Session state) =>
+    private static bool IsRunningRollout(Session state) =>
         state.Run is { Key: { IsRollback: false } key } && state.Plan.Steps[key.Step - 1].Rollout is not null;
 
-    private async Task Decide(Session state, string requester)
+    private async Task ReviewApprovalAsync(Session state, string requester)
     {
         var (id, open) = (state.Id, state.OpenApproval!);
         var step = open.Request.StepNumbers[0];
-        if (Mischief)
+        if (ShouldMisbehave)
         {
-            switch (_dice.Between(0, 9))
+            switch (_random.NextInt(0, 9))
             {
                 case 0:
-                    run.Reach(Situation.DoubleClick);
-                    await Task.WhenAll(Vote(id, step, Anna, true, open), Vote(id, step, Anna, true, open));
+                    run.RecordSituation(CoverageSituation.DoubleClick);
+                    await Task.WhenAll(CastVoteAsync(id, step, Anna, true, open), CastVoteAsync(id, step, Anna, true, open));
                     return;
                 case 1:
-                    run.Reach(Situation.VoteRace);
-                    await Task.WhenAll(Vote(id, step, Anna, true, open), Vote(id, step, Ben, false, open));
+                    run.RecordSituation(CoverageSituation.VoteRace);
+                    await Task.WhenAll(CastVoteAsync(id, step, Anna, true, open), CastVoteAsync(id, step, Ben, false, open));
                     return;
                 case 2:
-                    await Vote(id, step, Olga, true, open);
+                    await CastVoteAsync(id, step, Olga, true, open);
                     return;
                 case 3:
-                    await Task.WhenAll(Vote(id, step, Ben, true, open), Ask(id, new CancelSession(Words()) { Actor = Olga }));
+                    await Task.WhenAll(
+                        CastVoteAsync(id, step, Ben, true, open), SendCommandAsync(id, new CancelSession(CreateUniqueReason()) { Actor = Olga }));
                     return;
                 case 4:
-                    run.Note(_name, "nobody looks at the approval");
-                    await run.Pause(run.Lasts(run.Plan.People, 60, 2400));
+                    run.AddTimelineEntry(_name, "nobody looks at the approval");
+                    await run.DelayAsync(run.NextFaultDuration(run.Plan.People, 60, 2400));
                     return;
                 case 5:
-                    await Vote(id, step, Anna, true, open with { Request = open.Request with { Digest = "what was shown long ago" } });
+                    await CastVoteAsync(id, step, Anna, true, open with { Request = open.Request with { Digest = "what was shown long ago" } });
                     return;
                 case 6 or 7:
-                    await AtTheLastMoment(id, step, open);
+                    await VoteNearExpiryAsync(id, step, open);
                     return;
                 default:
-                    await Interfere(id);
+                    await SendDisruptiveCommandAsync(id);
                     return;
             }
         }
 
-        var who = Approvers.FirstOrDefault(p => p.Subject != requester && open.Votes.All(v => v.By != p.Subject)) ?? Ben;
-        await Vote(id, step, who, run.Calm || !run.Strikes(0.1, "Rejects"), open);
+        var voter = Approvers.FirstOrDefault(p => p.Subject != requester && open.Votes.All(v => v.By != p.Subject)) ?? Ben;
+        await CastVoteAsync(id, step, voter, run.FaultsStopped || !run.ShouldInjectFault(0.1, "Rejects"), open);
     }
 
     /// <summary>Sends votes around the moment when the approval expires.</summary>
-    private async Task AtTheLastMoment(SessionId id, int step, Approval open)
+    private async Task VoteNearExpiryAsync(SessionId id, int step, Approval approval)
     {
-        run.Reach(Situation.VoteAtExpiry);
-        var left = open.Request.ExpiresAt - run.Time.GetUtcNow();
-        await run.Pause(left > TimeSpan.FromSeconds(1) ? left - TimeSpan.FromSeconds(1) : TimeSpan.Zero);
-        if (run.Plan.Starved > 0 && run.Happens(0.5, "StarvedAtExpiry"))
+        run.RecordSituation(CoverageSituation.VoteAtExpiry);
+        var remaining = approval.Request.ExpiresAt - run.Time.GetUtcNow();
+        await run.DelayAsync(remaining > TimeSpan.FromSeconds(1) ? remaining - TimeSpan.FromSeconds(1) : TimeSpan.Zero);
+        if (run.Plan.Starved > 0 && run.ShouldInjectEvent(0.5, "StarvedAtExpiry"))
         {
-            run.Reach(Situation.ExpiryLate);
-            run.Wall.Starve(TimeSpan.FromSeconds(3));
+            run.RecordSituation(CoverageSituation.ExpiryLate);
+            run.WallClock.StarveTimers(TimeSpan.FromSeconds(3));
         }
 
         for (var tries = 0; tries < 4; tries++)
         {
-            await run.Pause(_dice.Seconds(0.2, 0.9));
-            await Vote(id, step, tries % 2 == 0 ? Ben : Anna, true, open);
+            await run.DelayAsync(_random.NextSeconds(0.2, 0.9));
+            await CastVoteAsync(id, step, tries % 2 == 0 ? Ben : Anna, true, approval);
         }
     }
 
-    private async Task Vote(SessionId id, int step, Actor who, bool approve, Approval seen)
+    private async Task CastVoteAsync(SessionId id, int step, Actor voter, bool approve, Approval approval)
     {
-        var reply = await Ask(
+        var reply = await SendCommandAsync(
             id,
             new DecideStep
             {
-                Actor = who,
+                Actor = voter,
                 StepNumber = step,
                 Approved = approve,
-                ApprovalId = seen.Id,
-                Digest = seen.Request.Digest,
+                ApprovalId = approval.Id,
+                Digest = approval.Request.Digest,
             }
         );
         if (
             reply is { Refusal: null }
-            && store.Find(id) is { } stored
-            && stored.State!.Approvals.FirstOrDefault(a => a.Id == seen.Id)?.Request.Digest != seen.Request.Digest
+            && store.FindSession(id) is { } stored
+            && stored.State!.Approvals.FirstOrDefault(a => a.Id == approval.Id)?.Request.Digest != approval.Request.Digest
         )
-            run.Violated("I2", $"{who.Subject}'s vote on {seen.Id} counted, though another digest was shown");
-        if (reply?.Refusal?.Code == "digest_mismatch") run.Reach(Situation.OtherDigest);
-        if (reply?.Refusal?.Code == "already_voted") run.Reach(Situation.VotedTwice);
-        if (reply?.Refusal?.Code == "self_approval") run.Reach(Situation.SelfApproval);
-        if (reply?.Refusal?.Code is "already_decided" or "approval_expired" or "invalid_state" or "not_waiting") run.Reach(Situation.VoteTooLate);
+            run.ReportViolation("I2", $"{voter.Subject}'s vote on {approval.Id} counted, though another digest was shown");
+        if (reply?.Refusal?.Code == "digest_mismatch") run.RecordSituation(CoverageSituation.DigestMismatch);
+        if (reply?.Refusal?.Code == "already_voted") run.RecordSituation(CoverageSituation.VotedTwice);
+        if (reply?.Refusal?.Code == "self_approval") run.RecordSituation(CoverageSituation.SelfApproval);
+        if (reply?.Refusal?.Code is "already_decided" or "approval_expired" or "invalid_state" or "not_waiting") run.RecordSituation(CoverageSituation.VoteTooLate);
     }
 
-    private Task<SessionReply?> Direct(SessionId id)
+    private Task<SessionReply?> SendRandomDirectiveAsync(SessionId id)
     {
         // Cancel after many rounds, so that the session eventually ends.
         var kind =
-            _calmRounds > 20
+            _faultFreeRounds > 20
                 ? DirectiveKind.Cancel
-                : _dice.Pick(DirectiveKind.Retry, DirectiveKind.Retry, DirectiveKind.Resume, DirectiveKind.Rollback, DirectiveKind.Cancel);
-        return Ask(id, new GiveDirective(kind, Words()) { Actor = Olga });
+                : _random.PickOne(DirectiveKind.Retry, DirectiveKind.Retry, DirectiveKind.Resume, DirectiveKind.Rollback, DirectiveKind.Cancel);
+        return SendCommandAsync(id, new GiveDirective(kind, CreateUniqueReason()) { Actor = Olga });
     }
 
-    private Task Interfere(SessionId id) => _dice.Between(0, 4) switch
+    private Task SendDisruptiveCommandAsync(SessionId id) => _random.NextInt(0, 4) switch
     {
-        4 => StartAnother(),
-        0 => Ask(id, new CancelSession(Words()) { Actor = Olga }),
-        1 => Ask(id, new PauseSession(Words()) { Actor = Olga, When = _dice.Pick(PauseAt.Step, PauseAt.Host, PauseAt.Now) }),
-        2 => Ask(id, new RollBackSession(null, Words()) { Actor = Olga }),
-        _ => Task.WhenAll(Ask(id, new CancelSession("twice") { Actor = Olga }), Ask(id, new CancelSession("twice") { Actor = Ben })),
+        4 => CreateCompetingSessionAsync(),
+        0 => SendCommandAsync(id, new CancelSession(CreateUniqueReason()) { Actor = Olga }),
+        1 => SendCommandAsync(
+            id, new PauseSession(CreateUniqueReason()) { Actor = Olga, When = _random.PickOne(PauseAt.Step, PauseAt.Host, PauseAt.Now) }),
+        2 => SendCommandAsync(id, new RollBackSession(null, CreateUniqueReason()) { Actor = Olga }),
+        _ => Task.WhenAll(SendCommandAsync(id, new CancelSession("twice") { Actor = Olga }), SendCommandAsync(id, new CancelSession("twice") { Actor = Ben })),
     };
 
     /// <summary>Simulates a user who tries to start a session without knowing that the ticket already has one.</summary>
-    private async Task StartAnother()
+    private async Task CreateCompetingSessionAsync()
     {
-        var mark = _mark! with { Key = $"late-{number}-{++_strangers}" };
+        var mark = _idempotencyMark! with { Key = $"late-{number}-{++_extraCreateCount}" };
         var command = new CreateSession
         {
             Actor = Ben,
             TicketId = _name,
-            Plan = DrawnPlans.Draw(_dice, $"{number}-{_strangers}"),
+            Plan = RandomPlanGenerator.Generate(_random, $"{number}-{_extraCreateCount}"),
             Idempotency = mark,
         };
-        if ((await Ask(new SessionId(100_000 + (number * 100) + _strangers), command))?.Refusal?.Code == "ticket_busy")
-            Busy(mark);
+        if ((await SendCommandAsync(new SessionId(100_000 + (number * 100) + _extraCreateCount), command))?.Refusal?.Code == "ticket_busy")
+            CheckTicketBusyRefusal(mark);
     }
 
-    private async Task<SessionReply?> Ask(SessionId id, SessionCommand command)
+    private async Task<SessionReply?> SendCommandAsync(SessionId id, SessionCommand command)
     {
-        await run.Pause(Latency.Draw(run));
-        var asked = run.Model.Asks(id, command);
+        await run.DelayAsync(SimulatedLatency.NextDelay(run));
+        var request = run.Model.OnCommandSent(id, command);
         try
         {
-            var reply = await host.Someone.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(command);
+            var reply = await server.AnyServerGrains.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(command);
             if (
                 command is CancelSession
                 && reply is { Refusal: null, View.State: not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled) }
             )
-                run.Violated("answer", $"cancelling {id} was accepted and it is {reply.View.State}");
-            run.Note(_name, $"{command.Actor.Subject} {Words(command)} {id}: {reply.Refusal?.Code ?? $"ok, {reply.View?.State}"}");
-            run.Model.Answer(asked, reply);
+                run.ReportViolation("answer", $"cancelling {id} was accepted and it is {reply.View.State}");
+            run.AddTimelineEntry(_name, $"{command.Actor.Subject} {DescribeCommand(command)} {id}: {reply.Refusal?.Code ?? $"ok, {reply.View?.State}"}");
+            run.Model.OnReplyReceived(request, reply);
             return reply;
         }
         catch (Exception e)
         {
-            run.Note(_name, $"{command.Actor.Subject} {Words(command)} {id}: {e.GetType().Name}");
+            run.AddTimelineEntry(_name, $"{command.Actor.Subject} {DescribeCommand(command)} {id}: {e.GetType().Name}");
             return null;
         }
     }
 
     /// <summary>Returns a unique reason for each command, so that the model can match events to commands.</summary>
-    private string Words() => $"reason {++_said}";
+    private string CreateUniqueReason() => $"reason {++_reasonCount}";
 
-    private static string Words(SessionCommand command) => command switch
+    private static string DescribeCommand(SessionCommand command) => command switch
     {
         DecideStep { Approved: true } => "approves",
         DecideStep => "rejects",
@@ -272,5 +276,5 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
         _ => command.GetType().Name,
     };
 
-    private static Actor Person(string name, params string[] roles) => new() { Subject = name, Tenant = Tenant, Roles = [.. roles] };
+    private static Actor CreateActor(string name, params string[] roles) => new() { Subject = name, Tenant = Tenant, Roles = [.. roles] };
 }

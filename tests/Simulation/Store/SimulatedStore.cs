@@ -8,83 +8,87 @@ namespace Cavra.Actors.Simulation;
 
 /// <summary>
 /// The simulated database. Its data survives server restarts, and it enforces the real store's constraints: versions, one active session
-/// per ticket, and idempotency keys. <see cref="StoreWeather"/> injects its failures.
+/// per ticket, and idempotency keys. <see cref="StoreFaultInjector"/> injects its failures.
 /// </summary>
-internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checker)
+internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvariantChecker checker)
     : ISessionJournal, IApprovalStore, IWorkerStore, IFeatureFlagStore, IRecoveryReader, IAuditLog
 {
-    private readonly SortedDictionary<long, StoredSession> _sessions = [];
+    private readonly SortedDictionary<long, SimulatedSessionRecord> _sessions = [];
     private readonly Dictionary<string, IdempotencyRecord> _keys = [];
     private readonly SortedDictionary<string, FeatureFlagRow> _flags = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, WorkerRecord> _workers = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Approval> _approvals = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, (AssignmentRow Row, SessionId Session, TenantId Tenant)> _assignments = new(StringComparer.Ordinal);
 
-    public FeatureFlagRow? Flag(string name) => _flags.GetValueOrDefault(name);
+    public FeatureFlagRow? FindFlag(string name) => _flags.GetValueOrDefault(name);
 
-    public IEnumerable<StoredSession> Sessions => _sessions.Values;
+    public IEnumerable<SimulatedSessionRecord> Sessions => _sessions.Values;
 
     public IEnumerable<Approval> Approvals => _approvals.Values;
 
     public IEnumerable<WorkerRecord> Workers => _workers.Values;
 
-    public WorkerRecord? Worker(WorkerId id) => _workers.GetValueOrDefault(id.Value);
+    public WorkerRecord? FindWorker(WorkerId id) => _workers.GetValueOrDefault(id.Value);
 
     /// <summary>The checker that runs after each append with access to the whole store. Set by the cluster.</summary>
-    public EventRules? Rules { get; set; }
+    public EventConsistencyChecker? EventChecker { get; set; }
 
-    public StoredSession? Find(SessionId session) => _sessions.GetValueOrDefault(session.Value);
+    public SimulatedSessionRecord? FindSession(SessionId session) => _sessions.GetValueOrDefault(session.Value);
 
     public async ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit)
     {
         var result = default(AppendResult);
-        var outcome = await weather.Write($"append {commit.Session}", () => (result = Commit(commit)).Outcome);
+        var outcome = await storeFaults.ExecuteWriteAsync($"append {commit.Session}", () => (result = ApplyCommit(commit)).Outcome);
         return outcome == result.Outcome ? result : new(outcome);
     }
 
-    public Task<SessionHistory?> LoadHistoryAsync(SessionId session) => weather.Read(() => _sessions.GetValueOrDefault(session.Value)?.History());
+    public Task<SessionHistory?> LoadHistoryAsync(SessionId session) =>
+        storeFaults.ExecuteReadAsync(() => _sessions.GetValueOrDefault(session.Value)?.ToHistory());
 
-    public Task<long> GetLastSequenceAsync(SessionId session) => weather.Read(() => Find(session)?.LastSeq ?? 0);
+    public Task<long> GetLastSequenceAsync(SessionId session) => storeFaults.ExecuteReadAsync(() => FindSession(session)?.LastSeq ?? 0);
 
-    public Task<Approval?> LoadApprovalAsync(ApprovalId id) => weather.Read(() => _approvals.GetValueOrDefault(id.Value));
+    public Task<Approval?> LoadApprovalAsync(ApprovalId id) => storeFaults.ExecuteReadAsync(() => _approvals.GetValueOrDefault(id.Value));
 
     public ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
-        weather.Write($"task {approval.Request.ApprovalId} v{approval.Version} {approval.State}", () =>
+        storeFaults.ExecuteWriteAsync($"task {approval.Request.ApprovalId} v{approval.Version} {approval.State}", () =>
         {
-            var known = _approvals.GetValueOrDefault(approval.Request.ApprovalId.Value);
-            if ((known?.Version ?? 0) != approval.Version - 1) return AppendOutcome.Conflict;
-            checker.Changed(known, approval, audit);
+            var existing = _approvals.GetValueOrDefault(approval.Request.ApprovalId.Value);
+            if ((existing?.Version ?? 0) != approval.Version - 1) return AppendOutcome.Conflict;
+            checker.CheckApprovalChange(existing, approval, audit);
             _approvals[approval.Request.ApprovalId.Value] = approval;
             return AppendOutcome.Committed;
         });
 
-    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => weather.Read(() => _workers.GetValueOrDefault(id.Value));
+    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => storeFaults.ExecuteReadAsync(() => _workers.GetValueOrDefault(id.Value));
 
-    Task<IReadOnlyList<WorkerRecord>> IWorkerStore.ListWorkersAsync() => weather.Read<IReadOnlyList<WorkerRecord>>(() => [.. _workers.Values]);
+    Task<IReadOnlyList<WorkerRecord>> IWorkerStore.ListWorkersAsync() =>
+        storeFaults.ExecuteReadAsync<IReadOnlyList<WorkerRecord>>(() => [.. _workers.Values]);
 
-    public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) => weather.Read<IReadOnlyList<OpenAssignment>>(() =>
+    public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) =>
+        storeFaults.ExecuteReadAsync<IReadOnlyList<OpenAssignment>>(() =>
         [.. _assignments.Values.Where(a => a.Row.WorkerId == id && a.Row.Status is not ("released" or "failed"))
             .Select(a => new OpenAssignment(a.Row.AssignmentId, a.Session, a.Tenant))]);
 
     public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
-        weather.Write($"worker {record.WorkerId} v{record.Version} {record.State}", () =>
+        storeFaults.ExecuteWriteAsync($"worker {record.WorkerId} v{record.Version} {record.State}", () =>
         {
             if ((_workers.GetValueOrDefault(record.WorkerId.Value)?.Version ?? 0) != record.Version - 1) return AppendOutcome.Conflict;
-            checker.Changed(record, audit);
+            checker.CheckWorkerChange(record, audit);
             _workers[record.WorkerId.Value] = record;
             return AppendOutcome.Committed;
         });
 
-    Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.ListFlagsAsync() => weather.Read<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]);
+    Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.ListFlagsAsync() =>
+        storeFaults.ExecuteReadAsync<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]);
 
-    public ValueTask<AppendOutcome> SaveFlagAsync(FeatureFlagRow row, AuditEntry audit) => weather.Write($"flag {row.Name} {row.Enabled}", () =>
+    public ValueTask<AppendOutcome> SaveFlagAsync(FeatureFlagRow row, AuditEntry audit) => storeFaults.ExecuteWriteAsync($"flag {row.Name} {row.Enabled}", () =>
     {
         _flags[row.Name] = row;
         return AppendOutcome.Committed;
     });
 
     public Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore) =>
-        weather.Read<IReadOnlyList<SessionId>>(() =>
+        storeFaults.ExecuteReadAsync<IReadOnlyList<SessionId>>(() =>
             [
                 .. _sessions
                     .Values.Where(s => s.Row.IsActive && s.Id.Value > after.Value && (dueBefore is null || s.Row.DeadlineAt < dueBefore))
@@ -93,45 +97,46 @@ internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checke
             ]
         );
 
-    public Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit) => weather.Read<IReadOnlyList<ApprovalId>>(() =>
+    public Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit) =>
+        storeFaults.ExecuteReadAsync<IReadOnlyList<ApprovalId>>(() =>
         [.. _approvals.Where(a => a.Value.State is ApprovalState.Pending or ApprovalState.Notified && string.CompareOrdinal(a.Key, after?.Value) > 0)
             .Take(limit).Select(a => new ApprovalId(a.Key))]);
 
     public async Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken)
     {
-        if (await weather.Write($"audit {entry.Action} {entry.Outcome}", () => AppendOutcome.Committed) != AppendOutcome.Committed)
+        if (await storeFaults.ExecuteWriteAsync($"audit {entry.Action} {entry.Outcome}", () => AppendOutcome.Committed) != AppendOutcome.Committed)
             throw new StoreUnavailableException();
     }
 
     public Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    private AppendResult Commit(SessionCommit commit)
+    private AppendResult ApplyCommit(SessionCommit commit)
     {
-        var known = _sessions.GetValueOrDefault(commit.Session.Value);
-        if ((known?.LastSeq ?? 0) != commit.ExpectedSeq)
+        var stored = _sessions.GetValueOrDefault(commit.Session.Value);
+        if ((stored?.LastSeq ?? 0) != commit.ExpectedSeq)
         {
-            checker.Doubled();
+            checker.RecordDoubleActivation();
             return new(AppendOutcome.Conflict);
         }
 
         if (commit.Idempotency is { } mark && _keys.TryGetValue(mark.Key, out var earlier))
             return new(AppendOutcome.KeyUsed, EarlierRequest: earlier);
-        if (known is null)
+        if (stored is null)
         {
             var ticket = commit.Row.Static!.TicketId;
             if (_sessions.Values.FirstOrDefault(s => s.Row.IsActive && s.Static.TicketId == ticket) is { } other)
                 return new(AppendOutcome.TicketBusy, other.Id);
-            _sessions[commit.Session.Value] = known = new(commit);
+            _sessions[commit.Session.Value] = stored = new(commit);
         }
 
-        checker.Appending(known, commit);
-        known.Take(commit);
+        checker.CheckBeforeAppend(stored, commit);
+        stored.ApplyCommit(commit);
         foreach (var row in commit.Assignments) _assignments[row.AssignmentId.Value] = (row, commit.Session, commit.Tenant);
         if (commit.Idempotency is { } used)
-            _keys[used.Key] = new(used.Key, used.Route, used.BodyDigest, commit.IdempotentStatus, commit.Session, known.LastSeq, null, null);
-        checker.Appended(known, commit);
-        Rules?.Look(known, (int)commit.ExpectedSeq);
+            _keys[used.Key] = new(used.Key, used.Route, used.BodyDigest, commit.IdempotentStatus, commit.Session, stored.LastSeq, null, null);
+        checker.CheckAfterAppend(stored, commit);
+        EventChecker?.CheckNewEvents(stored, (int)commit.ExpectedSeq);
         return new(AppendOutcome.Committed);
     }
 }

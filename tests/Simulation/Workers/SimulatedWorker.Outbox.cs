@@ -8,93 +8,93 @@ namespace Cavra.Actors.Simulation;
 /// <summary>The worker's outbox, which resends unacknowledged frames in order for as long as the worker is alive.</summary>
 internal sealed partial class SimulatedWorker
 {
-    private const int MostAtOnce = 16;
+    private const int MaxBatchSize = 16;
     private readonly List<SessionFrame> _outbox = [];
-    private readonly HashSet<long> _pumped = [];
-    private readonly Dictionary<RunKey, long> _sent = [];
+    private readonly HashSet<long> _sendingSessions = [];
+    private readonly Dictionary<RunKey, long> _lastStreamSeq = [];
 
-    private void Tell(SessionFrame frame)
+    private void EnqueueFrame(SessionFrame frame)
     {
         if (frame is StepOutputFrame output)
-            _sent[new RunKey(output.AssignmentId, output.StepNumber, output.Attempt, output.IsRollback)] = output.StreamSeq;
-        run.Model.Reports(Name, frame);
-        if (frame is StepOutputFrame shown) run.Shown("a frame of " + Name, shown.Data);
+            _lastStreamSeq[new RunKey(output.AssignmentId, output.StepNumber, output.Attempt, output.IsRollback)] = output.StreamSeq;
+        run.Model.OnWorkerFrame(Name, frame);
+        if (frame is StepOutputFrame outputFrame) run.CheckForSecrets("a frame of " + Name, outputFrame.Data);
         _outbox.Add(frame);
-        Pump(frame.SessionId);
+        StartSending(frame.SessionId);
     }
 
-    private void PumpAll()
+    private void StartSendingAll()
     {
-        foreach (var session in _outbox.Select(f => f.SessionId).Distinct().ToArray()) Pump(session);
+        foreach (var session in _outbox.Select(f => f.SessionId).Distinct().ToArray()) StartSending(session);
     }
 
-    private void Pump(SessionId session)
+    private void StartSending(SessionId session)
     {
-        if (_connection is not null && _pumped.Add(session.Value)) _ = Pump(session, _life);
+        if (_connection is not null && _sendingSessions.Add(session.Value)) _ = RunSendLoopAsync(session, _generation);
     }
 
-    private async Task Pump(SessionId session, int life)
+    private async Task RunSendLoopAsync(SessionId session, int generation)
     {
-        while (Lives(life) && _connection is not null && !IsFrozen)
+        while (IsGenerationAlive(generation) && _connection is not null && !IsFrozen)
         {
-            var frames = _outbox.Where(f => f.SessionId == session).Take(MostAtOnce).ToArray();
+            var frames = _outbox.Where(f => f.SessionId == session).Take(MaxBatchSize).ToArray();
             if (frames.Length == 0) break;
-            if (!await Report(session, frames, life)) await run.Pause(_dice.Seconds(0.25, 2));
+            if (!await SendBatchAsync(session, frames, generation)) await run.DelayAsync(_random.NextSeconds(0.25, 2));
         }
 
-        if (life == _life) _pumped.Remove(session.Value);
+        if (generation == _generation) _sendingSessions.Remove(session.Value);
     }
 
     /// <summary>Sends one batch of frames and processes the receipts. Returns false if any frame must be resent.</summary>
-    private async Task<bool> Report(SessionId session, SessionFrame[] frames, int life)
+    private async Task<bool> SendBatchAsync(SessionId session, SessionFrame[] frames, int generation)
     {
-        await run.Pause(Latency.Draw(run));
-        if (IsCutOff || IsFrozen || !Lives(life) || Lost("up")) return false;
-        if (frames.Length > 1 && run.Strikes(run.Plan.Reorder)) _dice.Shuffle(frames);
+        await run.DelayAsync(SimulatedLatency.NextDelay(run));
+        if (IsCutOff || IsFrozen || !IsGenerationAlive(generation) || ShouldDropMessage("up")) return false;
+        if (frames.Length > 1 && run.ShouldInjectFault(run.Plan.Reorder)) _random.Shuffle(frames);
         try
         {
-            var grain = host.Someone.GetGrain<IExecutionSession>(session.Value);
-            if (run.Strikes(run.Plan.Duplicate)) _ = Again(grain, [.. frames]);
-            var over = receiptRules.Over(Id, frames);
+            var grain = cavraServer.AnyServerGrains.GetGrain<IExecutionSession>(session.Value);
+            if (run.ShouldInjectFault(run.Plan.Duplicate)) _ = SendDuplicateBatchAsync(grain, [.. frames]);
+            var staleFrames = receiptChecker.FindStaleFrames(Id, frames);
             var receipts = await grain.ReportFramesAsync(Id, [.. frames]);
-            receiptRules.Answered(Id, frames, over, receipts);
-            if (IsCutOff || !Lives(life) || Lost("down")) return false;
-            return Take(frames, receipts);
+            receiptChecker.CheckReceipts(Id, frames, staleFrames, receipts);
+            if (IsCutOff || !IsGenerationAlive(generation) || ShouldDropMessage("down")) return false;
+            return ApplyReceipts(frames, receipts);
         }
         catch (Exception e)
         {
-            run.Note(Name, $"report: {e.GetType().Name}");
+            run.AddTimelineEntry(Name, $"report: {e.GetType().Name}");
             return false;
         }
     }
 
-    private async Task Again(IExecutionSession grain, ImmutableArray<SessionFrame> frames)
+    private async Task SendDuplicateBatchAsync(IExecutionSession grain, ImmutableArray<SessionFrame> frames)
     {
         try
         {
-            await run.Pause(Latency.Draw(run));
+            await run.DelayAsync(SimulatedLatency.NextDelay(run));
             await grain.ReportFramesAsync(Id, frames);
         }
         catch (Exception e)
         {
-            run.Note(Name, $"copy: {e.GetType().Name}");
+            run.AddTimelineEntry(Name, $"copy: {e.GetType().Name}");
         }
     }
 
-    private bool Lost(string way)
+    private bool ShouldDropMessage(string direction)
     {
-        var lost = run.Strikes(run.Plan.Drop);
-        if (lost) run.Note(Name, $"lost on the way {way}: a report");
+        var lost = run.ShouldInjectFault(run.Plan.Drop);
+        if (lost) run.AddTimelineEntry(Name, $"lost on the way {direction}: a report");
         return lost;
     }
 
-    private bool Take(SessionFrame[] frames, ImmutableArray<FrameReceipt> receipts)
+    private bool ApplyReceipts(SessionFrame[] frames, ImmutableArray<FrameReceipt> receipts)
     {
         var done = true;
-        for (var at = 0; at < frames.Length; at++)
+        for (var i = 0; i < frames.Length; i++)
         {
-            var (frame, receipt) = (frames[at], receipts[at]);
-            Look(frame, receipt);
+            var (frame, receipt) = (frames[i], receipts[i]);
+            RecordReceipt(frame, receipt);
             if (receipt.Code is "unavailable" or "overloaded" or "out_of_order")
             {
                 done = false;
@@ -104,27 +104,27 @@ internal sealed partial class SimulatedWorker
             _outbox.Remove(frame);
             if (
                 frame is StepResultFrame r
-                && _journal.Runs.GetValueOrDefault(new RunKey(r.AssignmentId, r.StepNumber, r.Attempt, r.IsRollback)) is { } entry
+                && _journal.Attempts.GetValueOrDefault(new RunKey(r.AssignmentId, r.StepNumber, r.Attempt, r.IsRollback)) is { } entry
             )
                 entry.Reported = true;
             if (receipt.Code == "stale_assignment")
-                Revoke(frame.AssignmentId);
+                RevokeAssignment(frame.AssignmentId);
         }
 
         return done;
     }
 
-    private void Look(SessionFrame frame, FrameReceipt receipt)
+    private void RecordReceipt(SessionFrame frame, FrameReceipt receipt)
     {
-        run.Note(Name, $"told {frame.GetType().Name} {frame.AssignmentId}: {receipt.Code ?? (receipt.Duplicate ? "duplicate" : "taken")}");
-        if (receipt.Duplicate) run.Reach(Situation.DuplicateFrame);
-        if (receipt.Code == "out_of_order") run.Reach(Situation.OutOfOrder);
+        run.AddTimelineEntry(Name, $"told {frame.GetType().Name} {frame.AssignmentId}: {receipt.Code ?? (receipt.Duplicate ? "duplicate" : "taken")}");
+        if (receipt.Duplicate) run.RecordSituation(CoverageSituation.DuplicateFrame);
+        if (receipt.Code == "out_of_order") run.RecordSituation(CoverageSituation.OutOfOrder);
         if (receipt.Code != "stale_assignment") return;
-        run.Reach(frame switch
+        run.RecordSituation(frame switch
         {
-            AssignmentAckFrame => Situation.LateAck,
-            StepResultFrame => Situation.ResultAfterEnd,
-            _ => Situation.StaleFrame,
+            AssignmentAckFrame => CoverageSituation.LateAck,
+            StepResultFrame => CoverageSituation.ResultAfterEnd,
+            _ => CoverageSituation.StaleFrame,
         });
     }
 }

@@ -9,47 +9,48 @@ internal sealed partial class SimulatedWorker
     /// <summary>
     /// Runs a step on its hosts using the production rollout schedule. Hosts take random times, so results arrive in any order.
     /// </summary>
-    /// <param name="tell">Reports each host's progress.</param>
+    /// <param name="reportProgress">Reports each host's progress.</param>
     /// <returns>Null if every host succeeded.</returns>
-    private async Task<StepReason?> RollOut(HeldAssignment held, CommandFrame command, Rollout rollout, int life, Action<HostProgress> tell)
+    private async Task<StepReason?> RunOnHostsAsync(
+        SimulatedAssignmentState held, CommandFrame command, Rollout rollout, int generation, Action<HostProgress> reportProgress)
     {
         if (command.IsRollback) rollout = rollout with { StopAfter = int.MaxValue, Canary = 0 };
         var schedule = RolloutSchedule.Create(command.Hosts, rollout);
         var running = new List<string>();
         while (!schedule.IsComplete)
         {
-            if (held.StopAsked || held.HoldAsked) schedule = schedule.StopRollout();
-            while (schedule.StartNextHost() is (var after, { } host))
+            if (held.IsStopRequested || held.IsHoldRequested) schedule = schedule.StopRollout();
+            while (schedule.StartNextHost() is (var nextSchedule, { } host))
             {
-                await AwaitLease(held, life);
-                if (!Lives(life)) return null;
-                if (held.StopAsked)
+                await WaitForLeaseAsync(held, generation);
+                if (!IsGenerationAlive(generation)) return null;
+                if (held.IsStopRequested)
                 {
                     schedule = schedule.StopRollout();
                     continue;
                 }
 
-                schedule = after;
+                schedule = nextSchedule;
                 running.Add(host);
-                executions.Rollouts.Begins(command, host);
-                tell(new() { Host = host, State = StepState.Running });
+                executionChecker.Rollouts.OnHostStarted(command, host);
+                reportProgress(new() { Host = host, State = StepState.Running });
             }
 
             if (running.Count == 0) break;
-            await run.Pause(_dice.Seconds(0.01, 2));
-            while (Lives(life) && IsFrozen) await run.Pause(TimeSpan.FromSeconds(1));
-            if (!Lives(life)) return null;
-            var ended = running[_dice.Between(0, running.Count - 1)];
+            await run.DelayAsync(_random.NextSeconds(0.01, 2));
+            while (IsGenerationAlive(generation) && IsFrozen) await run.DelayAsync(TimeSpan.FromSeconds(1));
+            if (!IsGenerationAlive(generation)) return null;
+            var ended = running[_random.NextInt(0, running.Count - 1)];
             running.Remove(ended);
-            var isGood = !held.StopAsked && !run.Happens(0.15, "HostFails");
-            executions.Rollouts.Ends(command, ended, isGood);
-            schedule = schedule.RecordHostResult(isGood);
-            tell(
+            var succeeded = !held.IsStopRequested && !run.ShouldInjectEvent(0.15, "HostFails");
+            executionChecker.Rollouts.OnHostEnded(command, ended, succeeded);
+            schedule = schedule.RecordHostResult(succeeded);
+            reportProgress(
                 new()
                 {
                     Host = ended,
-                    State = isGood ? StepState.Succeeded : StepState.Failed,
-                    Outcome = isGood ? StepOutcome.Succeeded : StepOutcome.Failed,
+                    State = succeeded ? StepState.Succeeded : StepState.Failed,
+                    Outcome = succeeded ? StepOutcome.Succeeded : StepOutcome.Failed,
                 }
             );
         }

@@ -7,11 +7,11 @@ namespace Cavra.Actors.Simulation;
 
 internal sealed partial class SimulatedWorker
 {
-    private int _commands;
+    private int _commandCount;
 
-    private void Handle(Connection from, SessionFrame frame)
+    private void HandleFrame(SimulatedWorkerChannel channel, SessionFrame frame)
     {
-        run.Note(Name, $"got {frame.GetType().Name} {frame.AssignmentId} by {from.Id}");
+        run.AddTimelineEntry(Name, $"got {frame.GetType().Name} {frame.AssignmentId} by {channel.Id}");
         if (frame is AssignFrame assign) OnAssign(assign);
         else if (frame is CommandFrame command) OnCommand(command);
         else if (frame is CancelFrame cancel) OnCancel(cancel);
@@ -21,123 +21,128 @@ internal sealed partial class SimulatedWorker
     {
         if (_held.TryGetValue(frame.AssignmentId, out var held))
         {
-            Tell(WorkerFrames.Ack(frame, null));
-            if (held.Preflight is { } known) Tell(known);
-            else if (!held.Checking && !held.Closing && !IsOfOldProgram) _ = Check(held, _life);
+            EnqueueFrame(SimulatedFrameFactory.CreateAck(frame, null));
+            if (held.Preflight is { } preflight) EnqueueFrame(preflight);
+            else if (!held.HasStartedPreflight && !held.IsClosing && !IsLegacyVersion) _ = RunPreflightAsync(held, _generation);
             return;
         }
 
-        if (_journal.Released.Contains(frame.AssignmentId) || run.Strikes(run.Plan.WorkerRefuses))
+        if (_journal.Released.Contains(frame.AssignmentId) || run.ShouldInjectFault(run.Plan.WorkerRefuses))
         {
-            Tell(WorkerFrames.Ack(frame, "full"));
+            EnqueueFrame(SimulatedFrameFactory.CreateAck(frame, "full"));
             return;
         }
 
-        _journal.Taken[frame.AssignmentId] = frame;
-        _held[frame.AssignmentId] = held = new HeldAssignment(frame);
-        _ = Ready(held, _life);
+        _journal.Accepted[frame.AssignmentId] = frame;
+        _held[frame.AssignmentId] = held = new SimulatedAssignmentState(frame);
+        _ = AcknowledgeAndRunPreflightAsync(held, _generation);
     }
 
-    private async Task Ready(HeldAssignment held, int life)
+    private async Task AcknowledgeAndRunPreflightAsync(SimulatedAssignmentState held, int generation)
     {
-        if (run.Strikes(run.Plan.Slow)) await run.Pause(run.Lasts(run.Plan.Slow, 3, 9));
-        if (!Lives(life)) return;
-        Tell(WorkerFrames.Ack(held.Frame, null));
-        if (!held.Checking) await Check(held, life);
+        if (run.ShouldInjectFault(run.Plan.Slow)) await run.DelayAsync(run.NextFaultDuration(run.Plan.Slow, 3, 9));
+        if (!IsGenerationAlive(generation)) return;
+        EnqueueFrame(SimulatedFrameFactory.CreateAck(held.Frame, null));
+        if (!held.HasStartedPreflight) await RunPreflightAsync(held, generation);
     }
 
     /// <summary>Runs the pre-flight checks. The result is not journaled, so it is lost if the worker is killed before reporting it.</summary>
-    private async Task Check(HeldAssignment held, int life)
+    private async Task RunPreflightAsync(SimulatedAssignmentState held, int generation)
     {
-        held.Checking = true;
-        await run.Pause(_dice.Seconds(0.01, 2));
-        while (Lives(life) && IsFrozen) await run.Pause(TimeSpan.FromSeconds(1));
-        if (!Lives(life)) return;
-        held.Preflight = WorkerFrames.Preflight(held.Frame, !run.Strikes(run.Plan.WorkerRefuses));
-        Tell(held.Preflight);
-        if (!held.Preflight.Ok) Close(held);
+        held.HasStartedPreflight = true;
+        await run.DelayAsync(_random.NextSeconds(0.01, 2));
+        while (IsGenerationAlive(generation) && IsFrozen) await run.DelayAsync(TimeSpan.FromSeconds(1));
+        if (!IsGenerationAlive(generation)) return;
+        held.Preflight = SimulatedFrameFactory.CreatePreflight(held.Frame, !run.ShouldInjectFault(run.Plan.WorkerRefuses));
+        EnqueueFrame(held.Preflight);
+        if (!held.Preflight.Ok) CloseAssignment(held);
     }
 
     private void OnCommand(CommandFrame command)
     {
         var key = new RunKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
-        _got.Add(key);
-        if (!_held.TryGetValue(command.AssignmentId, out var held) || held.Closing)
+        _receivedCommands.Add(key);
+        if (!_held.TryGetValue(command.AssignmentId, out var held) || held.IsClosing)
         {
-            run.Reach(Situation.CommandNotHeld);
-            Tell(WorkerFrames.NotHeld(command));
+            run.RecordSituation(CoverageSituation.CommandNotHeld);
+            EnqueueFrame(SimulatedFrameFactory.CreateUnassignedResult(command));
             return;
         }
 
-        if (command.Hold && held.Running is { } now && (now.StepNumber, now.Attempt, now.IsRollback) == (key.Step, key.Attempt, key.IsRollback))
+        if (command.Hold && held.Running is { } running
+            && (running.StepNumber, running.Attempt, running.IsRollback) == (key.Step, key.Attempt, key.IsRollback))
         {
-            held.HoldAsked = true;
-            held.StopAsked |= held.Waits is not null;
+            held.IsHoldRequested = true;
+            held.IsStopRequested |= held.QueueNumber is not null;
             return;
         }
 
-        if (_journal.Runs.TryGetValue(key, out var known))
+        if (_journal.Attempts.TryGetValue(key, out var entry))
         {
-            run.Reach(Situation.CommandRepeated);
-            if (known.Result is { } result) Tell(WorkerFrames.AfterRestart(result));
+            run.RecordSituation(CoverageSituation.CommandRepeated);
+            if (entry.Result is { } result) EnqueueFrame(SimulatedFrameFactory.ToResultAfterRestart(result));
             return;
         }
 
         if (held.Running is not null) return;
         held.Running = command;
-        (held.StopAsked, held.HoldAsked) = (command.Hold, false);
-        _ = Run(held, command, key, _life);
+        (held.IsStopRequested, held.IsHoldRequested) = (command.Hold, false);
+        _ = ExecuteCommandAsync(held, command, key, _generation);
     }
 
-    private async Task Run(HeldAssignment held, CommandFrame command, RunKey key, int life)
+    private async Task ExecuteCommandAsync(SimulatedAssignmentState held, CommandFrame command, RunKey key, int generation)
     {
-        if (!command.IsRollback && !IsOfOldProgram) await Turn(held, life);
-        if (!await HasLease(held, life)) return;
-        var entry = _journal.Runs[key] = new JournalRun(command.SessionId);
-        if (LooksOther(held, command, entry)) return;
-        executions.Starts(Name, command, () => Lives(life));
-        run.Note(Name, $"runs {key.Assignment}/{key.Step}/{key.Attempt}{(key.IsRollback ? "/rollback" : "")}");
-        Tell(WorkerFrames.Started(command));
-        var (least, most) = run.Happens(0.03, "StepHangs") ? (command.TimeoutS + 1.0, command.TimeoutS + 2.0) : (0.01, 8);
-        var pieces = _dice.Between(0, 3);
-        var length = _dice.Seconds(least, most) / (pieces + 1);
-        var printed = PrintedText.Draw(_dice, run.Secrets.Values, pieces);
-        using var output = run.Secrets.Open();
-        var told = 0;
-        if (printed.HasSecret) run.Reach(printed.IsEncoded ? Situation.SecretEncoded : Situation.SecretPrinted);
-        if (printed.IsSplit) run.Reach(Situation.SecretSplit);
+        if (!command.IsRollback && !IsLegacyVersion) await WaitForFreeSlotAsync(held, generation);
+        if (!await TryAcquireLeaseAsync(held, generation)) return;
+        var entry = _journal.Attempts[key] = new SimulatedJournalEntry(command.SessionId);
+        if (RejectIfPreviewChanged(held, command, entry)) return;
+        executionChecker.OnStepStarted(Name, command, () => IsGenerationAlive(generation));
+        run.AddTimelineEntry(Name, $"runs {key.Assignment}/{key.Step}/{key.Attempt}{(key.IsRollback ? "/rollback" : "")}");
+        EnqueueFrame(SimulatedFrameFactory.CreateStepStarted(command));
+        var (minSeconds, maxSeconds) = run.ShouldInjectEvent(0.03, "StepHangs") ? (command.TimeoutS + 1.0, command.TimeoutS + 2.0) : (0.01, 8);
+        var chunkCount = _random.NextInt(0, 3);
+        var chunkDelay = _random.NextSeconds(minSeconds, maxSeconds) / (chunkCount + 1);
+        var printed = SimulatedProcessOutput.Generate(_random, run.Secrets.Values, chunkCount);
+        using var output = run.Secrets.OpenRedactionStream();
+        var streamSeq = 0;
+        if (printed.HasSecret) run.RecordSituation(printed.IsEncoded ? CoverageSituation.SecretEncoded : CoverageSituation.SecretPrinted);
+        if (printed.IsSplit) run.RecordSituation(CoverageSituation.SecretSplit);
         var step = held.Frame.RunbookSteps[command.StepNumber - 1];
-        var problem = step.Rollout is null
+        var failureReason = step.Rollout is null
             ? null
-            : await RollOut(held, command, step.Rollout, life, host => Tell(WorkerFrames.Hosts(command, ++told, host)));
-        if (!Lives(life))
+            : await RunOnHostsAsync(
+                held, command, step.Rollout, generation, host => EnqueueFrame(SimulatedFrameFactory.CreateHostProgress(command, ++streamSeq, host)));
+        if (!IsGenerationAlive(generation))
             return;
         // A step on hosts reports its output through per-host progress instead.
-        for (var at = 0; at <= pieces && step.Rollout is null; at++)
+        for (var i = 0; i <= chunkCount && step.Rollout is null; i++)
         {
-            await run.Pause(length);
-            while (Lives(life) && IsFrozen) await run.Pause(TimeSpan.FromSeconds(1));
-            if (!Lives(life)) return;
-            if (held.StopAsked) break;
-            Show(Encoding.UTF8.GetString(at < pieces ? output.Append(Encoding.UTF8.GetBytes(printed.Pieces[at])) : output.Complete()));
+            await run.DelayAsync(chunkDelay);
+            while (IsGenerationAlive(generation) && IsFrozen) await run.DelayAsync(TimeSpan.FromSeconds(1));
+            if (!IsGenerationAlive(generation)) return;
+            if (held.IsStopRequested) break;
+            EmitOutput(Encoding.UTF8.GetString(i < chunkCount ? output.Append(Encoding.UTF8.GetBytes(printed.Chunks[i])) : output.Complete()));
         }
 
-        executions.Ends(command);
+        executionChecker.OnStepEnded(command);
         held.Running = null;
-        if (step.Rollout is null && !held.StopAsked && most < command.TimeoutS && run.Happens(0.12, "StepFails")) problem = StepReason.ExitCode;
-        StepReason? stopped = held.StopAsked ? StepReason.Cancelled : most > command.TimeoutS && step.Rollout is null ? StepReason.Timeout : null;
-        entry.Result = WorkerFrames.Result(command, stopped ?? problem, _sent.GetValueOrDefault(key));
-        if (stopped is not null && !IsOfOldProgram && SimulatedServer.Serves(step) && !server.Stops(command))
+        if (step.Rollout is null && !held.IsStopRequested && maxSeconds < command.TimeoutS && run.ShouldInjectEvent(0.12, "StepFails"))
+            failureReason = StepReason.ExitCode;
+        StepReason? stopReason = held.IsStopRequested
+            ? StepReason.Cancelled
+            : maxSeconds > command.TimeoutS && step.Rollout is null ? StepReason.Timeout : null;
+        entry.Result = SimulatedFrameFactory.CreateResult(command, stopReason ?? failureReason, _lastStreamSeq.GetValueOrDefault(key));
+        if (stopReason is not null && !IsLegacyVersion && SimulatedSqlServer.HandlesStep(step) && !sqlServer.TryStopCommand(command))
             entry.Result = entry.Result with { Status = StepOutcome.Unknown };
         if (entry.Result.Status == StepOutcome.Succeeded && !step.Outputs.IsDefault)
-            entry.Result = entry.Result with { Outputs = [new("effect", ChangingWorld.Effect(run.Time.GetUtcNow()))] };
-        run.Note(Name, $"ended {key.Assignment}/{key.Step}/{key.Attempt}: {entry.Result.Status} {entry.Result.Reason}");
-        Tell(entry.Result);
-        if (held.Closing) Release(held);
+            entry.Result = entry.Result with { Outputs = [new("effect", SimulatedPreviewSource.GetPreviewResult(run.Time.GetUtcNow()))] };
+        run.AddTimelineEntry(Name, $"ended {key.Assignment}/{key.Step}/{key.Attempt}: {entry.Result.Status} {entry.Result.Reason}");
+        EnqueueFrame(entry.Result);
+        if (held.IsClosing) ReleaseAssignment(held);
 
-        void Show(string text)
+        void EmitOutput(string text)
         {
-            if (text.Length > 0) Tell(WorkerFrames.Output(command, ++told, text));
+            if (text.Length > 0) EnqueueFrame(SimulatedFrameFactory.CreateOutput(command, ++streamSeq, text));
         }
     }
 
@@ -145,100 +150,103 @@ internal sealed partial class SimulatedWorker
     /// Reruns the step's preview just before the step starts. If the result differs from the approved one, reports the step as not run and
     /// returns true.
     /// </summary>
-    private bool LooksOther(HeldAssignment held, CommandFrame command, JournalRun entry)
+    private bool RejectIfPreviewChanged(SimulatedAssignmentState held, CommandFrame command, SimulatedJournalEntry entry)
     {
         var step = held.Frame.RunbookSteps[command.StepNumber - 1];
-        if (command.IsRollback || step.Preview is not { Found: var found }) return false;
-        if (command.Values.First(v => v.Name == found).Value == ChangingWorld.Effect(run.Time.GetUtcNow())) return false;
-        run.Reach(Situation.PreviewChanged);
-        Tell(WorkerFrames.Started(command));
+        if (command.IsRollback || step.Preview is not { Found: var previewOutput }) return false;
+        if (command.Values.First(v => v.Name == previewOutput).Value == SimulatedPreviewSource.GetPreviewResult(run.Time.GetUtcNow())) return false;
+        run.RecordSituation(CoverageSituation.PreviewChanged);
+        EnqueueFrame(SimulatedFrameFactory.CreateStepStarted(command));
         held.Running = null;
-        entry.Result = WorkerFrames.Result(command, StepReason.DigestMismatch, 0) with { Status = StepOutcome.NotRun };
-        Tell(entry.Result);
-        if (held.Closing) Release(held);
+        entry.Result = SimulatedFrameFactory.CreateResult(command, StepReason.DigestMismatch, 0) with { Status = StepOutcome.NotRun };
+        EnqueueFrame(entry.Result);
+        if (held.IsClosing) ReleaseAssignment(held);
         return true;
     }
 
     /// <summary>Waits in FIFO order until the worker is below its declared concurrency. Rollbacks skip this queue.</summary>
-    private async Task Turn(HeldAssignment held, int life)
+    private async Task WaitForFreeSlotAsync(SimulatedAssignmentState held, int generation)
     {
-        held.Waits = ++_commands;
+        held.QueueNumber = ++_commandCount;
         if (HasToWait())
         {
-            run.Reach(Situation.WaitedForTurn);
-            if (!IsFrozen && !IsCutOff) _ = BeatOnce(life);
+            run.RecordSituation(CoverageSituation.WaitedForTurn);
+            if (!IsFrozen && !IsCutOff) _ = SendHeartbeatAsync(generation);
         }
 
-        while (HasToWait()) await run.Pause(TimeSpan.FromMilliseconds(100));
-        held.Waits = null;
+        while (HasToWait()) await run.DelayAsync(TimeSpan.FromMilliseconds(100));
+        held.QueueNumber = null;
 
-        bool HasToWait() => Lives(life) && !held.StopAsked && (StepsAtOnce >= room || _held.Values.Any(h => h.Waits < held.Waits));
+        bool HasToWait() =>
+            IsGenerationAlive(generation) && !held.IsStopRequested
+                && (RunningStepCount >= maxConcurrency || _held.Values.Any(h => h.QueueNumber < held.QueueNumber));
     }
 
     /// <summary>Waits until the worker's lease is valid. Returns false if the step or the worker was stopped in the meantime (B05).</summary>
-    private async Task<bool> HasLease(HeldAssignment held, int life)
+    private async Task<bool> TryAcquireLeaseAsync(SimulatedAssignmentState held, int generation)
     {
-        if (_leaseUntil <= run.Time.GetUtcNow() - (Timing.OfflineTimeout - Timing.FailoverGrace)) run.Reach(Situation.ZombieHeldBack);
-        await AwaitLease(held, life);
-        if (!Lives(life)) return false;
-        if (!held.StopAsked) return true;
+        if (_leaseUntil <= run.Time.GetUtcNow() - (Timing.OfflineTimeout - Timing.FailoverGrace))
+            run.RecordSituation(CoverageSituation.ZombieHeldBack);
+        await WaitForLeaseAsync(held, generation);
+        if (!IsGenerationAlive(generation)) return false;
+        if (!held.IsStopRequested) return true;
         var command = held.Running!;
         held.Running = null;
-        Tell(WorkerFrames.Result(command, StepReason.Cancelled, 0));
-        if (held.Closing) Release(held);
+        EnqueueFrame(SimulatedFrameFactory.CreateResult(command, StepReason.Cancelled, 0));
+        if (held.IsClosing) ReleaseAssignment(held);
         return false;
     }
 
-    private async Task AwaitLease(HeldAssignment held, int life)
+    private async Task WaitForLeaseAsync(SimulatedAssignmentState held, int generation)
     {
-        while (Lives(life) && !held.StopAsked && (IsFrozen || run.Time.GetUtcNow() >= _leaseUntil))
+        while (IsGenerationAlive(generation) && !held.IsStopRequested && (IsFrozen || run.Time.GetUtcNow() >= _leaseUntil))
         {
-            if (!IsFrozen && !IsCutOff) await BeatOnce(life);
-            await run.Pause(TimeSpan.FromMilliseconds(500));
+            if (!IsFrozen && !IsCutOff) await SendHeartbeatAsync(generation);
+            await run.DelayAsync(TimeSpan.FromMilliseconds(500));
         }
     }
 
     private void OnCancel(CancelFrame cancel)
     {
         if (!_held.TryGetValue(cancel.AssignmentId, out var held)) return;
-        if (cancel.StepNumber is null || held.Running?.StepNumber == cancel.StepNumber) held.StopAsked = true;
-        if (cancel.StepNumber is null) Close(held);
+        if (cancel.StepNumber is null || held.Running?.StepNumber == cancel.StepNumber) held.IsStopRequested = true;
+        if (cancel.StepNumber is null) CloseAssignment(held);
     }
 
-    private void Revoke(AssignmentId assignment)
+    private void RevokeAssignment(AssignmentId assignment)
     {
-        if (!_held.TryGetValue(assignment, out var held) || held.Closing) return;
-        run.Note(Name, $"revoked {assignment}");
-        run.Reach(Situation.Revoked);
-        held.StopAsked = true;
-        Close(held);
+        if (!_held.TryGetValue(assignment, out var held) || held.IsClosing) return;
+        run.AddTimelineEntry(Name, $"revoked {assignment}");
+        run.RecordSituation(CoverageSituation.Revoked);
+        held.IsStopRequested = true;
+        CloseAssignment(held);
     }
 
-    private void Close(HeldAssignment held)
+    private void CloseAssignment(SimulatedAssignmentState held)
     {
-        held.Closing = true;
-        if (held.Running is null) Release(held);
+        held.IsClosing = true;
+        if (held.Running is null) ReleaseAssignment(held);
     }
 
-    private void Release(HeldAssignment held)
+    private void ReleaseAssignment(SimulatedAssignmentState held)
     {
         _journal.Released.Add(held.Frame.AssignmentId);
         _held.Remove(held.Frame.AssignmentId);
     }
 
     /// <summary>Restores the assignments and unreported results that the previous process left in the journal.</summary>
-    private void Recover()
+    private void RecoverFromJournal()
     {
-        foreach (var (id, frame) in _journal.Taken)
-            if (!_journal.Released.Contains(id)) _held[id] = new HeldAssignment(frame);
-        foreach (var (key, entry) in _journal.Runs)
+        foreach (var (id, frame) in _journal.Accepted)
+            if (!_journal.Released.Contains(id)) _held[id] = new SimulatedAssignmentState(frame);
+        foreach (var (key, entry) in _journal.Attempts)
         {
             if (entry.Reported) continue;
-            run.Reach(entry.Result is null ? Situation.UnknownAfterRestart : Situation.ResultFromJournal);
-            entry.Result = entry.Result is { } known
-                ? WorkerFrames.AfterRestart(known)
-                : WorkerFrames.Unknown(entry.Session, key) with { ProcessesStopped = true };
-            Tell(entry.Result);
+            run.RecordSituation(entry.Result is null ? CoverageSituation.UnknownAfterRestart : CoverageSituation.ResultFromJournal);
+            entry.Result = entry.Result is { } result
+                ? SimulatedFrameFactory.ToResultAfterRestart(result)
+                : SimulatedFrameFactory.CreateUnknownResult(entry.Session, key) with { ProcessesStopped = true };
+            EnqueueFrame(entry.Result);
         }
     }
 }

@@ -11,26 +11,26 @@ namespace Cavra.Actors.Simulation;
 /// partitioned. Every step that it starts is checked against the recorded decisions.
 /// </summary>
 internal sealed partial class SimulatedWorker(
-    RunContext run,
-    SimulatedHost host,
-    ExecutionChecker executions,
-    ReceiptChecker receiptRules,
-    SimulatedServer server,
+    SimulationContext run,
+    SimulatedCavraServer cavraServer,
+    StepExecutionChecker executionChecker,
+    FrameReceiptChecker receiptChecker,
+    SimulatedSqlServer sqlServer,
     string name,
-    int room,
-    int aside
+    int maxConcurrency,
+    int maxWaiting
 )
 {
     private static readonly WorkerTimingOptions Timing = new();
-    private readonly Dice _dice = run.DiceOf(name);
-    private WorkerJournal _journal = new();
-    private readonly Dictionary<AssignmentId, HeldAssignment> _held = [];
-    private readonly List<(Connection From, SessionFrame Frame)> _inbox = [];
-    private readonly List<Connection> _connections = [];
-    private Connection? _connection;
+    private readonly SeededRandom _random = run.GetRandom(name);
+    private SimulatedWorkerJournal _journal = new();
+    private readonly Dictionary<AssignmentId, SimulatedAssignmentState> _held = [];
+    private readonly List<(SimulatedWorkerChannel From, SessionFrame Frame)> _inbox = [];
+    private readonly List<SimulatedWorkerChannel> _connections = [];
+    private SimulatedWorkerChannel? _connection;
     private DateTimeOffset _leaseUntil;
-    private int _life;
-    private int _channels;
+    private int _generation;
+    private int _channelCount;
 
     public string Name { get; } = name;
 
@@ -46,249 +46,251 @@ internal sealed partial class SimulatedWorker(
         set
         {
             field = value;
-            NotePresence();
+            UpdateReachability();
         }
     }
 
-    public Task Start()
+    public Task StartAsync()
     {
         (IsAlive, IsFrozen) = (true, false);
-        var life = ++_life;
-        run.Note(Name, $"started, life {life}");
-        NotePresence();
-        Recover();
-        _ = Beat(life);
-        return Stay(life);
+        var generation = ++_generation;
+        run.AddTimelineEntry(Name, $"started, life {generation}");
+        UpdateReachability();
+        RecoverFromJournal();
+        _ = RunHeartbeatLoopAsync(generation);
+        return RunConnectionLoopAsync(generation);
     }
 
     public void Kill()
     {
         if (!IsAlive) return;
-        run.Note(Name, "killed");
+        run.AddTimelineEntry(Name, "killed");
         (IsAlive, _leaseUntil) = (false, default);
-        NotePresence();
-        _life++;
+        UpdateReachability();
+        _generation++;
         foreach (var held in _held.Values)
-            if (held.Running is { } running) executions.Ends(running);
+            if (held.Running is { } running) executionChecker.OnStepEnded(running);
         _held.Clear();
         _outbox.Clear();
-        _pumped.Clear();
+        _sendingSessions.Clear();
         _inbox.Clear();
-        Hang();
+        CloseConnection();
     }
 
     /// <summary>
     /// Simulates SIGTERM: repeatedly asks the server to drain and unregister the worker. Returns true if the server allows it to exit.
     /// </summary>
-    public async Task<bool> Leave()
+    public async Task<bool> TryShutDownGracefullyAsync()
     {
-        run.Note(Name, "told to stop");
-        var life = _life;
-        for (var asked = 0; asked < 20 && Lives(life) && !IsFrozen && !IsCutOff; asked++)
+        run.AddTimelineEntry(Name, "told to stop");
+        var generation = _generation;
+        for (var attempt = 0; attempt < 20 && IsGenerationAlive(generation) && !IsFrozen && !IsCutOff; attempt++)
         {
             try
             {
-                var worker = host.Grains.GetGrain<IAgentWorker>(Name);
+                var worker = cavraServer.Grains.GetGrain<IAgentWorker>(Name);
                 await worker.DrainAsync(Actor.ForWorker(Id, new("demo")), "requested by the worker");
-                if ((await worker.UnregisterAsync()).Refusal is null && Lives(life))
+                if ((await worker.UnregisterAsync()).Refusal is null && IsGenerationAlive(generation))
                 {
-                    if (_held.Count > 0) run.Reach(Situation.StoppedWhileWaiting);
+                    if (_held.Count > 0) run.RecordSituation(CoverageSituation.StoppedWhileWaiting);
                     return true;
                 }
             }
             catch (Exception e)
             {
-                run.Note(Name, $"leaving: {e.GetType().Name}");
+                run.AddTimelineEntry(Name, $"leaving: {e.GetType().Name}");
             }
 
-            await run.Pause(TimeSpan.FromSeconds(1));
+            await run.DelayAsync(TimeSpan.FromSeconds(1));
         }
 
         return false;
     }
 
     /// <summary>Discards the journal, as happens when a container restarts with an empty data folder.</summary>
-    public void LoseData()
+    public void DiscardJournal()
     {
-        run.Note(Name, "lost its data folder");
-        run.Reach(Situation.DataLost);
+        run.AddTimelineEntry(Name, "lost its data folder");
+        run.RecordSituation(CoverageSituation.DataLost);
         _journal = new();
     }
 
-    public async Task Freeze(TimeSpan length)
+    public async Task FreezeProcessAsync(TimeSpan duration)
     {
         if (!IsAlive || IsFrozen) return;
-        run.Note(Name, $"frozen for {length.TotalSeconds:0.0} s");
+        run.AddTimelineEntry(Name, $"frozen for {duration.TotalSeconds:0.0} s");
         IsFrozen = true;
-        NotePresence();
-        var life = _life;
-        await run.Pause(length);
-        if (life != _life) return;
+        UpdateReachability();
+        var generation = _generation;
+        await run.DelayAsync(duration);
+        if (generation != _generation) return;
         IsFrozen = false;
-        NotePresence();
-        run.Note(Name, "thawed");
-        foreach (var (from, frame) in _inbox.ToArray()) Handle(from, frame);
+        UpdateReachability();
+        run.AddTimelineEntry(Name, "thawed");
+        foreach (var (channel, frame) in _inbox.ToArray()) HandleFrame(channel, frame);
         _inbox.Clear();
-        PumpAll();
+        StartSendingAll();
     }
 
     /// <summary>Breaks the socket. The server notices either immediately or not at all.</summary>
-    public void Cut()
+    public void BreakConnection()
     {
-        if (_connection is { IsOpen: true }) run.Note(Name, "channel cut");
-        Hang();
+        if (_connection is { IsOpen: true }) run.AddTimelineEntry(Name, "channel cut");
+        CloseConnection();
     }
 
-    public void Receive(Connection from, SessionFrame frame)
+    public void ReceiveFrame(SimulatedWorkerChannel channel, SessionFrame frame)
     {
-        if (!IsAlive || IsCutOff || !ReferenceEquals(from, _connection))
+        if (!IsAlive || IsCutOff || !ReferenceEquals(channel, _connection))
         {
-            from.HasLost = true;
+            channel.HasDroppedFrame = true;
             return;
         }
 
-        if (IsFrozen) _inbox.Add((from, frame));
-        else Handle(from, frame);
+        if (IsFrozen) _inbox.Add((channel, frame));
+        else HandleFrame(channel, frame);
     }
 
-    private bool Lives(int life) => life == _life && !run.Over;
+    private bool IsGenerationAlive(int generation) => generation == _generation && !run.HasEnded;
 
-    private void Hang()
+    private void CloseConnection()
     {
         if (_connection is not { } connection) return;
         _connection = null;
-        var told = run.Calm || _dice.Chance(0.5);
+        var notifyServer = run.FaultsStopped || _random.NextBool(0.5);
         _ = connection.Close("socket");
-        if (told && host.IsUp && connection.Generation == host.Generation)
-            _ = Quietly(g => g.GetGrain<IAgentWorker>(Name).CloseChannelAsync(connection.Id, "reset"));
+        if (notifyServer && cavraServer.IsUp && connection.Generation == cavraServer.Generation)
+            _ = CallIgnoringErrorsAsync(g => g.GetGrain<IAgentWorker>(Name).CloseChannelAsync(connection.Id, "reset"));
     }
 
     /// <summary>Sends heartbeats, which renew the lease. Registers the worker if the server does not know it.</summary>
-    private async Task Beat(int life)
+    private async Task RunHeartbeatLoopAsync(int generation)
     {
-        while (Lives(life))
+        while (IsGenerationAlive(generation))
         {
-            if (!IsFrozen && !IsCutOff) await BeatOnce(life);
-            await run.Pause(Timing.HeartbeatInterval);
+            if (!IsFrozen && !IsCutOff) await SendHeartbeatAsync(generation);
+            await run.DelayAsync(Timing.HeartbeatInterval);
         }
     }
 
-    private async Task BeatOnce(int life)
+    private async Task SendHeartbeatAsync(int generation)
     {
-        var sent = run.Time.GetUtcNow();
+        var sentAt = run.Time.GetUtcNow();
         try
         {
-            var worker = host.Grains.GetGrain<IAgentWorker>(Name);
+            var worker = cavraServer.Grains.GetGrain<IAgentWorker>(Name);
             var reply = await worker.RecordHeartbeatAsync(new()
             {
                 WorkerId = Name,
                 CurrentLoad = _held.Count,
-                Sessions = [.. _held.Values.Select(h => new HeldSession(h.Frame.SessionId, h.Frame.AssignmentId, h.Waits is not null))],
+                Sessions = [.. _held.Values.Select(h => new HeldSession(h.Frame.SessionId, h.Frame.AssignmentId, h.QueueNumber is not null))],
             });
-            if (!Lives(life) || IsFrozen || IsCutOff) return;
+            if (!IsGenerationAlive(generation) || IsFrozen || IsCutOff) return;
             if (reply.State is null)
             {
-                if ((await worker.RegisterWorkerAsync(Registration())).Refusal is null) run.Model.Heard(Name, sent);
+                if ((await worker.RegisterWorkerAsync(CreateRegistration())).Refusal is null) run.Model.OnHeartbeat(Name, sentAt);
                 return;
             }
 
-            run.Model.Heard(Name, sent);
-            HeardAt = sent;
-            if (reply.MayStart) _leaseUntil = sent + Timing.FailoverGrace;
-            foreach (var revoked in reply.Revoked) Revoke(revoked);
+            run.Model.OnHeartbeat(Name, sentAt);
+            LastHeartbeatAt = sentAt;
+            if (reply.MayStart) _leaseUntil = sentAt + Timing.FailoverGrace;
+            foreach (var revoked in reply.Revoked) RevokeAssignment(revoked);
         }
         catch (Exception e)
         {
-            run.Note(Name, $"heartbeat: {e.GetType().Name}");
+            run.AddTimelineEntry(Name, $"heartbeat: {e.GetType().Name}");
         }
     }
 
     /// <summary>Keeps a channel open: connects, responds to pings and reconnects after a disconnect.</summary>
-    private async Task Stay(int life)
+    private async Task RunConnectionLoopAsync(int generation)
     {
-        while (Lives(life))
+        while (IsGenerationAlive(generation))
         {
-            if (!IsFrozen && !IsCutOff) await StayOnce(life);
-            await run.Pause(_connection is null ? _dice.Seconds(0.5, 3) : Timing.PingInterval);
+            if (!IsFrozen && !IsCutOff) await PongOrReconnectAsync(generation);
+            await run.DelayAsync(_connection is null ? _random.NextSeconds(0.5, 3) : Timing.PingInterval);
         }
     }
 
-    private async Task StayOnce(int life)
+    private async Task PongOrReconnectAsync(int generation)
     {
         try
         {
-            if (_connection is { IsOpen: true } open && open.Generation == host.Generation)
+            if (_connection is { IsOpen: true } open && open.Generation == cavraServer.Generation)
             {
-                if (!await host.Grains.GetGrain<IAgentWorker>(Name).RecordChannelPongAsync(open.Id, 10) && ReferenceEquals(open, _connection)) Hang();
+                if (!await cavraServer.Grains.GetGrain<IAgentWorker>(Name).RecordChannelPongAsync(open.Id, 10) && ReferenceEquals(open, _connection))
+                    CloseConnection();
                 return;
             }
 
             _connection = null;
-            await Connect(life);
+            await RegisterAndOpenChannelAsync(generation);
         }
         catch (Exception e)
         {
-            run.Note(Name, $"channel: {e.GetType().Name}");
+            run.AddTimelineEntry(Name, $"channel: {e.GetType().Name}");
             _connection = null;
         }
     }
 
-    private async Task Connect(int life)
+    private async Task RegisterAndOpenChannelAsync(int generation)
     {
-        var worker = host.Grains.GetGrain<IAgentWorker>(Name);
-        var connection = new Connection(run, this, $"{Name}-{++_channels}", host.Generation);
+        var worker = cavraServer.Grains.GetGrain<IAgentWorker>(Name);
+        var connection = new SimulatedWorkerChannel(run, this, $"{Name}-{++_channelCount}", cavraServer.Generation);
 
         // Keep a strong reference: the server holds observers weakly, and garbage collection would make the run nondeterministic.
         _connections.Add(connection);
-        var sent = run.Time.GetUtcNow();
-        if ((await worker.RegisterWorkerAsync(Registration())).Refusal is { } unregistered)
+        var sentAt = run.Time.GetUtcNow();
+        if ((await worker.RegisterWorkerAsync(CreateRegistration())).Refusal is { } refusal)
         {
-            run.Note(Name, $"register: {unregistered.Code}");
+            run.AddTimelineEntry(Name, $"register: {refusal.Code}");
             return;
         }
 
-        run.Model.Heard(Name, sent);
-        if (!Lives(life) || IsFrozen || IsCutOff) return;
-        HeardAt = sent;
+        run.Model.OnHeartbeat(Name, sentAt);
+        if (!IsGenerationAlive(generation) || IsFrozen || IsCutOff) return;
+        LastHeartbeatAt = sentAt;
 
         // Set the connection first, because frames may arrive before the reply.
         _connection = connection;
-        var reply = await worker.OpenChannelAsync(connection.Id, host.Observe<IAgentChannel>(connection), TransportChannel.Websocket);
-        run.Note(Name, $"channel {connection.Id}: {reply.Refusal?.Code ?? "open"}");
-        if (_channels > 1) run.Reach(Situation.ChannelReplaced);
+        var reply = await worker.OpenChannelAsync(
+            connection.Id, cavraServer.CreateObserverReference<IAgentChannel>(connection), TransportChannel.Websocket);
+        run.AddTimelineEntry(Name, $"channel {connection.Id}: {reply.Refusal?.Code ?? "open"}");
+        if (_channelCount > 1) run.RecordSituation(CoverageSituation.ChannelReplaced);
         if (reply.Refusal is not null) _connection = null;
-        else PumpAll();
+        else StartSendingAll();
         _openSince = run.Time.GetUtcNow();
     }
 
-    private AgentRegistration Registration()
+    private AgentRegistration CreateRegistration()
     {
-        run.Model.Registers(Name, room + aside);
+        run.Model.OnWorkerRegistered(Name, maxConcurrency + maxWaiting);
         return new()
         {
             WorkerId = Name,
-            Capabilities = IsOfOldProgram ? ["shell"] : ["shell", Rollout.StopCapability],
+            Capabilities = IsLegacyVersion ? ["shell"] : ["shell", Rollout.StopCapability],
             NetworkSegment = "local",
             Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
-            MaxConcurrency = room,
+            MaxConcurrency = maxConcurrency,
             Labels = ImmutableSortedDictionary<string, string>
-                .Empty.Add(AgentRegistration.MaxWaitingLabel, $"{aside}")
-                .Add(AgentRegistration.ResumesLabel, IsOfOldProgram ? "false" : "true"),
+                .Empty.Add(AgentRegistration.MaxWaitingLabel, $"{maxWaiting}")
+                .Add(AgentRegistration.ResumesLabel, IsLegacyVersion ? "false" : "true"),
             Sandbox = ["dev-flex"],
             CertificateKey = "key-" + Name,
         };
     }
 
-    private async Task Quietly(Func<IGrainFactory, Task> call)
+    private async Task CallIgnoringErrorsAsync(Func<IGrainFactory, Task> call)
     {
         try
         {
-            await run.Pause(Latency.Draw(run));
-            await call(host.Grains);
+            await run.DelayAsync(SimulatedLatency.NextDelay(run));
+            await call(cavraServer.Grains);
         }
         catch (Exception e)
         {
-            run.Note(Name, $"not told: {e.GetType().Name}");
+            run.AddTimelineEntry(Name, $"not told: {e.GetType().Name}");
         }
     }
 }

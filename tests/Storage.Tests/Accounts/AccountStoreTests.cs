@@ -14,9 +14,9 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     private IAccountStore Store => fixture.Storage.Accounts;
 
     [Fact]
-    public async Task SavedAccount_Load_IsTheSameInEveryField()
+    public async Task LoadRegistry_SavedAccount_RoundTripsAllFields()
     {
-        var account = Account("fields", "ci") with
+        var account = CreateAccount("fields", "ci") with
         {
             Team = "payments",
             Runbooks = ["rb-a", "rb-b-*"],
@@ -26,7 +26,7 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
             DisabledReason = "why",
             StartsPerDay = 3,
             StartsPerHostPerDay = 2,
-            Tokens = [Token("a"), Token("b") with { RevokedAt = Noon, RevokedBy = "ada" }],
+            Tokens = [CreateToken("a"), CreateToken("b") with { RevokedAt = Noon, RevokedBy = "ada" }],
             CreatedBy = "ada",
         };
 
@@ -40,53 +40,54 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
         loaded.Environments.ShouldBe(account.Environments);
         loaded.Roles.ShouldBe(account.Roles);
         // Records compare collections by reference, so copy them over before comparing.
-        var same = loaded with { Tokens = account.Tokens, Runbooks = account.Runbooks, Environments = account.Environments, Roles = account.Roles };
-        same.ShouldBe(account);
+        var normalized =
+            loaded with { Tokens = account.Tokens, Runbooks = account.Runbooks, Environments = account.Environments, Roles = account.Roles };
+        normalized.ShouldBe(account);
     }
 
     [Fact]
-    public async Task OlderRevision_Save_ChangesNothing()
+    public async Task Save_StaleRevision_ChangesNothing()
     {
         var tenant = new TenantId("fence");
-        await Store.SaveAsync(new(tenant, 0) { Saved = [Account("fence", "a") with { Tokens = [Token("f1")] }] });
+        await Store.SaveAsync(new(tenant, 0) { Saved = [CreateAccount("fence", "a") with { Tokens = [CreateToken("f1")] }] });
         var entry = new AuditEntry(Noon, "ada", tenant, "account.remove", "a", "ok", null, null);
 
-        (await Store.SaveAsync(new(tenant, 0) { Saved = [Account("fence", "b")], Removed = [Account("fence", "a")], Audit = [entry] })).ShouldBeFalse();
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [CreateAccount("fence", "b")], Removed = [CreateAccount("fence", "a")], Audit = [entry] })).ShouldBeFalse();
         (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["a"]);
         (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.ShouldBeEmpty();
 
-        (await Store.SaveAsync(new(tenant, 1) { Saved = [Account("fence", "b")], Removed = [Account("fence", "a")], Audit = [entry] })).ShouldBeTrue();
+        (await Store.SaveAsync(new(tenant, 1) { Saved = [CreateAccount("fence", "b")], Removed = [CreateAccount("fence", "a")], Audit = [entry] })).ShouldBeTrue();
         (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["b"]);
         (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.Length.ShouldBe(1);
-        (await fixture.ScalarAsync("SELECT count(*) FROM account_tokens WHERE tenant_id = 'fence'")).ShouldBe(0L);
+        (await fixture.QueryScalarAsync("SELECT count(*) FROM account_tokens WHERE tenant_id = 'fence'")).ShouldBe(0L);
     }
 
     [Fact]
-    public async Task TokenThatIsDropped_LosesItsHash_AndTheOthersKeepTheirLastUse()
+    public async Task Save_TokenRemoved_DeletesOnlyThatToken()
     {
         var tenant = new TenantId("tokens");
-        var account = Account("tokens", "ci") with { Tokens = [Token("t1"), Token("t2")] };
+        var account = CreateAccount("tokens", "ci") with { Tokens = [CreateToken("t1"), CreateToken("t2")] };
         await Store.SaveAsync(new(tenant, 0) { Saved = [account] });
         await Store.SaveTokenLastUsedTimesAsync(new Dictionary<string, DateTimeOffset> { ["hash-t2"] = Noon, ["hash-unknown"] = Noon }, default);
         await Store.SaveTokenLastUsedTimesAsync(new Dictionary<string, DateTimeOffset> { ["hash-t2"] = Noon.AddMinutes(-1) }, default);
 
-        await Store.SaveAsync(new(tenant, 1) { Saved = [account with { Tokens = [Token("t3"), Token("t2")] }] });
+        await Store.SaveAsync(new(tenant, 1) { Saved = [account with { Tokens = [CreateToken("t3"), CreateToken("t2")] }] });
 
         var tokens = (await Store.LoadRegistryAsync(tenant, default)).Items["ci"].Tokens;
         tokens.Select(t => (t.Id, t.Hash, t.LastUsedAt)).ShouldBe([("t3", "hash-t3", null), ("t2", "hash-t2", Noon)]);
-        (await fixture.ScalarAsync("SELECT count(*) FROM account_tokens WHERE hash = 'hash-t1'")).ShouldBe(0L);
+        (await fixture.QueryScalarAsync("SELECT count(*) FROM account_tokens WHERE hash = 'hash-t1'")).ShouldBe(0L);
     }
 
     [Fact]
-    public async Task StopOfAgents_OutlivesChangesOfAccounts_AndOnlyChangesAreInTheAuditLog()
+    public async Task SetAiAgentStop_AccountsSavedLater_StopPersists()
     {
         var tenant = new TenantId("stops");
         var (stop, entry) = (new AgentStop("loop", "ada", Noon), new AuditEntry(Noon, "ada", tenant, "account.agents", "agents", "ok", null, null));
         await Store.SetAiAgentStopAsync(null, entry);
         await Store.SetAiAgentStopAsync(stop, entry);
 
-        (await Store.SaveAsync(new(tenant, 0) { Saved = [Account("stops", "a")] })).ShouldBeFalse("the stop is a change too");
-        (await Store.SaveAsync(new(tenant, 1) { Saved = [Account("stops", "a")] })).ShouldBeTrue();
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [CreateAccount("stops", "a")] })).ShouldBeFalse("the stop is a change too");
+        (await Store.SaveAsync(new(tenant, 1) { Saved = [CreateAccount("stops", "a")] })).ShouldBeTrue();
         (await Store.GetAiAgentStopsAsync(default))[tenant].ShouldBe(stop);
 
         await Store.SetAiAgentStopAsync(null, entry);
@@ -96,9 +97,9 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     }
 
     [Fact]
-    public async Task Starts_StayWithinEachBudget_AndComeFreeAfterADay()
+    public async Task ReserveSessionStart_BudgetExhausted_RefusesForOneDay()
     {
-        var account = Account("starts", "ci") with { StartsPerDay = 3, StartsPerHostPerDay = 1 };
+        var account = CreateAccount("starts", "ci") with { StartsPerDay = 3, StartsPerHostPerDay = 1 };
         await Store.SaveAsync(new(account.Tenant, 0) { Saved = [account] });
 
         var first = await Store.ReserveSessionStartAsync(account, ["web-1"], Noon);
@@ -116,10 +117,10 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     }
 
     [Fact]
-    public async Task StartsFromTwoHostsAtOnce_NeverPassTheBudget()
+    public async Task ReserveSessionStart_ConcurrentServers_NeverExceedsBudget()
     {
-        await using var other = await fixture.OpenAsync();
-        var account = Account("race", "ci") with { StartsPerDay = 10 };
+        await using var other = await fixture.OpenStorageAsync();
+        var account = CreateAccount("race", "ci") with { StartsPerDay = 10 };
         await Store.SaveAsync(new(account.Tenant, 0) { Saved = [account] });
 
         var starts = await Task.WhenAll(
@@ -134,13 +135,13 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     [InlineData("account_tokens")]
     [InlineData("account_starts")]
     [InlineData("account_registries")]
-    public async Task ReaderOfTenants_SeesNoneOfIt(string table) =>
-        (await Should.ThrowAsync<PostgresException>(() => fixture.ScalarAsync($"SELECT count(*) FROM {table}", "cavra_app"))).SqlState
+    public async Task AccountTables_QueriedByAppRole_DenyAccess(string table) =>
+        (await Should.ThrowAsync<PostgresException>(() => fixture.QueryScalarAsync($"SELECT count(*) FROM {table}", "cavra_app"))).SqlState
             .ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
 
-    private static ServiceAccount Account(string tenant, string name) =>
+    private static ServiceAccount CreateAccount(string tenant, string name) =>
         new() { Tenant = new(tenant), Name = name, Kind = AccountKind.Account, Owner = "olga", Roles = ["operator"] };
 
-    private static AccountToken Token(string id) =>
+    private static AccountToken CreateToken(string id) =>
         new() { Id = id, CreatedAt = Noon, CreatedBy = "ada", ExpiresAt = Noon.AddDays(90), Hash = "hash-" + id };
 }

@@ -15,16 +15,16 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
     private IRegistryStore<InventoryHost> Store => fixture.Storage.Hosts;
 
     [Fact]
-    public async Task SavedHost_Load_IsTheSameInEveryField()
+    public async Task LoadRegistry_SavedHost_RoundTripsAllFields()
     {
         var tenant = new TenantId("fields");
-        var host = Host(tenant, "web-1") with
+        var host = CreateHost(tenant, "web-1") with
         {
             Port = 2222,
             JumpHost = "bastion",
             KeyCredential = "ssh-key",
             HostKeys = ["ssh-ed25519 AAAA"],
-            Labels = Host(tenant, "x").Labels.Add("role", "web").Add("site", "fra"),
+            Labels = CreateHost(tenant, "x").Labels.Add("role", "web").Add("site", "fra"),
             Source = "cmdb",
             MissingSince = Noon,
             Version = 1,
@@ -43,52 +43,52 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
     }
 
     [Fact]
-    public async Task OlderRevision_Save_ChangesNothing()
+    public async Task Save_StaleRevision_ChangesNothing()
     {
         var tenant = new TenantId("fence");
-        await Store.SaveAsync(new(tenant, 0) { Saved = [Host(tenant, "a"), Host(tenant, "b")] });
+        await Store.SaveAsync(new(tenant, 0) { Saved = [CreateHost(tenant, "a"), CreateHost(tenant, "b")] });
 
-        (await Store.SaveAsync(new(tenant, 0) { Saved = [Host(tenant, "c")], Removed = [Host(tenant, "a")], Audit = [Entry(tenant)] })).ShouldBeFalse();
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [CreateHost(tenant, "c")], Removed = [CreateHost(tenant, "a")], Audit = [CreateAuditEntry(tenant)] })).ShouldBeFalse();
         (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["a", "b"], ignoreOrder: true);
         (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.ShouldBeEmpty();
 
-        (await Store.SaveAsync(new(tenant, 1) { Saved = [Host(tenant, "c")], Removed = [Host(tenant, "a")], Audit = [Entry(tenant)] })).ShouldBeTrue();
+        (await Store.SaveAsync(new(tenant, 1) { Saved = [CreateHost(tenant, "c")], Removed = [CreateHost(tenant, "a")], Audit = [CreateAuditEntry(tenant)] })).ShouldBeTrue();
         (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["b", "c"], ignoreOrder: true);
         (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.Single().Object.ShouldBe("c");
     }
 
     [Fact]
-    public async Task TwoStores_SaveFromOneRevision_OneWins()
+    public async Task Save_ConcurrentFromSameRevision_OnlyOneSucceeds()
     {
-        await using var other = await fixture.OpenAsync();
+        await using var other = await fixture.OpenStorageAsync();
         var tenant = new TenantId("race");
         for (var revision = 0; revision < 10; revision++)
         {
             var results = await Task.WhenAll(
-                Store.SaveAsync(new(tenant, revision) { Saved = [Host(tenant, "mine")] }),
-                other.Hosts.SaveAsync(new(tenant, revision) { Saved = [Host(tenant, "theirs")] }));
+                Store.SaveAsync(new(tenant, revision) { Saved = [CreateHost(tenant, "mine")] }),
+                other.Hosts.SaveAsync(new(tenant, revision) { Saved = [CreateHost(tenant, "theirs")] }));
             results.Count(won => won).ShouldBe(1);
         }
     }
 
     [Fact]
-    public async Task ReaderOfOneTenant_QueryThatForgotTheTenant_SeesOnlyItsOwn()
+    public async Task HostTables_QueryWithoutTenantFilter_ReturnsOnlyOwnTenant()
     {
         foreach (var tenant in new TenantId[] { new("red"), new("blue") })
-            await Store.SaveAsync(new(tenant, 0) { Saved = [Host(tenant, $"{tenant.Value}-1")] });
+            await Store.SaveAsync(new(tenant, 0) { Saved = [CreateHost(tenant, $"{tenant.Value}-1")] });
 
         foreach (var table in new[] { "hosts", "host_inventories" })
         {
-            (await Seen(table, "red")).ShouldBe("red");
-            (await Seen(table, "nobody")).ShouldBe(DBNull.Value);
+            (await QueryVisibleTenantsAsync(table, "red")).ShouldBe("red");
+            (await QueryVisibleTenantsAsync(table, "nobody")).ShouldBe(DBNull.Value);
         }
 
-        var error = await Should.ThrowAsync<PostgresException>(() => fixture.ScalarAsync("DELETE FROM hosts", "cavra_app"));
+        var error = await Should.ThrowAsync<PostgresException>(() => fixture.QueryScalarAsync("DELETE FROM hosts", "cavra_app"));
         error.SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
 
-        async Task<object?> Seen(string table, string tenant)
+        async Task<object?> QueryVisibleTenantsAsync(string table, string tenant)
         {
-            await using var connection = await fixture.ConnectAsync("cavra_app");
+            await using var connection = await fixture.OpenConnectionAsync("cavra_app");
             await using var set = new NpgsqlCommand("SELECT set_config('app.tenant', $1, false)", connection);
             set.Parameters.Add(new() { Value = tenant });
             await set.ExecuteNonQueryAsync();
@@ -97,8 +97,8 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
         }
     }
 
-    private static InventoryHost Host(TenantId tenant, string name) =>
+    private static InventoryHost CreateHost(TenantId tenant, string name) =>
         new() { Tenant = tenant, Name = name, Address = "192.0.2.1", User = "deploy", Environment = TargetEnvironment.Dev, UpdatedAt = Noon };
 
-    private static AuditEntry Entry(TenantId tenant) => new(Noon, "olga", tenant, "host.put", "c", "ok", null, null);
+    private static AuditEntry CreateAuditEntry(TenantId tenant) => new(Noon, "olga", tenant, "host.put", "c", "ok", null, null);
 }

@@ -7,9 +7,9 @@ public sealed class CommitGroupSelectorTests
     [Fact]
     public void DequeueGroup_AppendExceedsByteLimit_HoldsBackLaterAppendsOfItsSession()
     {
-        var first = new PendingCommit(Samples.Create(Samples.NewSession()), 0);
-        var large = new PendingCommit(Samples.Create(Samples.NewSession(), events: 10), 0);
-        var small = new PendingCommit(Samples.After(large.Commit, events: 1), 0);
+        var first = new PendingCommit(SampleCommitFactory.CreateFirstCommit(SampleCommitFactory.NextSessionId()), 0);
+        var large = new PendingCommit(SampleCommitFactory.CreateFirstCommit(SampleCommitFactory.NextSessionId(), events: 10), 0);
+        var small = new PendingCommit(SampleCommitFactory.CreateNextCommit(large.Commit, events: 1), 0);
         List<PendingCommit> waiting = [first, large, small];
 
         var group = new CommitGroupSelector(maxCount: 10, first.PayloadBytes + small.PayloadBytes).DequeueGroup(waiting);

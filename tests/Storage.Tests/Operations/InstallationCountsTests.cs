@@ -2,7 +2,7 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
-using static Cavra.Actors.Storage.Tests.Journal.Samples;
+using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
 
 namespace Cavra.Actors.Storage.Tests.Operations;
 
@@ -10,7 +10,7 @@ namespace Cavra.Actors.Storage.Tests.Operations;
 public sealed class InstallationCountsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]
-    public async Task Workers_AreCountedByWhatTheyDo()
+    public async Task ReadCounts_Workers_GroupsByEffectiveState()
     {
         foreach (
             var (name, state) in new[]
@@ -21,11 +21,11 @@ public sealed class InstallationCountsTests(StorageFixture fixture) : IClassFixt
                 ("gone", WorkerState.Offline),
             }
         )
-            await fixture.Storage.Workers.SaveWorkerAsync(Worker(name, state), []);
-        await Session("busy", SessionState.Executing);
-        await Session("busy", SessionState.WaitingForApproval);
-        await Session("waits", SessionState.WaitingForApproval);
-        await Session("gone", SessionState.Executing);
+            await fixture.Storage.Workers.SaveWorkerAsync(CreateWorkerRecord(name, state), []);
+        await AppendSessionOnWorkerAsync("busy", SessionState.Executing);
+        await AppendSessionOnWorkerAsync("busy", SessionState.WaitingForApproval);
+        await AppendSessionOnWorkerAsync("waits", SessionState.WaitingForApproval);
+        await AppendSessionOnWorkerAsync("gone", SessionState.Executing);
 
         var counts = await fixture.Storage.Counts.ReadCountsAsync(CancellationToken.None);
 
@@ -36,15 +36,15 @@ public sealed class InstallationCountsTests(StorageFixture fixture) : IClassFixt
             .ShouldBe([("assigned", 1), ("executing", 1), ("idle", 1), ("offline", 1)]);
     }
 
-    private async Task Session(string worker, SessionState state)
+    private async Task AppendSessionOnWorkerAsync(string worker, SessionState state)
     {
-        var created = Create(NewSession());
+        var created = CreateFirstCommit(NextSessionId());
         await fixture.Storage.Journal.AppendCommitAsync(created);
-        var next = After(created, state: state);
+        var next = CreateNextCommit(created, state: state);
         await fixture.Storage.Journal.AppendCommitAsync(next with { Row = next.Row with { WorkerId = new(worker) } });
     }
 
-    private static WorkerRecord Worker(string id, WorkerState state) =>
+    private static WorkerRecord CreateWorkerRecord(string id, WorkerState state) =>
         new()
         {
             WorkerId = new(id),

@@ -2,7 +2,7 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Storage.Tests.Journal.Samples;
+using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
 
 namespace Cavra.Actors.Storage.Tests.Sessions;
 
@@ -11,9 +11,9 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     private ISessionReader Reader => fixture.Storage.Sessions;
 
     [Fact]
-    public async Task AnotherTenantsSession_EveryRead_FindsNothing()
+    public async Task AllReads_SessionOfAnotherTenant_ReturnNothing()
     {
-        var create = await CreatedAsync();
+        var create = await AppendNewSessionAsync();
         var other = new Identity.TenantId("other");
         (await Reader.GetSessionHeadAsync(other, create.Session, default)).ShouldBeNull();
         (await Reader.ReadEventsAsync(other, create.Session, 0, 100, default)).ShouldBeEmpty();
@@ -23,19 +23,19 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Head_TellsWhatTheEnvelopeNeeds()
+    public async Task GetSessionHead_ExistingSession_ReturnsEnvelopeFields()
     {
-        var create = await CreatedAsync();
+        var create = await AppendNewSessionAsync();
         (await Reader.GetSessionHeadAsync(create.Tenant, create.Session, default))
             .ShouldBe(new(create.Session, create.Tenant, TargetEnvironment.Dev, "dev-flex", 2, false));
         (await Reader.FindActiveSessionAsync(create.Tenant, create.Row.Static!.TicketId, default)).ShouldBe(create.Session);
     }
 
     [Fact]
-    public async Task Events_SinceAndLimit_GiveTheSliceInOrder()
+    public async Task ReadEvents_SinceAndLimit_ReturnsRangeInOrder()
     {
-        var create = await CreatedAsync();
-        await fixture.Storage.Journal.AppendCommitAsync(After(create, 700));
+        var create = await AppendNewSessionAsync();
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(create, 700));
         (await Reader.ReadEventsAsync(create.Tenant, create.Session, 3, 600, default))
             .Select(e => e.EventId)
             .ShouldBe(Enumerable.Range(4, 600).Select(n => (long)n));
@@ -44,22 +44,22 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task BigEvents_Events_StopNearFourMebibytes()
+    public async Task ReadEvents_LargeEvents_StopsNearFourMebibytes()
     {
-        var create = await CreatedAsync();
-        var chunk = Output(0, 1, "stdout", new string('x', 32 << 10));
-        await fixture.Storage.Journal.AppendCommitAsync(After(create, [.. Enumerable.Repeat(chunk, 300)]));
+        var create = await AppendNewSessionAsync();
+        var chunk = CreateOutputEvent(0, 1, "stdout", new string('x', 32 << 10));
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(create, [.. Enumerable.Repeat(chunk, 300)]));
         var events = await Reader.ReadEventsAsync(create.Tenant, create.Session, 0, 1000, default);
         events.Sum(e => (long)e.Payload.Length).ShouldBeInRange(4L << 20, (4L << 20) + (64 << 10));
         (await Reader.ReadEventsAsync(create.Tenant, create.Session, events[^1].EventId, 1000, default))[0].EventId.ShouldBe(events[^1].EventId + 1);
     }
 
     [Fact]
-    public async Task BigEvents_PageOfOneWatcher_EndsWithTheEventThatReachesItsLimit()
+    public async Task ReadEvents_CustomByteLimit_EndsAtEventThatReachesLimit()
     {
-        var create = await CreatedAsync();
-        var chunk = Output(0, 1, "stdout", new string('x', 32 << 10));
-        await fixture.Storage.Journal.AppendCommitAsync(After(create, [.. Enumerable.Repeat(chunk, 60)]));
+        var create = await AppendNewSessionAsync();
+        var chunk = CreateOutputEvent(0, 1, "stdout", new string('x', 32 << 10));
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(create, [.. Enumerable.Repeat(chunk, 60)]));
 
         var events = await Reader.ReadEventsAsync(create.Tenant, create.Session, 0, 500, 256 << 10, default);
 
@@ -68,35 +68,35 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task ReplayGiven_ViewAt_RebuildsFromThatEvent()
+    public async Task GetViewAtEvent_ExistingEvent_ReplaysUpToThatEvent()
     {
         await using var storage = await PostgresStorage.OpenAsync(
             fixture.Database.OwnerConnectionString,
             new(),
-            h => SampleView(h),
+            h => CreateSampleView(h),
             TimeProvider.System,
             Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance
         );
-        var create = await CreatedAsync();
-        await fixture.Storage.Journal.AppendCommitAsync(After(create, 3));
+        var create = await AppendNewSessionAsync();
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(create, 3));
         (await storage.Sessions.GetViewAtEventAsync(create.Tenant, create.Session, 4, default))!.LastEventSeq.ShouldBe(4);
         (await storage.Sessions.GetViewAtEventAsync(create.Tenant, create.Session, 6, default)).ShouldBeNull();
         (await storage.Sessions.GetViewAtEventAsync(create.Tenant, create.Session, 0, default)).ShouldBeNull();
     }
 
     [Fact]
-    public async Task List_PagesNewestFirst_WithSteps()
+    public async Task ListSessions_SeveralPages_ReturnsNewestFirstWithSteps()
     {
         var tenant = new Identity.TenantId("lister");
         var sessions = new List<SessionCommit>();
         for (var n = 0; n < 5; n++)
         {
-            var create = Create(NewSession(), tenant: tenant);
+            var create = CreateFirstCommit(NextSessionId(), tenant: tenant);
             await fixture.Storage.Journal.AppendCommitAsync(create);
             sessions.Insert(0, create);
         }
         await fixture.Storage.Journal.AppendCommitAsync(
-            After(sessions[1]) with
+            CreateNextCommit(sessions[1]) with
             {
                 Steps =
                 [
@@ -126,7 +126,7 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task List_LeavesHostsToTheSingleSession()
+    public async Task ListSessions_StepWithManyHosts_OmitsHosts()
     {
         var tenant = new Identity.TenantId("fleet");
         var hosts = Enumerable
@@ -139,8 +139,8 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
                 KeyCredential = "k",
                 HostKeys = [],
             });
-        var step = Plan().Steps[0] with { Hosts = [.. hosts], Targets = ["shop", .. Enumerable.Range(1, 1000).Select(n => $"host:web-{n}")] };
-        var create = Create(NewSession(), tenant: tenant);
+        var step = CreateSamplePlan().Steps[0] with { Hosts = [.. hosts], Targets = ["shop", .. Enumerable.Range(1, 1000).Select(n => $"host:web-{n}")] };
+        var create = CreateFirstCommit(NextSessionId(), tenant: tenant);
         var plan = create.Plan! with { Digest = "plan-fleet", Steps = [step] };
         await fixture.Storage.Journal.AppendCommitAsync(create with
         {
@@ -156,39 +156,39 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Output_OfOneHost_HasNothingOfTheOthers()
+    public async Task ReadStepOutput_HostFilter_ReturnsOnlyThatHost()
     {
-        var create = await CreatedAsync();
-        await fixture.Storage.Journal.AppendCommitAsync(After(create, Of("web-1", "one\\n"), Of("web-2", "two\\n"), Of("web-1", "three\\n")));
+        var create = await AppendNewSessionAsync();
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(create, CreateHostOutput("web-1", "one\\n"), CreateHostOutput("web-2", "two\\n"), CreateHostOutput("web-1", "three\\n")));
 
         var slice = await Reader.ReadStepOutputAsync(create.Tenant, create.Session, 1, "all", 4, 100, default, "web-1");
 
         (Encoding.UTF8.GetString(slice.Bytes), slice.Total).ShouldBe(("three\n", 10));
 
-        static StoredEvent Of(string host, string text)
+        static StoredEvent CreateHostOutput(string host, string text)
         {
-            var output = Output(0, 1, "stdout", text);
+            var output = CreateOutputEvent(0, 1, "stdout", text);
             return output with { Payload = output.Payload[..^1] + $$""","host":"{{host}}"}""" };
         }
     }
 
     [Fact]
-    public async Task List_Filters()
+    public async Task ListSessions_EachFilter_ReturnsOnlyMatchingSessions()
     {
         var tenant = new Identity.TenantId("filterer");
-        var queued = Create(NewSession(), "INC-Q", tenant);
-        var running = Create(NewSession(), "INC-R", tenant);
+        var queued = CreateFirstCommit(NextSessionId(), "INC-Q", tenant);
+        var running = CreateFirstCommit(NextSessionId(), "INC-R", tenant);
         await fixture.Storage.Journal.AppendCommitAsync(queued);
         await fixture.Storage.Journal.AppendCommitAsync(running);
-        await fixture.Storage.Journal.AppendCommitAsync(After(running));
-        async Task Finds(SessionFilter filter, params Identity.SessionId[] expected)
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(running));
+        async Task AssertFilterMatchesAsync(SessionFilter filter, params Identity.SessionId[] expected)
             => (await Reader.ListSessionsAsync(tenant, filter, default)).Items.Select(v => v.SessionId).ShouldBe(expected);
-        await Finds(new() { State = SessionState.Executing }, running.Session);
-        await Finds(new() { TicketId = "INC-Q" }, queued.Session);
-        await Finds(new() { WorkerId = new("w1") }, running.Session);
-        await Finds(new() { RequestedBy = "nobody" });
-        await Finds(new() { Environment = TargetEnvironment.Prod });
-        await Finds(
+        await AssertFilterMatchesAsync(new() { State = SessionState.Executing }, running.Session);
+        await AssertFilterMatchesAsync(new() { TicketId = "INC-Q" }, queued.Session);
+        await AssertFilterMatchesAsync(new() { WorkerId = new("w1") }, running.Session);
+        await AssertFilterMatchesAsync(new() { RequestedBy = "nobody" });
+        await AssertFilterMatchesAsync(new() { Environment = TargetEnvironment.Prod });
+        await AssertFilterMatchesAsync(
             new()
             {
                 Since = queued.Row.Static!.CreatedAt,
@@ -198,42 +198,42 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
             running.Session,
             queued.Session
         );
-        await Finds(new() { Since = queued.Row.Static.CreatedAt.AddSeconds(1) });
+        await AssertFilterMatchesAsync(new() { Since = queued.Row.Static.CreatedAt.AddSeconds(1) });
     }
 
     [Theory]
     [InlineData("not a cursor!")]
     [InlineData("AAAA")]
     [InlineData("")]
-    public async Task ForeignCursor_List_Refused(string cursor)
+    public async Task ListSessions_InvalidCursor_ThrowsBadCursor(string cursor)
         => await Should.ThrowAsync<BadCursorException>(() => Reader.ListSessionsAsync(Tenant, new() { Cursor = cursor }, default));
 
     [Fact]
-    public async Task Output_SlicesByBytes_AcrossChunksAndStreams()
+    public async Task ReadStepOutput_ByteRange_SpansChunksAndStreams()
     {
-        var create = await CreatedAsync();
+        var create = await AppendNewSessionAsync();
         await fixture.Storage.Journal.AppendCommitAsync(
-            After(
+            CreateNextCommit(
                 create,
-                Output(0, 1, "stdout", "h\\u00e9llo "),
-                Output(0, 1, "stderr", "warn\\n"),
-                Output(0, 1, "stdout", "world\\u0000"),
-                Output(0, 2, "stdout", "two"),
-                Output(0, 1, "status", "output limit of 5 bytes reached")
+                CreateOutputEvent(0, 1, "stdout", "h\\u00e9llo "),
+                CreateOutputEvent(0, 1, "stderr", "warn\\n"),
+                CreateOutputEvent(0, 1, "stdout", "world\\u0000"),
+                CreateOutputEvent(0, 2, "stdout", "two"),
+                CreateOutputEvent(0, 1, "status", "output limit of 5 bytes reached")
             )
         );
-        (await TextAsync(1, "stdout", 0, 100)).ShouldBe(("héllo world\0", 13));
-        (await TextAsync(1, "stdout", 3, 6)).ShouldBe(("llo wo", 13));
-        (await TextAsync(1, "stderr", 0, 100)).ShouldBe(("warn\n", 5));
-        (await TextAsync(1, "all", 0, 100)).ShouldBe(("héllo warn\nworld\0", 18));
-        (await TextAsync(1, "all", 100, 5)).ShouldBe(("", 18));
-        (await TextAsync(3, "all", 0, 5)).ShouldBe(("", 0));
+        (await ReadOutputTextAsync(1, "stdout", 0, 100)).ShouldBe(("héllo world\0", 13));
+        (await ReadOutputTextAsync(1, "stdout", 3, 6)).ShouldBe(("llo wo", 13));
+        (await ReadOutputTextAsync(1, "stderr", 0, 100)).ShouldBe(("warn\n", 5));
+        (await ReadOutputTextAsync(1, "all", 0, 100)).ShouldBe(("héllo warn\nworld\0", 18));
+        (await ReadOutputTextAsync(1, "all", 100, 5)).ShouldBe(("", 18));
+        (await ReadOutputTextAsync(3, "all", 0, 5)).ShouldBe(("", 0));
 
         var tails = await Reader.GetOutputTailsAsync(create.Tenant, create.Session, long.MaxValue, default);
         tails[1].ShouldBe(new("héllo world\0", "warn\n", 18, true));
         tails[2].ShouldBe(new("two", "", 3, false));
 
-        async Task<(string, long)> TextAsync(int step, string stream, long offset, int limit)
+        async Task<(string, long)> ReadOutputTextAsync(int step, string stream, long offset, int limit)
         {
             var slice = await Reader.ReadStepOutputAsync(create.Tenant, create.Session, step, stream, offset, limit, default);
             return (Encoding.UTF8.GetString(slice.Bytes), slice.Total);
@@ -241,11 +241,11 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task LongOutput_OutputTails_KeepsTheLastEightKibibytesOfEachStream()
+    public async Task GetOutputTails_LongOutput_ReturnsLastEightKibibytes()
     {
-        var create = await CreatedAsync();
+        var create = await AppendNewSessionAsync();
         await fixture.Storage.Journal.AppendCommitAsync(
-            After(create, [.. Enumerable.Range(0, 50).Select(n => Output(0, 1, "stdout", $"{n:00}" + new string('ä', 500)))])
+            CreateNextCommit(create, [.. Enumerable.Range(0, 50).Select(n => CreateOutputEvent(0, 1, "stdout", $"{n:00}" + new string('ä', 500)))])
         );
         var tail = (await Reader.GetOutputTailsAsync(create.Tenant, create.Session, long.MaxValue, default))[1];
         Encoding.UTF8.GetByteCount(tail.StdoutTail).ShouldBeInRange(8191, 8192);
@@ -254,15 +254,15 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task A09_SixtyFourWritersAndAReader_ReaderSeesEveryEventInOrder()
+    public async Task A09_ReadEvents_ConcurrentWriters_ReturnsEveryEventInOrder()
     {
-        var sessions = Enumerable.Range(0, 64).Select(_ => Create(NewSession())).ToList();
+        var sessions = Enumerable.Range(0, 64).Select(_ => CreateFirstCommit(NextSessionId())).ToList();
         await Task.WhenAll(sessions.Select(s => fixture.Storage.Journal.AppendCommitAsync(s).AsTask()));
         var writers = sessions.Select(async last =>
         {
             for (var n = 0; n < 20; n++)
             {
-                var next = After(last, 3);
+                var next = CreateNextCommit(last, 3);
                 (await fixture.Storage.Journal.AppendCommitAsync(next)).Outcome.ShouldBe(AppendOutcome.Committed);
                 last = next;
             }
@@ -280,14 +280,14 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
         await Task.WhenAll(writers.Concat(readers)).WaitAsync(TimeSpan.FromSeconds(60));
     }
 
-    private async Task<SessionCommit> CreatedAsync()
+    private async Task<SessionCommit> AppendNewSessionAsync()
     {
-        var create = Create(NewSession());
+        var create = CreateFirstCommit(NextSessionId());
         (await fixture.Storage.Journal.AppendCommitAsync(create)).Outcome.ShouldBe(AppendOutcome.Committed);
         return create;
     }
 
-    private static SessionView SampleView(SessionHistory history) => new()
+    private static SessionView CreateSampleView(SessionHistory history) => new()
     {
         SessionId = history.Events[0].SessionId,
         TenantId = history.Tenant,

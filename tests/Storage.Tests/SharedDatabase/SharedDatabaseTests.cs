@@ -2,7 +2,7 @@ using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
-using static Cavra.Actors.Storage.Tests.Journal.Samples;
+using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
 
 namespace Cavra.Actors.Storage.Tests.SharedDatabase;
 
@@ -19,35 +19,36 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
     [Theory]
     [InlineData("transaction")]
     [InlineData("statement")]
-    public async Task PoolerThatKeepsNoSession_Open_RefusedWithWhatIsNeeded(string mode)
+    public async Task Open_PoolerNotInSessionMode_ThrowsNamingRequiredMode(string mode)
     {
-        using var bouncer = await PgBouncer.StartAsync(_database.OwnerConnectionString, mode);
-        var error = await Should.ThrowAsync<StorageStartException>(() => OpenAsync(bouncer.Through(_database.OwnerConnectionString)));
+        using var bouncer = await PgBouncerProcess.StartAsync(_database.OwnerConnectionString, mode);
+        var error = await Should.ThrowAsync<StorageStartException>(
+            () => OpenAsync(bouncer.ToPooledConnectionString(_database.OwnerConnectionString)));
         error.Code.ShouldBe("database_pooler_unsuitable");
         error.Message.ShouldContain("pool_mode = session");
         error.Message.ShouldContain(_database.Name);
     }
 
     [Fact]
-    public async Task PoolerThatKeepsSessions_Open_Works()
+    public async Task Open_PoolerInSessionMode_Succeeds()
     {
-        using var bouncer = await PgBouncer.StartAsync(_database.OwnerConnectionString, "session");
-        await using var storage = await OpenAsync(bouncer.Through(_database.OwnerConnectionString));
-        (await storage.Journal.AppendCommitAsync(Create(NewSession()))).Outcome.ShouldBe(Cavra.Actors.Journal.AppendOutcome.Committed);
+        using var bouncer = await PgBouncerProcess.StartAsync(_database.OwnerConnectionString, "session");
+        await using var storage = await OpenAsync(bouncer.ToPooledConnectionString(_database.OwnerConnectionString));
+        (await storage.Journal.AppendCommitAsync(CreateFirstCommit(NextSessionId()))).Outcome.ShouldBe(Cavra.Actors.Journal.AppendOutcome.Committed);
         (await storage.Sessions.ListSessionsAsync(Tenant, new(), default)).Items.ShouldNotBeEmpty();
     }
 
     [Fact]
-    public async Task SecondSingleHost_Open_RefusedUntilTheFirstHasEnded()
+    public async Task Open_SecondStandaloneServer_ThrowsUntilFirstStops()
     {
-        var single = new StorageOptions { ClusterId = "" };
-        await using (await OpenAsync(_database.OwnerConnectionString, single))
+        var standalone = new StorageOptions { ClusterId = "" };
+        await using (await OpenAsync(_database.OwnerConnectionString, standalone))
         {
-            var error = await Should.ThrowAsync<StorageStartException>(() => OpenAsync(_database.OwnerConnectionString, single));
+            var error = await Should.ThrowAsync<StorageStartException>(() => OpenAsync(_database.OwnerConnectionString, standalone));
             error.Code.ShouldBe("database_in_use");
             error.Message.ShouldContain("CAVRA_DATABASE");
         }
-        await using var next = await OpenAsync(_database.OwnerConnectionString, single);
+        await using var next = await OpenAsync(_database.OwnerConnectionString, standalone);
     }
 
     /// <summary>
@@ -59,7 +60,7 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
     [InlineData("Postgres a", "Postgres b")]
     [InlineData("Postgres a", "")]
     [InlineData("", "Postgres a")]
-    public async Task HostsThatWouldNotFindEachOther_Open_Refused(string first, string second)
+    public async Task Open_DifferentClusterId_ThrowsDatabaseInUse(string first, string second)
     {
         await using (await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = first }))
         {
@@ -74,7 +75,7 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
 
     /// <summary>Index creation must not wait on anything that a server holds for its whole lifetime.</summary>
     [Fact]
-    public async Task SingleHost_Open_MakesTheIndexThatAnInterruptedAttemptLeft()
+    public async Task Open_StandaloneServerWithInvalidIndex_RebuildsIndex()
     {
         await using (await OpenAsync(_database.OwnerConnectionString))
         {
@@ -90,9 +91,9 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
         await using var storage = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = "" });
 
         var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
-        await using var isMade = new NpgsqlCommand(
+        await using var validIndexQuery = new NpgsqlCommand(
             "SELECT count(*) FROM pg_index WHERE indexrelid = to_regclass('execution_sessions_requester_by_time') AND indisvalid", connection);
-        await poller.UntilAsync(async token => await isMade.ExecuteScalarAsync(token) is 1L, "the index to be rebuilt");
+        await poller.UntilAsync(async token => await validIndexQuery.ExecuteScalarAsync(token) is 1L, "the index to be rebuilt");
     }
 
     private static Task<PostgresStorage> OpenAsync(string connectionString, StorageOptions? options = null)

@@ -4,7 +4,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
-using static Cavra.Actors.Storage.Tests.Journal.Samples;
+using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
 
 namespace Cavra.Actors.Storage.Tests.Statistics;
 
@@ -13,34 +13,34 @@ public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);
 
-    private ICapacityHistoryStore History => fixture.Storage.CapacityHistory;
+    private ICapacityHistoryStore Store => fixture.Storage.CapacityHistory;
 
     [Fact]
-    public async Task Samples_AreOfTheTenantsWorkersAndQueue_AndGoAfterADay()
+    public async Task RecordSample_SeveralTenants_KeepsPerTenantTotalsForOneDay()
     {
-        await Worker("shared", 4);
-        await Worker("own", 2, tenants: [Tenant]);
-        await Worker("theirs", 8, tenants: [new("other")]);
-        await Worker("gone", 16, WorkerState.Offline);
-        await Session(Tenant, "shared", SessionState.Executing);
-        await Session(Tenant, "own", SessionState.WaitingForApproval);
-        await Session(new("other"), "theirs", SessionState.Executing);
-        for (var queued = 0; queued < 3; queued++) await fixture.Storage.Journal.AppendCommitAsync(Create(NewSession()));
+        await SaveWorkerAsync("shared", 4);
+        await SaveWorkerAsync("own", 2, tenants: [Tenant]);
+        await SaveWorkerAsync("theirs", 8, tenants: [new("other")]);
+        await SaveWorkerAsync("gone", 16, WorkerState.Offline);
+        await AppendSessionOnWorkerAsync(Tenant, "shared", SessionState.Executing);
+        await AppendSessionOnWorkerAsync(Tenant, "own", SessionState.WaitingForApproval);
+        await AppendSessionOnWorkerAsync(new("other"), "theirs", SessionState.Executing);
+        for (var queued = 0; queued < 3; queued++) await fixture.Storage.Journal.AppendCommitAsync(CreateFirstCommit(NextSessionId()));
 
-        await History.RecordSampleAsync(Noon.AddSeconds(2), default);
-        await History.RecordSampleAsync(Noon.AddSeconds(50), default);
+        await Store.RecordSampleAsync(Noon.AddSeconds(2), default);
+        await Store.RecordSampleAsync(Noon.AddSeconds(50), default);
 
-        (await Samples(Tenant)).ShouldBe([new(Noon, 6, 1, 3)]);
-        (await Samples(new("other"))).ShouldBe([new(Noon, 12, 2, 0)]);
+        (await GetSamplesAsync(Tenant)).ShouldBe([new(Noon, 6, 1, 3)]);
+        (await GetSamplesAsync(new("other"))).ShouldBe([new(Noon, 12, 2, 0)]);
 
-        await History.RecordSampleAsync(Noon.AddHours(25).AddMinutes(1), default);
-        (await Samples(Tenant)).Select(s => s.At).ShouldBe([Noon.AddHours(25)]);
+        await Store.RecordSampleAsync(Noon.AddHours(25).AddMinutes(1), default);
+        (await GetSamplesAsync(Tenant)).Select(s => s.At).ShouldBe([Noon.AddHours(25)]);
     }
 
     [Fact]
-    public async Task Failures_NameTheLastOfEachWorker()
+    public async Task GetHistory_FailedAssignments_ReturnsLatestPerWorker()
     {
-        await fixture.ScalarAsync("""
+        await fixture.QueryScalarAsync("""
             INSERT INTO agent_worker_assignments (assignment_id, session_id, tenant_id, worker_id, attempt, status, assigned_at, released_at, failure_reason) VALUES
                 ('f1', 1, 'failing', 'w1', 1, 'failed', '2026-03-10 12:00Z', '2026-03-10 12:01Z', 'ack_timeout'),
                 ('f2', 2, 'failing', 'w1', 1, 'failed', '2026-03-10 12:00Z', '2026-03-10 12:05Z', 'worker_lost'),
@@ -49,22 +49,22 @@ public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture
                 ('f5', 5, 'another', 'w2', 1, 'failed', '2026-03-10 12:00Z', '2026-03-10 12:01Z', 'worker_lost')
             """);
 
-        (await History.GetHistoryAsync(new("failing"), Noon.AddHours(-1), default)).Failures
+        (await Store.GetHistoryAsync(new("failing"), Noon.AddHours(-1), default)).Failures
             .ShouldBe([new(new("w1"), new(2), Noon.AddMinutes(5), "worker_lost")]);
     }
 
-    private async Task<IReadOnlyList<CapacitySample>> Samples(TenantId tenant) =>
-        (await History.GetHistoryAsync(tenant, Noon.AddHours(-1), default)).Samples;
+    private async Task<IReadOnlyList<CapacitySample>> GetSamplesAsync(TenantId tenant) =>
+        (await Store.GetHistoryAsync(tenant, Noon.AddHours(-1), default)).Samples;
 
-    private async Task Session(TenantId tenant, string worker, SessionState state)
+    private async Task AppendSessionOnWorkerAsync(TenantId tenant, string worker, SessionState state)
     {
-        var created = Create(NewSession(), tenant: tenant);
+        var created = CreateFirstCommit(NextSessionId(), tenant: tenant);
         await fixture.Storage.Journal.AppendCommitAsync(created);
-        var next = After(created, state: state);
+        var next = CreateNextCommit(created, state: state);
         await fixture.Storage.Journal.AppendCommitAsync(next with { Row = next.Row with { WorkerId = new(worker) } });
     }
 
-    private async Task Worker(string id, int slots, WorkerState state = WorkerState.Idle, params ImmutableArray<TenantId> tenants)
+    private async Task SaveWorkerAsync(string id, int slots, WorkerState state = WorkerState.Idle, params ImmutableArray<TenantId> tenants)
     {
         var worker = new WorkerRecord
         {

@@ -7,26 +7,26 @@ namespace Cavra.Actors.Storage.Tests.Targets;
 public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 0, 0, TimeSpan.Zero);
-    private static int tenants;
-    private readonly TenantId _tenant = new($"targets-{Interlocked.Increment(ref tenants)}");
+    private static int tenantCounter;
+    private readonly TenantId _tenant = new($"targets-{Interlocked.Increment(ref tenantCounter)}");
 
     [Fact]
-    public async Task Taken_IsTakenOnce_AndAgainByItsHolder()
+    public async Task AcquireLocks_TargetAlreadyLocked_SucceedsOnlyForHolder()
     {
-        (await Take(1, "a", "b")).ShouldBeEmpty();
-        (await Take(1, "a", "b")).ShouldBeEmpty();
-        (await Take(2, "b", "c")).ShouldBe([new TargetLockView("b", new(1))]);
-        (await Take(3, "c")).ShouldBeEmpty();
+        (await AcquireLocksAsync(1, "a", "b")).ShouldBeEmpty();
+        (await AcquireLocksAsync(1, "a", "b")).ShouldBeEmpty();
+        (await AcquireLocksAsync(2, "b", "c")).ShouldBe([new TargetLockView("b", new(1))]);
+        (await AcquireLocksAsync(3, "c")).ShouldBeEmpty();
         await fixture.Storage.Targets.ReleaseLocksAsync(_tenant, new(1));
-        (await Take(2, "b")).ShouldBeEmpty();
+        (await AcquireLocksAsync(2, "b")).ShouldBeEmpty();
         (await fixture.Storage.Targets.GetLockHoldersAsync(_tenant, ["a", "b", "c"])).ShouldBe([new("b", new(2)), new("c", new(3))]);
     }
 
     [Fact]
-    public async Task GivenBackInPart_IsFree_AndTakenAgainWithoutLosingTheRest()
+    public async Task ReleaseLocksExcept_RetainedTarget_FreesOnlyTheOthers()
     {
         var store = fixture.Storage.Targets;
-        (await Take(1, "a", "b")).ShouldBeEmpty();
+        (await AcquireLocksAsync(1, "a", "b")).ShouldBeEmpty();
         await store.ReleaseLocksExceptAsync(_tenant, new(1), ["a"], Now.AddSeconds(3));
         (await store.GetLockHoldersAsync(_tenant, ["a", "b"])).ShouldBe([new("a", new(1))]);
 
@@ -42,20 +42,20 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
     }
 
     [Fact]
-    public async Task OtherTenant_HasTargetsOfItsOwn()
+    public async Task AcquireLocks_SameTargetInAnotherTenant_Succeeds()
     {
-        (await Take(1, "a")).ShouldBeEmpty();
+        (await AcquireLocksAsync(1, "a")).ShouldBeEmpty();
         (await fixture.Storage.Targets.AcquireLocksAsync(new("another"), new(2), ["a"], Now)).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task ManyAtOnce_FromTwoHosts_NeverTwoHolders_NeverHalf()
+    public async Task AcquireLocks_ConcurrentServers_GrantsAllToAtMostOneSession()
     {
-        await using var other = await fixture.OpenAsync();
+        await using var other = await fixture.OpenStorageAsync();
         for (var round = 0; round < 20; round++)
         {
-            string[] all = [$"r{round}-a", $"r{round}-b", $"r{round}-c"];
-            var answers = await Task.WhenAll(
+            string[] targets = [$"r{round}-a", $"r{round}-b", $"r{round}-c"];
+            var results = await Task.WhenAll(
                 Enumerable
                     .Range(1, 8)
                     .Select(async n =>
@@ -64,14 +64,14 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
                             Others: await (n % 2 == 0 ? other : fixture.Storage).Targets.AcquireLocksAsync(
                                 _tenant,
                                 new(n),
-                                n % 3 == 0 ? [.. all.Reverse()] : [.. all],
+                                n % 3 == 0 ? [.. targets.Reverse()] : [.. targets],
                                 Now
                             )
                         )
                     )
             );
-            var winners = answers.Where(a => a.Others.IsEmpty).Select(a => (long)a.Session).ToList();
-            var held = await fixture.Storage.Targets.GetLockHoldersAsync(_tenant, [.. all]);
+            var winners = results.Where(a => a.Others.IsEmpty).Select(a => (long)a.Session).ToList();
+            var held = await fixture.Storage.Targets.GetLockHoldersAsync(_tenant, [.. targets]);
             winners.Count.ShouldBeLessThanOrEqualTo(1);
             held.Select(h => h.HeldBySession.Value).Distinct().ShouldBe(winners);
             held.Length.ShouldBe(winners.Count * 3);
@@ -80,18 +80,18 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
     }
 
     [Fact]
-    public async Task Actions_CountOnce_AndOnlySinceTheInstant()
+    public async Task GetActionsSince_RepeatedAttempt_ReturnsItOnce()
     {
         var store = fixture.Storage.Targets;
         await store.RecordAttemptAsync(_tenant, ["a", "b"], new(1), 2, 1, Now);
         await store.RecordAttemptAsync(_tenant, ["a", "b"], new(1), 2, 1, Now.AddMinutes(9));
         await store.RecordAttemptAsync(_tenant, ["a"], new(1), 2, 2, Now.AddMinutes(1));
         await store.RecordAttemptAsync(new("another"), ["a"], new(2), 1, 1, Now);
-        var found = await store.GetActionsSinceAsync(_tenant, ["a", "b"], Now.AddSeconds(-1), default);
-        found.Select(a => (a.Target, a.Attempt, a.At)).ShouldBe([("a", 1, Now), ("b", 1, Now), ("a", 2, Now.AddMinutes(1))]);
+        var actions = await store.GetActionsSinceAsync(_tenant, ["a", "b"], Now.AddSeconds(-1), default);
+        actions.Select(a => (a.Target, a.Attempt, a.At)).ShouldBe([("a", 1, Now), ("b", 1, Now), ("a", 2, Now.AddMinutes(1))]);
         (await store.GetActionsSinceAsync(_tenant, ["a"], Now, default)).ShouldHaveSingleItem().Attempt.ShouldBe(2);
     }
 
-    private Task<ImmutableArray<TargetLockView>> Take(long session, params string[] targets) =>
+    private Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(long session, params string[] targets) =>
         fixture.Storage.Targets.AcquireLocksAsync(_tenant, new(session), [.. targets], Now);
 }

@@ -18,9 +18,9 @@ public sealed class SiloProgramTests : IDisposable
     [Theory]
     [InlineData("--help", "^Usage: cavra-silo")]
     [InlineData("--version", @"^\d+\.\d+\.\d+")]
-    public async Task InformationOption_PrintsAndExits(string option, string expected)
+    public async Task Silo_HelpOrVersionOption_PrintsAndExits(string option, string expected)
     {
-        var (code, output, error) = await WaitForExitAsync(Start("Silo", [], option));
+        var (code, output, error) = await WaitForExitAsync(StartProgram("Silo", [], option));
 
         code.ShouldBe(0, error);
         output.ShouldMatch(expected);
@@ -32,9 +32,9 @@ public sealed class SiloProgramTests : IDisposable
     [InlineData("client", "cavra-host")]
     [InlineData("worker", "cavra-worker")]
     [InlineData("", "CAVRA_DATABASE")]
-    public async Task UnsupportedRoleOrNoDatabase_FailsAndNamesTheFix(string role, string expected)
+    public async Task Silo_UnsupportedRoleOrNoDatabase_FailsWithHint(string role, string expected)
     {
-        var (code, _, error) = await WaitForExitAsync(Start("Silo", new() { ["CAVRA_CLUSTER__ROLE"] = role }));
+        var (code, _, error) = await WaitForExitAsync(StartProgram("Silo", new() { ["CAVRA_CLUSTER__ROLE"] = role }));
 
         code.ShouldBe(1, error);
         error.ShouldStartWith("cavra-silo: error: ");
@@ -45,14 +45,14 @@ public sealed class SiloProgramTests : IDisposable
     [Theory]
     [InlineData("CAVRA_API_PORT")]
     [InlineData("CAVRA_CLUSTER__SILO_PORT")]
-    public async Task PortInUse_FailsAndNamesTheSetting(string variable)
+    public async Task Silo_PortInUse_FailsNamingSetting(string variable)
     {
         await using var database = await TestDatabase.CreateAsync();
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
 
-        var silo = Start("Silo", new() { ["CAVRA_DATABASE"] = database.OwnerConnectionString, [variable] = port });
+        var silo = StartProgram("Silo", new() { ["CAVRA_DATABASE"] = database.OwnerConnectionString, [variable] = port });
         var (code, _, error) = await WaitForExitAsync(silo);
 
         code.ShouldBe(1, error);
@@ -64,10 +64,10 @@ public sealed class SiloProgramTests : IDisposable
     [Theory]
     [InlineData("Silo", "", "dev-silo-*.json")]
     [InlineData("ApiHost", "silo", "dev-*.json")]
-    public async Task Silo_ServesOnlyHealthAndMetrics_AndStopsCleanly(string project, string role, string devFilePattern)
+    public async Task Silo_Running_ServesOnlyHealthAndMetrics(string project, string role, string devFilePattern)
     {
         await using var database = await TestDatabase.CreateAsync();
-        var silo = Start(project, new() { ["CAVRA_DATABASE"] = database.OwnerConnectionString, ["CAVRA_CLUSTER__ROLE"] = role });
+        var silo = StartProgram(project, new() { ["CAVRA_DATABASE"] = database.OwnerConnectionString, ["CAVRA_CLUSTER__ROLE"] = role });
         using var http = new HttpClient { BaseAddress = await WaitUntilReadyAsync(silo, devFilePattern) };
 
         (await http.GetStringAsync("/healthz")).ShouldBe("""{"status":"ok"}""");
@@ -92,14 +92,14 @@ public sealed class SiloProgramTests : IDisposable
             response.Content.Headers.ContentType!.MediaType.ShouldBe(response.IsSuccessStatusCode ? "application/json" : "application/problem+json");
         }
 
-        RunningInstallation.Signal(silo, "TERM");
+        RunningInstallation.SendSignal(silo, "TERM");
         var (code, _, error) = await WaitForExitAsync(silo);
         code.ShouldBe(0, error);
         Directory.GetFiles(_data.Root, "dev*.json").ShouldBeEmpty();
     }
 
     [Fact]
-    public void Output_HasNoConsoleSignInMcpOrWorkerFiles()
+    public void Silo_BuildOutput_ExcludesConsoleSignInMcpAndWorkerFiles()
     {
         var files = Directory.GetFileSystemEntries(Path.GetDirectoryName(GetProgramPath("Silo"))!).Select(file => Path.GetFileName(file)).ToList();
 
@@ -122,7 +122,7 @@ public sealed class SiloProgramTests : IDisposable
     }
 
     private static string GetProgramPath(string project) =>
-        Path.Combine(RunningCluster.Programs, project, RunningCluster.Configuration, $"Cavra.Actors.{project}.dll");
+        Path.Combine(RunningCluster.BinariesRoot, project, RunningCluster.BuildConfiguration, $"Cavra.Actors.{project}.dll");
 
     private static async Task<(int Code, string Output, string Error)> WaitForExitAsync(Process process)
     {
@@ -132,7 +132,7 @@ public sealed class SiloProgramTests : IDisposable
         return (process.ExitCode, output[0], output[1]);
     }
 
-    private Process Start(string project, Dictionary<string, string> variables, params string[] arguments)
+    private Process StartProgram(string project, Dictionary<string, string> variables, params string[] arguments)
     {
         var start = new ProcessStartInfo("dotnet", [GetProgramPath(project), .. arguments])
         {

@@ -20,31 +20,31 @@ internal sealed class InterfaceRecorder(RunningInstallation installation) : IDis
         """;
 
     private static readonly string[] Tables = ["execution_sessions", "execution_steps", "execution_events", "agent_worker_assignments"];
-    private readonly HttpClient _http = installation.Client();
-    private readonly SessionClient _client = new(installation);
+    private readonly HttpClient _http = installation.CreateClient();
+    private readonly RetryingSessionClient _client = new(installation);
     private readonly InterfaceSnapshot _snapshot = new();
 
-    internal async Task<InterfaceSnapshot> RecordAsync()
+    internal async Task<InterfaceSnapshot> RecordSnapshotAsync()
     {
-        new OpenApiNames(JsonNode.Parse(await GetAsync("/openapi/v1.json"))!).AddTo(_snapshot);
-        using (var approver = installation.Client("approver")) await approver.GetStringAsync(new Uri("/api/v1/approvals", UriKind.Relative));
-        await _client.Put("rb-recorded", Runbook);
-        var run = await RecordToolsAsync();
+        new OpenApiNameCollector(JsonNode.Parse(await GetStringAsync("/openapi/v1.json"))!).AddToSnapshot(_snapshot);
+        using (var approver = installation.CreateClient("approver")) await approver.GetStringAsync(new Uri("/api/v1/approvals", UriKind.Relative));
+        await _client.PutRunbookAsync("rb-recorded", Runbook);
+        var session = await RecordToolsAsync();
         foreach (var path in new[] { "executions", "executions/{id}", "executions/{id}/events", "runbooks", "workers", "me" })
         {
-            var answer = await GetAsync("/api/v1/" + path.Replace("{id}", $"{run}", StringComparison.Ordinal));
-            _snapshot.Add($"answer of GET /api/v1/{path}", InterfaceSnapshot.ListFields(JsonNode.Parse(answer)));
+            var response = await GetStringAsync("/api/v1/" + path.Replace("{id}", $"{session}", StringComparison.Ordinal));
+            _snapshot.Add($"answer of GET /api/v1/{path}", InterfaceSnapshot.ListFields(JsonNode.Parse(response)));
         }
 
-        var types = (await GetAsync("/metrics")).Split('\n').Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal));
+        var types = (await GetStringAsync("/metrics")).Split('\n').Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal));
         _snapshot.Add("metrics", types.Select(line => line["# TYPE ".Length..].Replace(' ', ':')));
         foreach (var table in Tables)
         {
-            _snapshot.Add($"table {table}", await QueryAsync(
+            _snapshot.Add($"table {table}", await QueryStringsAsync(
                 $"SELECT column_name || ':' || udt_name FROM information_schema.columns WHERE table_name = '{table}'"));
         }
 
-        _snapshot.Add("event types in execution_events", await QueryAsync($"SELECT event_type FROM execution_events WHERE session_id = {run}"));
+        _snapshot.Add("event types in execution_events", await QueryStringsAsync($"SELECT event_type FROM execution_events WHERE session_id = {session}"));
         return _snapshot;
     }
 
@@ -71,34 +71,34 @@ internal sealed class InterfaceRecorder(RunningInstallation installation) : IDis
         await RecordToolAsync("read_runbook", new() { ["runbook_id"] = "rb-recorded" });
         await RecordToolAsync("preview_run", new() { ["runbook_id"] = "rb-recorded", ["ticket_id"] = "T-1", ["environment_profile"] = "dev-flex" });
         await RecordToolAsync("propose_runbook", new() { ["runbook_id"] = "rb-recorded", ["source"] = Runbook + "\ndescription: New", ["reason"] = "r" });
-        var run = await StartWaitingRunAsync("T-1");
-        await RecordToolAsync("get_run", new() { ["run"] = run });
-        _snapshot.Add("live run", await QueryAsync($"SELECT 'last_event_seq' FROM execution_sessions WHERE session_id = {run} AND last_event_seq > 0"));
-        await _client.Approve(run, 1);
-        await _client.FollowToEnd(run);
-        await RecordToolAsync("get_run", new() { ["run"] = run });
+        var session = await StartWaitingSessionAsync("T-1");
+        await RecordToolAsync("get_run", new() { ["run"] = session });
+        _snapshot.Add("live run", await QueryStringsAsync($"SELECT 'last_event_seq' FROM execution_sessions WHERE session_id = {session} AND last_event_seq > 0"));
+        await _client.ApproveStepAsync(session, 1);
+        await _client.WaitForEndAsync(session);
+        await RecordToolAsync("get_run", new() { ["run"] = session });
         await RecordToolAsync("list_runs", []);
-        (await CallToolAsync("read_output", new() { ["run"] = run, ["step"] = 1 })).ShouldContain("changed");
-        var cancelled = await StartWaitingRunAsync("T-2");
+        (await CallToolAsync("read_output", new() { ["run"] = session, ["step"] = 1 })).ShouldContain("changed");
+        var cancelled = await StartWaitingSessionAsync("T-2");
         await RecordToolAsync("cancel_run", new() { ["run"] = cancelled, ["reason"] = "r" });
-        await _client.FollowToEnd(cancelled);
-        return run;
+        await _client.WaitForEndAsync(cancelled);
+        return session;
     }
 
-    private async Task<long> StartWaitingRunAsync(string ticket)
+    private async Task<long> StartWaitingSessionAsync(string ticket)
     {
         var started = await RecordToolAsync(
             "start_run", new() { ["runbook_id"] = "rb-recorded", ["ticket_id"] = ticket, ["environment_profile"] = "dev-flex", ["reason"] = "r" });
-        var run = started["session_id"]!.GetValue<long>();
-        await _client.FollowTo(run, "approval.notified");
-        return run;
+        var session = started["session_id"]!.GetValue<long>();
+        await _client.WaitForEventAsync(session, "approval.notified");
+        return session;
     }
 
     private async Task<JsonNode> RecordToolAsync(string name, JsonObject arguments)
     {
-        var answer = JsonNode.Parse(await CallToolAsync(name, arguments))!;
-        _snapshot.Add($"mcp {name} answer", InterfaceSnapshot.ListFields(answer));
-        return answer;
+        var response = JsonNode.Parse(await CallToolAsync(name, arguments))!;
+        _snapshot.Add($"mcp {name} answer", InterfaceSnapshot.ListFields(response));
+        return response;
     }
 
     private async Task<JsonNode> SendMcpAsync(string method, JsonObject parameters)
@@ -112,9 +112,9 @@ internal sealed class InterfaceRecorder(RunningInstallation installation) : IDis
         return JsonNode.Parse(text[text.IndexOf('{', StringComparison.Ordinal)..])!["result"].ShouldNotBeNull(text);
     }
 
-    private Task<string> GetAsync(string path) => _http.GetStringAsync(new Uri(path, UriKind.Relative));
+    private Task<string> GetStringAsync(string path) => _http.GetStringAsync(new Uri(path, UriKind.Relative));
 
-    private async Task<List<string>> QueryAsync(string query)
+    private async Task<List<string>> QueryStringsAsync(string query)
     {
         await using var database = NpgsqlDataSource.Create(installation.Dev.Database + ";Pooling=false");
         await using var command = database.CreateCommand(query);

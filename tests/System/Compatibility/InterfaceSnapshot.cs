@@ -42,8 +42,8 @@ internal sealed class InterfaceSnapshot
     {
         foreach (var (subject, names) in _names)
         {
-            if (!later._names.TryGetValue(subject, out var kept)) yield return $"{subject} is missing";
-            else if (!names.IsSubsetOf(kept)) yield return $"{subject} lacks {string.Join(' ', names.Except(kept))}";
+            if (!later._names.TryGetValue(subject, out var laterNames)) yield return $"{subject} is missing";
+            else if (!names.IsSubsetOf(laterNames)) yield return $"{subject} lacks {string.Join(' ', names.Except(laterNames))}";
         }
     }
 }

@@ -9,8 +9,8 @@ using Npgsql;
 namespace Cavra.Actors.SystemTests.Faults;
 
 /// <summary>Tests a full installation on a disk that fills up and on a read-only database (F02).</summary>
-[Collection(UsualCollection.Name)]
-public sealed class FullDiskTests(UsualInstallation usual)
+[Collection(DefaultInstallationCollection.Name)]
+public sealed class FullDiskTests(DefaultInstallationFixture fixture)
 {
     private const string Runbook = """
         runbook_id: rb-full-disk
@@ -23,68 +23,68 @@ public sealed class FullDiskTests(UsualInstallation usual)
         """;
 
     [SmallDiskFact]
-    public async Task F02_DiskFull_WritesAre503WithRetryAfter_NothingPassesUnaudited_GoesOnWhenThereIsRoom()
+    public async Task F02_WriteRequests_DiskFull_Return503UntilSpaceIsFreed()
     {
-        using var disk = SmallDisk.Mount();
-        var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamples };
-        await using var installation = await RunningInstallation.Start(disk.Folder("data"), workers: 1, started: 1, settings);
-        using var client = new SessionClient(installation);
-        var session = await Waiting(client, "DISK-1");
+        using var disk = FillableTmpfsMount.Mount();
+        var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
+        await using var installation = await RunningInstallation.StartAsync(disk.CreateFolder("data"), workerCount: 1, startedWorkerCount: 1, settings);
+        using var client = new RetryingSessionClient(installation);
+        var session = await StartSessionAwaitingApprovalAsync(client, "DISK-1");
 
-        disk.Fill();
-        await Unavailable(client, session, maySucceed: true);
-        await Ready(installation, HttpStatusCode.ServiceUnavailable, "full");
-        disk.Free();
-        await Ready(installation, HttpStatusCode.OK, "\"ready\"");
+        disk.FillDisk();
+        await AssertWritesUnavailableAsync(client, session, maySucceed: true);
+        await WaitForReadinessAsync(installation, HttpStatusCode.ServiceUnavailable, "full");
+        disk.FreeSpace();
+        await WaitForReadinessAsync(installation, HttpStatusCode.OK, "\"ready\"");
 
-        await GoesOn(client, session);
-        await HistoryChecker.ShouldHold(installation.Dev.Database);
+        await AssertSessionsProceedAsync(client, session);
+        await StoredHistoryChecker.AssertHistoryValidAsync(installation.Dev.Database);
     }
 
     [Fact]
-    public async Task F02_DatabaseReadOnly_WritesAre503WithRetryAfter_NothingPassesUnaudited_GoesOnAfterwards()
+    public async Task F02_WriteRequests_DatabaseReadOnly_Return503UntilWritable()
     {
-        var (installation, client) = (usual.Processes, usual.Client);
-        var session = await Waiting(client, "READ-1");
+        var (installation, client) = (fixture.Processes, fixture.Client);
+        var session = await StartSessionAwaitingApprovalAsync(client, "READ-1");
 
-        await Execute(installation, "ALTER DATABASE cavra SET default_transaction_read_only = on");
-        await Unavailable(client, session, maySucceed: false);
-        await Ready(installation, HttpStatusCode.ServiceUnavailable, "read-only");
-        (await client.Get(session))["state"]!.GetValue<string>().ShouldBe("waiting_for_approval", "reading goes on");
-        await Execute(installation, "ALTER DATABASE cavra RESET default_transaction_read_only");
+        await ExecuteSqlAndDropConnectionsAsync(installation, "ALTER DATABASE cavra SET default_transaction_read_only = on");
+        await AssertWritesUnavailableAsync(client, session, maySucceed: false);
+        await WaitForReadinessAsync(installation, HttpStatusCode.ServiceUnavailable, "read-only");
+        (await client.GetSessionAsync(session))["state"]!.GetValue<string>().ShouldBe("waiting_for_approval", "reading goes on");
+        await ExecuteSqlAndDropConnectionsAsync(installation, "ALTER DATABASE cavra RESET default_transaction_read_only");
 
-        await GoesOn(client, session);
-        await HistoryChecker.ShouldHold(installation.Dev.Database);
+        await AssertSessionsProceedAsync(client, session);
+        await StoredHistoryChecker.AssertHistoryValidAsync(installation.Dev.Database);
     }
 
     /// <summary>Waits until <c>/readyz</c> returns the given status and its body contains the given text.</summary>
-    private static async Task Ready(RunningInstallation installation, HttpStatusCode status, string word)
+    private static async Task WaitForReadinessAsync(RunningInstallation installation, HttpStatusCode status, string expectedText)
     {
-        using var http = installation.Client();
+        using var http = installation.CreateClient();
         var last = "";
-        await FaultInstallation.Poller.UntilAsync(async () =>
+        await FaultInstallationFixture.Poller.UntilAsync(async () =>
         {
-            using var answer = await http.GetAsync(new Uri("/readyz", UriKind.Relative));
-            last = $"{answer.StatusCode} {await answer.Content.ReadAsStringAsync()}";
-            return answer.StatusCode == status && last.Contains(word, StringComparison.Ordinal);
+            using var response = await http.GetAsync(new Uri("/readyz", UriKind.Relative));
+            last = $"{response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+            return response.StatusCode == status && last.Contains(expectedText, StringComparison.Ordinal);
         });
-        last.ShouldContain(word);
+        last.ShouldContain(expectedText);
     }
 
-    private static async Task<long> Waiting(SessionClient client, string ticket)
+    private static async Task<long> StartSessionAwaitingApprovalAsync(RetryingSessionClient client, string ticket)
     {
-        await client.Put("rb-full-disk", Runbook);
-        var session = await client.Start(ticket, "rb-full-disk", "dev-flex");
-        await client.FollowTo(session, "approval.requested");
+        await client.PutRunbookAsync("rb-full-disk", Runbook);
+        var session = await client.StartSessionAsync(ticket, "rb-full-disk", "dev-flex");
+        await client.WaitForEventAsync(session, "approval.requested");
         return session;
     }
 
     /// <summary>Asserts that write requests return 503, including a request that would write only the audit row of its refusal.</summary>
-    private static async Task Unavailable(SessionClient client, long session, bool maySucceed)
+    private static async Task AssertWritesUnavailableAsync(RetryingSessionClient client, long session, bool maySucceed)
     {
         (string Path, JsonObject Body)[] writes =
         [
-            ("/api/v1/executions", SessionClient.Creation("DISK-2", "rb-full-disk")),
+            ("/api/v1/executions", RetryingSessionClient.BuildCreateRequest("DISK-2", "rb-full-disk")),
             // This request would be refused, but its refusal needs an audit row.
             ($"/api/v1/executions/{session}/directive", new() { ["directive"] = "resume", ["reason"] = "not paused" }),
         ];
@@ -95,12 +95,12 @@ public sealed class FullDiskTests(UsualInstallation usual)
             for (var tries = 0; tries < (maySucceed ? 20 : 1); tries++)
             {
                 if (maySucceed && path == "/api/v1/executions") body["ticket_id"] = $"DISK-{Guid.NewGuid():N}";
-                using var answer = await client.Try(HttpMethod.Post, path, body);
-                var text = await answer.Content.ReadAsStringAsync();
-                if (answer.StatusCode != HttpStatusCode.ServiceUnavailable && maySucceed) continue;
-                answer.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable, $"{path}: {text}");
+                using var response = await client.SendWithoutRetryAsync(HttpMethod.Post, path, body);
+                var text = await response.Content.ReadAsStringAsync();
+                if (response.StatusCode != HttpStatusCode.ServiceUnavailable && maySucceed) continue;
+                response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable, $"{path}: {text}");
                 JsonNode.Parse(text)!["code"]!.GetValue<string>().ShouldBe("unavailable");
-                answer.Headers.RetryAfter!.Delta!.Value.ShouldBeGreaterThan(TimeSpan.Zero);
+                response.Headers.RetryAfter!.Delta!.Value.ShouldBeGreaterThan(TimeSpan.Zero);
                 unavailable++;
                 break;
             }
@@ -109,17 +109,17 @@ public sealed class FullDiskTests(UsualInstallation usual)
         unavailable.ShouldBeGreaterThan(0);
     }
 
-    private static async Task GoesOn(SessionClient client, long session)
+    private static async Task AssertSessionsProceedAsync(RetryingSessionClient client, long session)
     {
         // The client retries according to `Retry-After`. No manual repair is needed.
-        await client.Approve(session, 2);
-        (await client.FollowToEnd(session))[^1]["event"]!.GetValue<string>().ShouldBe("session.completed");
-        var next = await client.Start("DISK-LATER", "rb-full-disk", "dev-flex");
-        await client.FollowTo(next, "approval.requested");
-        await client.Cancel(next);
+        await client.ApproveStepAsync(session, 2);
+        (await client.WaitForEndAsync(session))[^1]["event"]!.GetValue<string>().ShouldBe("session.completed");
+        var next = await client.StartSessionAsync("DISK-LATER", "rb-full-disk", "dev-flex");
+        await client.WaitForEventAsync(next, "approval.requested");
+        await client.CancelSessionAsync(next);
     }
 
-    private static async Task Execute(RunningInstallation installation, string statement)
+    private static async Task ExecuteSqlAndDropConnectionsAsync(RunningInstallation installation, string statement)
     {
         await using var connection = new NpgsqlConnection(installation.Dev.Database + ";Pooling=false;Options=-c default_transaction_read_only=off");
         await connection.OpenAsync();
@@ -133,25 +133,25 @@ public sealed class FullDiskTests(UsualInstallation usual)
     }
 
     /// <summary>A 256 MiB tmpfs mount.</summary>
-    private sealed class SmallDisk : IDisposable
+    private sealed class FillableTmpfsMount : IDisposable
     {
         private readonly string _root = Directory.CreateTempSubdirectory("cavra-disk-").FullName;
 
-        private string Filler => Path.Combine(_root, "filler");
+        private string FillerPath => Path.Combine(_root, "filler");
 
-        internal string Folder(string name) => Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
+        internal string CreateFolder(string name) => Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
 
-        internal static SmallDisk Mount()
+        internal static FillableTmpfsMount Mount()
         {
-            var disk = new SmallDisk();
-            Run("mount", "-t", "tmpfs", "-o", "size=256m,mode=0755", "tmpfs", disk._root).ShouldBe(0);
+            var disk = new FillableTmpfsMount();
+            RunProcess("mount", "-t", "tmpfs", "-o", "size=256m,mode=0755", "tmpfs", disk._root).ShouldBe(0);
             return disk;
         }
 
-        internal void Fill()
+        internal void FillDisk()
         {
             var block = new byte[1 << 20];
-            using var file = new FileStream(Filler, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
+            using var file = new FileStream(FillerPath, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
             foreach (var size in (int[])[block.Length, 4096])
             {
                 try
@@ -165,16 +165,16 @@ public sealed class FullDiskTests(UsualInstallation usual)
             }
         }
 
-        internal void Free() => File.Delete(Filler);
+        internal void FreeSpace() => File.Delete(FillerPath);
 
         // The installation deletes its own files. This removes the mount and any remaining files.
         public void Dispose()
         {
-            _ = Run("umount", "--lazy", _root);
+            _ = RunProcess("umount", "--lazy", _root);
             Directory.Delete(_root, recursive: true);
         }
 
-        private static int Run(string program, params string[] arguments)
+        private static int RunProcess(string program, params string[] arguments)
         {
             using var process = Process.Start(program, arguments);
             process.WaitForExit();

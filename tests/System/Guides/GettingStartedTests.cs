@@ -13,13 +13,13 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tutorial-").FullName;
     private RunningInstallation _installation = null!;
-    private SessionClient _client = null!;
+    private RetryingSessionClient _client = null!;
 
     public async ValueTask InitializeAsync()
     {
         // rb-host-health needs the host access that `./cavra up` gives its worker.
-        _installation = await RunningInstallation.Start(workers: 1, environment: null, "--host-access", "read");
-        _client = new SessionClient(_installation);
+        _installation = await RunningInstallation.StartAsync(workerCount: 1, environment: null, "--host-access", "read");
+        _client = new RetryingSessionClient(_installation);
     }
 
     [Fact]
@@ -58,25 +58,26 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
     {
         var text = await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, page));
         File.CreateSymbolicLink(Path.Combine(_folder, "cavra"), Path.Combine(WorkingCopy.Root, "cavra"));
-        var runbook = Runbook().Match(text);
+        var runbook = CreateRunbookBlockRegex().Match(text);
         await File.WriteAllTextAsync(Path.Combine(_folder, runbook.Groups["id"].Value + ".yaml"), runbook.Groups["text"].Value);
 
         List<long> runs = [];
-        foreach (var line in ShellBlock().Matches(text).SelectMany(b => b.Groups["lines"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)))
+        foreach (var line in CreateShellBlockRegex().Matches(text)
+            .SelectMany(b => b.Groups["lines"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)))
         {
             if (SkippedCommands.Any(c => line.StartsWith(c, StringComparison.Ordinal))) continue;
             // The tutorial tells the reader to repeat this command until the request is listed.
-            if (line is "./cavra approvals") await _client.FollowTo(runs[^1], "approval.requested");
+            if (line is "./cavra approvals") await _client.WaitForEventAsync(runs[^1], "approval.requested");
             await RunLineAsync(line);
-            if (line.Contains("./cavra run start ", StringComparison.Ordinal)) runs.Add(await GetLatestRunIdAsync());
+            if (line.Contains("./cavra run start ", StringComparison.Ordinal)) runs.Add(await GetLatestSessionIdAsync());
         }
 
-        return await Task.WhenAll(runs.Select(_client.Get));
+        return await Task.WhenAll(runs.Select(_client.GetSessionAsync));
     }
 
     /// <summary>Runs one line and throws unless it exits with 0. <c>RUN</c> carries over to the next line, as it does in a terminal.</summary>
     private Task<string> RunLineAsync(string line) =>
-        SetUpProgram.RunAsync(
+        SetupProgramRunner.RunAsync(
             _folder,
             "env",
             $"CAVRA_DATA={_installation.Data.Root}",
@@ -84,15 +85,15 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
             "-c",
             $"set -e -o pipefail\n[[ ! -f run-id ]] || RUN=$(<run-id)\n{line}\necho \"$RUN\" >run-id");
 
-    private async Task<long> GetLatestRunIdAsync()
+    private async Task<long> GetLatestSessionIdAsync()
     {
-        using var response = await _client.Try(HttpMethod.Get, "/api/v1/executions?limit=1", null);
+        using var response = await _client.SendWithoutRetryAsync(HttpMethod.Get, "/api/v1/executions?limit=1", null);
         return JsonNode.Parse(await response.Content.ReadAsStringAsync())!["items"]![0]!["session_id"]!.GetValue<long>();
     }
 
     [GeneratedRegex("(?ms)^```yaml\n(?<text>runbook_id: (?<id>[a-z-]+).*?)^```", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex Runbook();
+    private static partial Regex CreateRunbookBlockRegex();
 
     [GeneratedRegex("(?ms)^```sh\n(?<lines>.*?)^```", RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex ShellBlock();
+    private static partial Regex CreateShellBlockRegex();
 }

@@ -6,12 +6,12 @@ namespace Cavra.Actors.SystemTests.Up;
 /// <summary>Tests how <c>cavra up</c> handles the death of a child process and its own termination.</summary>
 public sealed class SupervisorTests : IAsyncDisposable
 {
-    private readonly RunningUp _up = new();
+    private readonly UpProcessHarness _up = new();
 
     public ValueTask DisposeAsync() => _up.DisposeAsync();
 
     [Fact]
-    public async Task Up_ApiAndWorkerKilled_BothRunAgain_AndATermStopsAllOfIt()
+    public async Task Up_ApiAndWorkerKilled_RestartsBoth()
     {
         await _up.StartAsync();
         var first = PidsFile.Read(_up.Data.PidsFilePath)!;
@@ -19,13 +19,13 @@ public sealed class SupervisorTests : IAsyncDisposable
         first.Postgres.ShouldBeGreaterThan(1);
         File.GetUnixFileMode(_up.Data.DevFilePath).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
-        Kill(first.Workers[0]);
-        await _up.LineAsync("worker local-1 restarted");
-        Kill(first.Api);
-        await _up.LineAsync("API restarted");
+        KillProcess(first.Workers[0]);
+        await _up.WaitForOutputAsync("worker local-1 restarted");
+        KillProcess(first.Api);
+        await _up.WaitForOutputAsync("API restarted");
         // After the restart message, the API must respond at the same URL.
         using var http = new HttpClient();
-        await RunningUp.Poller.UntilAsync(async () =>
+        await UpProcessHarness.Poller.UntilAsync(async () =>
         {
             try
             {
@@ -39,21 +39,21 @@ public sealed class SupervisorTests : IAsyncDisposable
         }, "the restarted server to be ready");
         PidsFile.Read(_up.Data.PidsFilePath)!.Api.ShouldNotBe(first.Api);
 
-        (await _up.RunAsync("runbook", "list", "-o", "json")).Output.ShouldContain("rb-disk-pressure");
-        var second = await _up.RunAsync("up");
+        (await _up.RunCommandAsync("runbook", "list", "-o", "json")).Output.ShouldContain("rb-disk-pressure");
+        var second = await _up.RunCommandAsync("up");
         second.Code.ShouldBe(1);
         second.Output.ShouldContain("an instance is already running in");
 
         var last = PidsFile.Read(_up.Data.PidsFilePath)!;
-        (await _up.EndAsync("TERM")).ShouldBe(0);
+        (await _up.StopWithSignalAsync("TERM")).ShouldBe(0);
         File.Exists(_up.Data.DevFilePath).ShouldBeFalse();
         File.Exists(_up.Data.PidsFilePath).ShouldBeFalse();
         int[] ids = [last.Api, .. last.Workers, last.Postgres];
-        ids.Where(RunningUp.IsAlive).ShouldBeEmpty();
+        ids.Where(UpProcessHarness.IsProcessAlive).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task F01_PostgresKilledThenUpItself_PidsNameTheNewServerAndDownStopsWhatIsLeft()
+    public async Task F01_Down_PostgresRestartedThenUpKilled_StopsRemainingProcesses()
     {
         await _up.StartAsync();
         var first = PidsFile.Read(_up.Data.PidsFilePath)!.Postgres;
@@ -61,25 +61,26 @@ public sealed class SupervisorTests : IAsyncDisposable
         var worker = PidsFile.Read(_up.Data.PidsFilePath)!.Workers[0];
         File.Delete(_up.Data.PidsFilePath);
         Directory.CreateDirectory(_up.Data.PidsFilePath);
-        Kill(worker);
-        await _up.LineAsync("worker local-1 restarted");
+        KillProcess(worker);
+        await _up.WaitForOutputAsync("worker local-1 restarted");
         Directory.Delete(_up.Data.PidsFilePath);
-        await RunningUp.Poller.UntilAsync(() => PidsFile.Read(_up.Data.PidsFilePath)?.Workers is [var again] && again != worker);
-        Kill(first);
-        await RunningUp.Poller.UntilAsync(() =>
-            PidsFile.Read(_up.Data.PidsFilePath) is { Postgres: > 1 } now && now.Postgres != first && RunningUp.IsAlive(now.Postgres));
+        await UpProcessHarness.Poller.UntilAsync(() => PidsFile.Read(_up.Data.PidsFilePath)?.Workers is [var newWorkerPid] && newWorkerPid != worker);
+        KillProcess(first);
+        await UpProcessHarness.Poller.UntilAsync(() =>
+            PidsFile.Read(_up.Data.PidsFilePath) is { Postgres: > 1 } currentPids && currentPids.Postgres != first
+                && UpProcessHarness.IsProcessAlive(currentPids.Postgres));
         var pids = PidsFile.Read(_up.Data.PidsFilePath)!;
 
-        await _up.EndAsync("KILL");
-        var down = await _up.RunAsync("down");
+        await _up.StopWithSignalAsync("KILL");
+        var down = await _up.RunCommandAsync("down");
 
         down.Output.ShouldContain("left over from an `up` that was killed");
         int[] ids = [pids.Api, .. pids.Workers, pids.Postgres];
-        ids.Where(RunningUp.IsAlive).ShouldBeEmpty();
+        ids.Where(UpProcessHarness.IsProcessAlive).ShouldBeEmpty();
         File.Exists(_up.Data.PidsFilePath).ShouldBeFalse();
     }
 
-    private static void Kill(int pid)
+    private static void KillProcess(int pid)
     {
         using var process = Process.GetProcessById(pid);
         process.Kill();

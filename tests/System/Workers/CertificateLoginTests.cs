@@ -6,10 +6,10 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.SystemTests.Workers;
 
 /// <summary>Uses a host that trusts the installation's SSH CA and has no authorized key. See docs/guides/ssh-certificates.md.</summary>
-[Collection(UsualCollection.Name)]
-public sealed class CertificateLoginTests(UsualInstallation usual)
+[Collection(DefaultInstallationCollection.Name)]
+public sealed class CertificateLoginTests(DefaultInstallationFixture fixture)
 {
-    private const string Sshd = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
+    private const string SshdConfig = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
 
     private const string Runbook = """
         runbook_id: rb-system-certificate
@@ -27,14 +27,14 @@ public sealed class CertificateLoginTests(UsualInstallation usual)
         """;
 
     [SshHostsFact]
-    public async Task RunByCertificate_IsNamedInTheLogOfTheHost_AndInItsEvents()
+    public async Task CertificateLogin_IssuedCertificates_AppearInHostAuthLog()
     {
-        await using var hosts = await SshHosts.Start(new SshHostSetup("trusting") { Sshd = Sshd, Sudoers = "deploy ALL=(root) NOPASSWD: ALL" });
-        var (installation, client) = (usual.Processes, usual.Client);
-        await using var trusting = await TrustingHost.Add(installation, hosts["trusting"]);
-        await client.Put("rb-system-certificate", Runbook);
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("trusting") { ExtraSshdConfig = SshdConfig, Sudoers = "deploy ALL=(root) NOPASSWD: ALL" });
+        var (installation, client) = (fixture.Processes, fixture.Client);
+        await using var trustingHost = await CaTrustingHost.AddToInventoryAsync(installation, hosts["trusting"]);
+        await client.PutRunbookAsync("rb-system-certificate", Runbook);
 
-        var events = await client.FollowToEnd(await client.Start("INC-7", "rb-system-certificate", "dev-flex"));
+        var events = await client.WaitForEndAsync(await client.StartSessionAsync("INC-7", "rb-system-certificate", "dev-flex"));
 
         events[^1]["event"]!.GetValue<string>().ShouldBe("session.completed", string.Join('\n', events.TakeLast(4).Select(e => e.ToJsonString())));
         var issued = events.Where(e => e["event"]!.GetValue<string>() == "certificate.issued").Select(e => e["payload"]!).ToList();
@@ -49,23 +49,23 @@ public sealed class CertificateLoginTests(UsualInstallation usual)
     }
 
     [SshHostsFact]
-    public async Task LoginByKeyBesideTheProduct_IsTheOnlyOneThatNoRunExplains_WithWhatItDidAsRoot()
+    public async Task HostAudit_KeyLoginOutsideCavra_IsTheOnlyUnexplainedLogin()
     {
-        await using var hosts = await SshHosts.Start(new SshHostSetup("trusting") { Sshd = Sshd, Sudoers = "deploy ALL=(root) NOPASSWD: ALL" });
-        var (installation, client) = (usual.Processes, usual.Client);
-        await using var trusting = await TrustingHost.Add(installation, hosts["trusting"]);
-        await client.Put("rb-host-logins", await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "runbooks/rb-host-logins.yaml")));
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("trusting") { ExtraSshdConfig = SshdConfig, Sudoers = "deploy ALL=(root) NOPASSWD: ALL" });
+        var (installation, client) = (fixture.Processes, fixture.Client);
+        await using var trustingHost = await CaTrustingHost.AddToInventoryAsync(installation, hosts["trusting"]);
+        await client.PutRunbookAsync("rb-host-logins", await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "runbooks/rb-host-logins.yaml")));
 
-        await client.FollowToEnd(await client.Start("AUDIT-1", "rb-host-logins", "dev-flex", new() { ["hosts"] = "trusting" }));
-        (await hosts.Run("trusting", "sudo id -un")).Output.ShouldBe("root\n");
-        await client.FollowToEnd(await client.Start("AUDIT-2", "rb-host-logins", "dev-flex", new() { ["hosts"] = "trusting" }));
+        await client.WaitForEndAsync(await client.StartSessionAsync("AUDIT-1", "rb-host-logins", "dev-flex", new() { ["hosts"] = "trusting" }));
+        (await hosts.RunCommandAsync("trusting", "sudo id -un")).Output.ShouldBe("root\n");
+        await client.WaitForEndAsync(await client.StartSessionAsync("AUDIT-2", "rb-host-logins", "dev-flex", new() { ["hosts"] = "trusting" }));
 
-        var (code, output) = await TypedClient.Run(installation, installation.Data.Root, "host", "audit", "--since", "1h", "-o", "json");
-        code.ShouldBe(1, output);
-        var found = JsonNode.Parse(output)!["items"]!.AsArray().ToLookup(i => i!["answer"]!.GetValue<string>());
-        found["yes"].Select(i => i!["ticket_id"]!.GetValue<string>()).ShouldContain("AUDIT-1");
-        var beside = found["no"].ShouldHaveSingleItem()!;
-        (beside["place"]!.GetValue<string>(), beside["requested_by"]!.GetValue<string>()).ShouldBe(("trusting", "deploy"));
-        beside["why"]!.GetValue<string>().ShouldContain("as root: /usr/bin/id -un");
+        var (exitCode, output) = await SystemTestCliRunner.RunCommandAsync(installation, installation.Data.Root, "host", "audit", "--since", "1h", "-o", "json");
+        exitCode.ShouldBe(1, output);
+        var itemsByAnswer = JsonNode.Parse(output)!["items"]!.AsArray().ToLookup(i => i!["answer"]!.GetValue<string>());
+        itemsByAnswer["yes"].Select(i => i!["ticket_id"]!.GetValue<string>()).ShouldContain("AUDIT-1");
+        var unexplained = itemsByAnswer["no"].ShouldHaveSingleItem()!;
+        (unexplained["place"]!.GetValue<string>(), unexplained["requested_by"]!.GetValue<string>()).ShouldBe(("trusting", "deploy"));
+        unexplained["why"]!.GetValue<string>().ShouldContain("as root: /usr/bin/id -un");
     }
 }

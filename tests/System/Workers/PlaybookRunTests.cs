@@ -5,16 +5,16 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.SystemTests.Workers;
 
 /// <summary>Runs playbooks with a real server, worker, Ansible and SSH hosts.</summary>
-[Collection(UsualCollection.Name)]
-public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
+[Collection(DefaultInstallationCollection.Name)]
+public sealed class PlaybookRunTests(DefaultInstallationFixture fixture) : IDisposable
 {
-    private const string Sshd = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
+    private const string SshdConfig = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-playbook-").FullName;
 
     [SshHostsFact]
-    public async Task Retry_AfterAnsibleAbortedAHost_RunsItAgain_AndLeavesTheFinishedHostAlone()
+    public async Task Retry_AfterAnsibleAbortedHost_RerunsOnlyUnfinishedHosts()
     {
-        const string Play = """
+        const string Playbook = """
             - hosts: all
               gather_facts: false
               serial: [1, 2]
@@ -24,25 +24,25 @@ public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
                 - raw: echo finished >>/tmp/tasks
             """;
         await using var hosts = await StartHostsAsync("retry-1", "retry-2", "retry-3");
-        await using var finished = await TrustingHost.Add(usual.Processes, hosts["retry-1"]);
-        await using var broken = await TrustingHost.Add(usual.Processes, hosts["retry-2"]);
-        await using var aborted = await TrustingHost.Add(usual.Processes, hosts["retry-3"]);
-        var fault = Path.Combine(hosts["retry-2"].Root, "tmp/broken");
-        await File.WriteAllTextAsync(fault, "");
+        await using var finished = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["retry-1"]);
+        await using var broken = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["retry-2"]);
+        await using var aborted = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["retry-3"]);
+        var faultFile = Path.Combine(hosts["retry-2"].Root, "tmp/broken");
+        await File.WriteAllTextAsync(faultFile, "");
 
-        var run = await StartAsync("rb-playbook-retry", Play, "hosts: 'retry-*', rollout: {at_once: 3}, on_failure: pause");
-        await usual.Client.FollowToPause(run);
+        var sessionId = await StartPlaybookSessionAsync("rb-playbook-retry", Playbook, "hosts: 'retry-*', rollout: {at_once: 3}, on_failure: pause");
+        await fixture.Client.WaitForPauseAsync(sessionId);
 
-        var paused = await GetHostsAsync(run);
+        var paused = await GetStepHostsAsync(sessionId);
         paused.Select(host => (string?)host["state"]).ShouldBe(["succeeded", "failed", "failed"]);
         paused[2]["detail"]!.ToString().ShouldStartWith("Ansible aborted the playbook on this host after a failure on retry-2");
 
-        File.Delete(fault);
-        await usual.Client.Directive(run, "retry");
-        await ApproveAsync(run, request: 2);
-        await ShouldCompleteAsync(run);
+        File.Delete(faultFile);
+        await fixture.Client.SendDirectiveAsync(sessionId, "retry");
+        await ApproveRequestAsync(sessionId, requestNumber: 2);
+        await ShouldCompleteAsync(sessionId);
 
-        var retried = await GetHostsAsync(run);
+        var retried = await GetStepHostsAsync(sessionId);
         retried.Select(host => (string?)host["state"]).ShouldBe(["succeeded", "succeeded", "succeeded"]);
         retried[0].ToJsonString().ShouldBe(paused[0].ToJsonString());
         retried[2]["detail"]!.ToString().ShouldBe("ok=2 changed=2");
@@ -51,15 +51,15 @@ public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
     }
 
     [SshHostsFact]
-    public async Task Playbook_BehindAJumpHostWithCertificateLogin_ReachesEachHostThroughIt()
+    public async Task Playbook_JumpHostWithCertificateLogin_ConnectsThroughJumpHost()
     {
-        const string Play = "[{hosts: all, gather_facts: false, tasks: [{raw: 'echo $SSH_CLIENT >/tmp/client'}]}]";
+        const string Playbook = "[{hosts: all, gather_facts: false, tasks: [{raw: 'echo $SSH_CLIENT >/tmp/client'}]}]";
         await using var hosts = await StartHostsAsync("gateway", "behind-1", "behind-2");
-        await using var gateway = await TrustingHost.Add(usual.Processes, hosts["gateway"]);
-        await using var first = await TrustingHost.Add(usual.Processes, hosts["behind-1"], jumpHost: "gateway");
-        await using var second = await TrustingHost.Add(usual.Processes, hosts["behind-2"], jumpHost: "gateway");
+        await using var gateway = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["gateway"]);
+        await using var first = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["behind-1"], jumpHost: "gateway");
+        await using var second = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["behind-2"], jumpHost: "gateway");
 
-        await ShouldCompleteAsync(await StartAsync("rb-playbook-jump", Play, "hosts: 'behind-*'"));
+        await ShouldCompleteAsync(await StartPlaybookSessionAsync("rb-playbook-jump", Playbook, "hosts: 'behind-*'"));
 
         foreach (var host in hosts.All.Skip(1))
             ReadFile(host, "tmp/client").ShouldStartWith(hosts["gateway"].Address + " ");
@@ -70,41 +70,41 @@ public sealed class PlaybookRunTests(UsualInstallation usual) : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static Task<SshHosts> StartHostsAsync(params string[] names) =>
-        SshHosts.Start([.. names.Select(name => new SshHostSetup(name) { Sshd = Sshd + "\nLogLevel VERBOSE" })]);
+    private static Task<SshHostFixture> StartHostsAsync(params string[] names) =>
+        SshHostFixture.StartAsync([.. names.Select(name => new SshHostOptions(name) { ExtraSshdConfig = SshdConfig + "\nLogLevel VERBOSE" })]);
 
     private static string ReadFile(SshHost host, string path) => File.ReadAllText(Path.Combine(host.Root, path));
 
     /// <summary>Stores a runbook with one playbook step, starts it with the runbook ID as the ticket ID, and approves the step.</summary>
-    private async Task<long> StartAsync(string id, string play, string fields)
+    private async Task<long> StartPlaybookSessionAsync(string runbookId, string playbook, string stepFields)
     {
-        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "playbooks")).FullName, "site.yml"), play);
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "playbooks")).FullName, "site.yml"), playbook);
         await File.WriteAllTextAsync(Path.Combine(_folder, "runbook.yaml"), $$"""
-            runbook_id: {{id}}
+            runbook_id: {{runbookId}}
             title: Playbook
             environments: [dev]
             steps:
-              - {name: Play, connector: ansible, folder: playbooks, command: [site.yml], {{fields}}}
+              - {name: Play, connector: ansible, folder: playbooks, command: [site.yml], {{stepFields}}}
             """);
-        await TypedClient.Type(usual.Processes, _folder, "runbook", "apply", "runbook.yaml", "--as", "admin");
-        var run = await usual.Client.Start(id, id, "dev-flex");
-        await ApproveAsync(run, request: 1);
-        return run;
+        await SystemTestCliRunner.RunSuccessfulCommandAsync(fixture.Processes, _folder, "runbook", "apply", "runbook.yaml", "--as", "admin");
+        var sessionId = await fixture.Client.StartSessionAsync(runbookId, runbookId, "dev-flex");
+        await ApproveRequestAsync(sessionId, requestNumber: 1);
+        return sessionId;
     }
 
     /// <summary>Waits for the session's nth approval request (counted from 1) and approves it.</summary>
-    private async Task ApproveAsync(long run, int request)
+    private async Task ApproveRequestAsync(long sessionId, int requestNumber)
     {
-        await usual.Client.Follow(run, e => (string?)e["event"] == "approval.requested" && --request == 0);
-        await usual.Client.Approve(run, 1);
+        await fixture.Client.ReadEventsUntilAsync(sessionId, e => (string?)e["event"] == "approval.requested" && --requestNumber == 0);
+        await fixture.Client.ApproveStepAsync(sessionId, 1);
     }
 
-    private async Task ShouldCompleteAsync(long run)
+    private async Task ShouldCompleteAsync(long sessionId)
     {
-        var events = await usual.Client.FollowToEnd(run);
+        var events = await fixture.Client.WaitForEndAsync(sessionId);
         ((string?)events[^1]["event"]).ShouldBe("session.completed", string.Join('\n', events.TakeLast(6).Select(e => e.ToJsonString())));
     }
 
-    private async Task<List<JsonNode>> GetHostsAsync(long run) =>
-        [.. (await usual.Client.Get(run))["steps"]![0]!["hosts"]!.AsArray().Select(host => host!)];
+    private async Task<List<JsonNode>> GetStepHostsAsync(long sessionId) =>
+        [.. (await fixture.Client.GetSessionAsync(sessionId))["steps"]![0]!["hosts"]!.AsArray().Select(host => host!)];
 }

@@ -15,7 +15,7 @@ public static class GeneratedDocument
     /// Compares the file at <paramref name="path"/> (relative to the root) with the generated content. Returns null if they match, or else
     /// a message that explains how to update the file.
     /// </summary>
-    public static string? Difference(string path, string content)
+    public static string? CompareOrWrite(string path, string content)
     {
         var file = Path.Combine(Root, path);
         if (Environment.GetEnvironmentVariable(WriteVariable) == "1")

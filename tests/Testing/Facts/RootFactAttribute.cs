@@ -10,21 +10,21 @@ namespace Cavra.Actors.Testing.Facts;
 public sealed class RootFactAttribute : Xunit.FactAttribute
 {
     /// <summary>Skips the test unless the process has the required privileges.</summary>
-    /// <param name="what">Why the test needs root. Included in the skip message.</param>
-    /// <param name="mounts">Whether the test mounts file systems, which requires <c>CAP_SYS_ADMIN</c>.</param>
-    public RootFactAttribute(string what, bool mounts = false)
+    /// <param name="reason">Why the test needs root. Included in the skip message.</param>
+    /// <param name="requiresMount">Whether the test mounts file systems, which requires <c>CAP_SYS_ADMIN</c>.</param>
+    public RootFactAttribute(string reason, bool requiresMount = false)
     {
-        (What, Mounts) = (what, mounts);
-        if (!Environment.IsPrivilegedProcess) Skip = $"needs root: {what}";
-        else if (mounts && !MayMount()) Skip = $"root may not mount here (no CAP_SYS_ADMIN): {what}";
+        (Reason, RequiresMount) = (reason, requiresMount);
+        if (!Environment.IsPrivilegedProcess) Skip = $"needs root: {reason}";
+        else if (requiresMount && !CanMount()) Skip = $"root may not mount here (no CAP_SYS_ADMIN): {reason}";
     }
 
     /// <summary>Why the test needs root.</summary>
-    public string What { get; }
+    public string Reason { get; }
 
-    public bool Mounts { get; }
+    public bool RequiresMount { get; }
 
-    private static bool MayMount()
+    private static bool CanMount()
     {
         using var probe = Process.Start(
             new ProcessStartInfo("unshare", ["--mount", "true"]) { RedirectStandardError = true, UseShellExecute = false }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Testing.Hosts;
 internal static class SampleInventory
 {
     /// <summary>Returns the hosts of one environment, keyed by name.</summary>
-    internal static IReadOnlyDictionary<string, InventoryHost> Of(TargetEnvironment environment) => new[]
+    internal static IReadOnlyDictionary<string, InventoryHost> ForEnvironment(TargetEnvironment environment) => new[]
     {
         ("web-1", "web"), ("web-2", "web"), ("web-3", "web"), ("lb-1", "lb"), ("db-1", "db"),
     }.Select((host, i) => new InventoryHost

@@ -14,7 +14,7 @@ internal sealed partial class FileLock : IDisposable
 
     private FileLock(SafeFileHandle file) => _file = file;
 
-    internal static Task<FileLock> TakeAsync(string path) => Task.Run(() =>
+    internal static Task<FileLock> AcquireAsync(string path) => Task.Run(() =>
     {
         // Open through libc: with any FileShare value, .NET attempts its own flock and fails instead of waiting.
         var file = new SafeFileHandle(Open(path, ReadWriteCreateCloseOnExec, OwnerOnly), ownsHandle: true);

@@ -7,9 +7,9 @@ namespace Cavra.Actors.Testing.Postgres;
 /// </summary>
 public sealed class TestDatabase : IAsyncDisposable
 {
-    private readonly SharedPostgres _server;
+    private readonly SharedPostgresServer _server;
 
-    private TestDatabase(SharedPostgres server, string name)
+    private TestDatabase(SharedPostgresServer server, string name)
     {
         _server = server;
         Name = name;
@@ -18,15 +18,15 @@ public sealed class TestDatabase : IAsyncDisposable
     public string Name { get; }
 
     /// <summary>The connection string of the schema owner, which is a superuser. Use it as <c>CAVRA_DATABASE</c>.</summary>
-    public string OwnerConnectionString => _server.ConnectionString("cavra_owner", Name);
+    public string OwnerConnectionString => _server.GetConnectionString("cavra_owner", Name);
 
     /// <summary>Returns the connection string for the role <c>cavra_owner</c>, <c>cavra_writer</c> or <c>cavra_app</c>.</summary>
-    public string ConnectionStringFor(string role) => _server.ConnectionString(role, Name);
+    public string GetConnectionString(string role) => _server.GetConnectionString(role, Name);
 
     /// <summary>Creates a database. The database has the schema unless <paramref name="migrated"/> is false.</summary>
     public static async Task<TestDatabase> CreateAsync(bool migrated = true)
     {
-        var server = await SharedPostgres.GetAsync();
+        var server = await SharedPostgresServer.GetOrStartAsync();
         var name = "t_" + Guid.NewGuid().ToString("N")[..16];
         await server.CreateDatabaseAsync(name, migrated);
         return new(server, name);
@@ -44,7 +44,7 @@ public sealed class TestDatabase : IAsyncDisposable
     }
 
     /// <summary>Runs a query as the schema owner and returns the first column of each row.</summary>
-    public async Task<IReadOnlyList<string>> ReadAsync(string query)
+    public async Task<IReadOnlyList<string>> ReadFirstColumnAsync(string query)
     {
         await using var connection = new NpgsqlConnection(OwnerConnectionString + ";Pooling=false");
         await connection.OpenAsync();

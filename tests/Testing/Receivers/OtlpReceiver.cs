@@ -38,7 +38,7 @@ public sealed class OtlpReceiver : IAsyncDisposable
     public ConcurrentQueue<ReceivedSpan> Spans { get; } = new();
 
     /// <summary>The environment variables that make a process export its spans to this receiver with a short batch delay.</summary>
-    public Dictionary<string, string> Variables => new()
+    public Dictionary<string, string> ExporterVariables => new()
     {
         ["OTEL_EXPORTER_OTLP_ENDPOINT"] = _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First(),
         ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf",
@@ -46,14 +46,14 @@ public sealed class OtlpReceiver : IAsyncDisposable
     };
 
     /// <summary>Starts a receiver on a free port.</summary>
-    public static async Task<OtlpReceiver> Start()
+    public static async Task<OtlpReceiver> StartAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
         var app = builder.Build();
         var receiver = new OtlpReceiver(app);
-        app.MapPost("/v1/traces", receiver.Take);
+        app.MapPost("/v1/traces", receiver.HandleExportRequestAsync);
         await app.StartAsync();
         return receiver;
     }
@@ -65,58 +65,59 @@ public sealed class OtlpReceiver : IAsyncDisposable
         await _app.DisposeAsync();
     }
 
-    private async Task Take(HttpContext context)
+    private async Task HandleExportRequestAsync(HttpContext context)
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
-        foreach (var resource in Messages(body.ToArray(), 1))
+        foreach (var resource in ReadNestedMessages(body.ToArray(), 1))
         {
-            var service = Attributes(Messages(resource, 1).First(), 1).GetValueOrDefault("service.name", "");
-            foreach (var span in Messages(resource, 2).SelectMany(scope => Messages(scope, 2))) Spans.Enqueue(Span(service, span));
+            var service = ParseAttributes(ReadNestedMessages(resource, 1).First(), 1).GetValueOrDefault("service.name", "");
+            foreach (var span in ReadNestedMessages(resource, 2).SelectMany(scope => ReadNestedMessages(scope, 2)))
+                Spans.Enqueue(ParseSpan(service, span));
         }
 
         // An empty body is a valid, empty `ExportTraceServiceResponse`.
         context.Response.ContentType = "application/x-protobuf";
     }
 
-    private static ReceivedSpan Span(string service, ReadOnlyMemory<byte> message)
+    private static ReceivedSpan ParseSpan(string service, ReadOnlyMemory<byte> message)
     {
-        var fields = ProtobufField.All(message).ToLookup(f => f.Number);
-        string Hex(int number) => Convert.ToHexStringLower(fields[number].FirstOrDefault().Bytes.Span);
+        var fields = ProtobufField.ParseAll(message).ToLookup(f => f.Number);
+        string ReadHexField(int number) => Convert.ToHexStringLower(fields[number].FirstOrDefault().Bytes.Span);
         var status = fields[15].FirstOrDefault().Bytes;
         return new ReceivedSpan
         {
             Service = service,
-            TraceId = Hex(1),
-            SpanId = Hex(2),
-            ParentSpanId = Hex(4),
+            TraceId = ReadHexField(1),
+            SpanId = ReadHexField(2),
+            ParentSpanId = ReadHexField(4),
             Name = Encoding.UTF8.GetString(fields[5].First().Bytes.Span),
             Start = fields[7].First().Value,
             End = fields[8].First().Value,
-            IsError = ProtobufField.All(status).Any(f => f is { Number: 3, Value: 2 }),
-            Attributes = Attributes(message, 9),
+            IsError = ProtobufField.ParseAll(status).Any(f => f is { Number: 3, Value: 2 }),
+            Attributes = ParseAttributes(message, 9),
             Links =
             [
                 .. fields[13]
-                    .Select(l => ProtobufField.All(l.Bytes).ToLookup(f => f.Number))
+                    .Select(l => ProtobufField.ParseAll(l.Bytes).ToLookup(f => f.Number))
                     .Select(l => (Convert.ToHexStringLower(l[1].First().Bytes.Span), Convert.ToHexStringLower(l[2].First().Bytes.Span))),
             ],
         };
     }
 
-    private static Dictionary<string, string> Attributes(ReadOnlyMemory<byte> message, int number)
+    private static Dictionary<string, string> ParseAttributes(ReadOnlyMemory<byte> message, int fieldNumber)
     {
-        var found = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var pair in Messages(message, number))
+        var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var pair in ReadNestedMessages(message, fieldNumber))
         {
-            var value = ProtobufField.All(Messages(pair, 2).FirstOrDefault()).FirstOrDefault();
-            found[Encoding.UTF8.GetString(Messages(pair, 1).First().Span)] =
+            var value = ProtobufField.ParseAll(ReadNestedMessages(pair, 2).FirstOrDefault()).FirstOrDefault();
+            attributes[Encoding.UTF8.GetString(ReadNestedMessages(pair, 1).First().Span)] =
                 value.Number == 1 ? Encoding.UTF8.GetString(value.Bytes.Span) : value.Value.ToString(CultureInfo.InvariantCulture);
         }
 
-        return found;
+        return attributes;
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> Messages(ReadOnlyMemory<byte> message, int number) =>
-        ProtobufField.All(message).Where(f => f.Number == number).Select(f => f.Bytes);
+    private static IEnumerable<ReadOnlyMemory<byte>> ReadNestedMessages(ReadOnlyMemory<byte> message, int fieldNumber) =>
+        ProtobufField.ParseAll(message).Where(f => f.Number == fieldNumber).Select(f => f.Bytes);
 }

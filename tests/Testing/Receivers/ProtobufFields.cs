@@ -9,30 +9,30 @@ namespace Cavra.Actors.Testing.Receivers;
 public readonly record struct ProtobufField(int Number, ulong Value, ReadOnlyMemory<byte> Bytes)
 {
     /// <summary>Parses the fields of a message, in wire order.</summary>
-    public static IEnumerable<ProtobufField> All(ReadOnlyMemory<byte> message)
+    public static IEnumerable<ProtobufField> ParseAll(ReadOnlyMemory<byte> message)
     {
-        var at = 0;
-        while (at < message.Length)
+        var offset = 0;
+        while (offset < message.Length)
         {
-            var tag = Varint(message.Span, ref at);
+            var tag = ReadVarint(message.Span, ref offset);
             var number = (int)(tag >> 3);
             switch (tag & 7)
             {
                 case 0:
-                    yield return new(number, Varint(message.Span, ref at), default);
+                    yield return new(number, ReadVarint(message.Span, ref offset), default);
                     break;
                 case 1:
-                    yield return new(number, BinaryPrimitives.ReadUInt64LittleEndian(message.Span[at..]), default);
-                    at += 8;
+                    yield return new(number, BinaryPrimitives.ReadUInt64LittleEndian(message.Span[offset..]), default);
+                    offset += 8;
                     break;
                 case 2:
-                    var length = (int)Varint(message.Span, ref at);
-                    yield return new(number, 0, message.Slice(at, length));
-                    at += length;
+                    var length = (int)ReadVarint(message.Span, ref offset);
+                    yield return new(number, 0, message.Slice(offset, length));
+                    offset += length;
                     break;
                 case 5:
-                    yield return new(number, BinaryPrimitives.ReadUInt32LittleEndian(message.Span[at..]), default);
-                    at += 4;
+                    yield return new(number, BinaryPrimitives.ReadUInt32LittleEndian(message.Span[offset..]), default);
+                    offset += 4;
                     break;
                 default:
                     throw new InvalidDataException($"wire type {tag & 7} is not known");
@@ -40,14 +40,14 @@ public readonly record struct ProtobufField(int Number, ulong Value, ReadOnlyMem
         }
     }
 
-    private static ulong Varint(ReadOnlySpan<byte> from, ref int at)
+    private static ulong ReadVarint(ReadOnlySpan<byte> buffer, ref int offset)
     {
         ulong value = 0;
         for (var shift = 0; ; shift += 7)
         {
-            var part = from[at++];
-            value |= (ulong)(part & 0x7F) << shift;
-            if (part < 0x80) return value;
+            var currentByte = buffer[offset++];
+            value |= (ulong)(currentByte & 0x7F) << shift;
+            if (currentByte < 0x80) return value;
         }
     }
 }

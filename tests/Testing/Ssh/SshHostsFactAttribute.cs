@@ -5,18 +5,18 @@ using Xunit;
 namespace Cavra.Actors.Testing.Ssh;
 
 /// <summary>
-/// Marks a test that uses <see cref="SshHosts"/>. The test is skipped, with a reason, if SSH hosts cannot be created on this machine.
+/// Marks a test that uses <see cref="SshHostFixture"/>. The test is skipped, with a reason, if SSH hosts cannot be created on this machine.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SshHostsFactAttribute : FactAttribute
 {
     /// <summary>Why SSH hosts cannot be created on this machine, or null if they can.</summary>
-    public static readonly Lazy<string?> Obstacle = new(Look);
+    public static readonly Lazy<string?> SkipReason = new(CheckPrerequisites);
 
     /// <summary>Skips the test if the current user cannot create SSH hosts.</summary>
-    public SshHostsFactAttribute() => Skip = Obstacle.Value;
+    public SshHostsFactAttribute() => Skip = SkipReason.Value;
 
-    private static string? Look()
+    private static string? CheckPrerequisites()
     {
         try
         {
@@ -38,11 +38,11 @@ public sealed class SshHostsFactAttribute : FactAttribute
 }
 
 /// <summary>
-/// Marks a theory that uses <see cref="SshHosts"/>. The theory is skipped, with a reason, if SSH hosts cannot be created on this machine.
+/// Marks a theory that uses <see cref="SshHostFixture"/>. The theory is skipped, with a reason, if SSH hosts cannot be created on this machine.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SshHostsTheoryAttribute : TheoryAttribute
 {
     /// <summary>Skips the theory if the current user cannot create SSH hosts.</summary>
-    public SshHostsTheoryAttribute() => Skip = SshHostsFactAttribute.Obstacle.Value;
+    public SshHostsTheoryAttribute() => Skip = SshHostsFactAttribute.SkipReason.Value;
 }

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Cavra.Actors.Testing.Vault;
 
-/// <summary>Marks a test that uses <see cref="RealVault"/>. The test is skipped if Vault is not installed.</summary>
+/// <summary>Marks a test that uses <see cref="RealVaultFixture"/>. The test is skipped if Vault is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class RealVaultFactAttribute : FactAttribute
 {
@@ -10,7 +10,7 @@ public sealed class RealVaultFactAttribute : FactAttribute
     public RealVaultFactAttribute() => Skip = VaultProcess.SkipReason;
 }
 
-/// <summary>Marks a theory that uses <see cref="RealVault"/>. The theory is skipped if Vault is not installed.</summary>
+/// <summary>Marks a theory that uses <see cref="RealVaultFixture"/>. The theory is skipped if Vault is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class RealVaultTheoryAttribute : TheoryAttribute
 {

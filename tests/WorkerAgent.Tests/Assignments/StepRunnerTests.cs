@@ -16,7 +16,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Assignments;
 public sealed class StepRunnerTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-runner-").FullName;
-    private readonly SteppedClock _clock = new();
+    private readonly SteppedTimestampProvider _clock = new();
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -25,54 +25,56 @@ public sealed class StepRunnerTests : IDisposable
     /// still run.
     /// </summary>
     [Fact]
-    public async Task CommandThatCannotStart_StandsInTheJournalBeforeItIsTold()
+    public async Task RunAndReport_CommandCannotStart_JournalsResultBeforeReporting()
     {
         using var journal = StepJournal.Open(_folder);
         using var outbox = new FrameOutbox();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "true"));
-        var command = StandIn.Command(assignment, 1);
-        using var run = new ActiveStepExecution(new StepKey(assignment.AssignmentId, 1, 1, false));
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "true"));
+        var command = OrchestratorStandIn.CreateCommand(assignment, 1);
+        using var execution = new ActiveStepExecution(new StepKey(assignment.AssignmentId, 1, 1, false));
 
-        await Runner(journal, outbox, new NoopStepExecutor(), _ => Task.CompletedTask).RunAndReportAsync(assignment, step: null, command, run);
+        await CreateRunner(journal, outbox, new NoopStepExecutor(), _ => Task.CompletedTask)
+            .RunAndReportAsync(assignment, step: null, command, execution);
 
         (await outbox.ReadNextBatchAsync(CancellationToken.None)).OfType<StepResultFrame>()
             .ShouldHaveSingleItem().Reason.ShouldBe(StepReason.DigestMismatch);
-        journal.FindStep(run.Key).ShouldNotBeNull().Progress.ShouldBe(StepProgress.Ended);
+        journal.FindStep(execution.Key).ShouldNotBeNull().Progress.ShouldBe(StepProgress.Ended);
     }
 
     /// <summary>A step on hosts starts several commands in sequence. The session may move to another worker between two of them.</summary>
     [Fact]
-    public async Task B05_LeaseThatLapsesDuringAStep_HoldsItsNextCommandBack()
+    public async Task B05_RunAndReport_LeaseExpiresMidStep_DelaysNextCommand()
     {
         using var journal = StepJournal.Open(_folder);
         using var outbox = new FrameOutbox();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "true"));
-        using var run = new ActiveStepExecution(new StepKey(assignment.AssignmentId, 1, 1, false));
-        var (asked, answer) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var wasHeldBack = false;
-        var executor = new TwoCommands(async next =>
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "true"));
+        using var execution = new ActiveStepExecution(new StepKey(assignment.AssignmentId, 1, 1, false));
+        var (heartbeatSent, heartbeatReply) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var wasBlocked = false;
+        var executor = new TwoCommandExecutor(async waitForLease =>
         {
-            _clock.Step(TimeSpan.FromMinutes(1));
-            var leased = next();
-            await asked.Task;
-            wasHeldBack = !leased.IsCompleted;
-            answer.SetResult();
-            await leased;
+            _clock.Advance(TimeSpan.FromMinutes(1));
+            var leaseWait = waitForLease();
+            await heartbeatSent.Task;
+            wasBlocked = !leaseWait.IsCompleted;
+            heartbeatReply.SetResult();
+            await leaseWait;
         });
-        var runner = Runner(journal, outbox, executor, _ =>
+        var runner = CreateRunner(journal, outbox, executor, _ =>
         {
-            asked.TrySetResult();
-            return answer.Task;
+            heartbeatSent.TrySetResult();
+            return heartbeatReply.Task;
         });
 
-        await runner.RunAndReportAsync(assignment, assignment.RunbookSteps[0], StandIn.Command(assignment, 1), run).WaitAsync(StandIn.Generous);
+        await runner.RunAndReportAsync(assignment, assignment.RunbookSteps[0], OrchestratorStandIn.CreateCommand(assignment, 1), execution)
+            .WaitAsync(OrchestratorStandIn.WaitTimeout);
 
-        wasHeldBack.ShouldBeTrue();
+        wasBlocked.ShouldBeTrue();
     }
 
-    private StepRunner Runner(StepJournal journal, FrameOutbox outbox, IStepExecutor executor, Func<CancellationToken, Task> heartbeat)
+    private StepRunner CreateRunner(StepJournal journal, FrameOutbox outbox, IStepExecutor executor, Func<CancellationToken, Task> heartbeat)
     {
-        var server = new InMemoryServer(new StandIn());
+        var server = new InMemoryOrchestratorClient(new OrchestratorStandIn());
         var folders = new WorkFolderManager(_folder, TimeProvider.System);
         var lease = new WorkerStartLease(_clock);
         lease.Renew(_clock.GetTimestamp(), TimeSpan.FromSeconds(45));
@@ -80,7 +82,7 @@ public sealed class StepRunnerTests : IDisposable
             journal,
             outbox,
             executor,
-            new StepCommandValidator(new WorkerId("worker-1"), AgentFixture.Policy, new WorkerStepDigestCalculator(), new WritablePathValidator([])),
+            new StepCommandValidator(new WorkerId("worker-1"), WorkerTestBase.Policy, new WorkerStepDigestCalculator(), new WritablePathValidator([])),
             new LeasedCredentialSource(new WorkerId("worker-1"), server, null, TimeProvider.System, NullLogger<LeasedCredentialSource>.Instance),
             new StepFileTransferService(server, folders),
             RedactionRules.BuiltIn,
@@ -98,15 +100,15 @@ public sealed class StepRunnerTests : IDisposable
     }
 
     /// <summary>
-    /// Simulates a step with two commands. <paramref name="between"/> runs between them and receives the lease check for the second one.
+    /// Simulates a step with two commands. <paramref name="betweenCommands"/> runs between them and receives the lease check for the second one.
     /// </summary>
-    private sealed class TwoCommands(Func<Func<Task>, Task> between) : IStepExecutor
+    private sealed class TwoCommandExecutor(Func<Func<Task>, Task> betweenCommands) : IStepExecutor
     {
         public async Task<StepExecutionResult> RunStepAsync(StepExecution step, IStepObserver observer, CancellationToken cancellationToken)
         {
             await observer.OnStartingAsync();
             await observer.WaitForLeaseAsync();
-            await between(observer.WaitForLeaseAsync);
+            await betweenCommands(observer.WaitForLeaseAsync);
             return new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
         }
 

@@ -5,171 +5,172 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
-public sealed class ChannelLossTests : AgentFixture
+public sealed class ChannelLossTests : WorkerTestBase
 {
-    private const string Counting = "for i in $(seq 1 200); do echo line $i; done; while [ ! -e go ]; do sleep 0.05; done; echo end";
+    private const string CountingScript = "for i in $(seq 1 200); do echo line $i; done; while [ ! -e go ]; do sleep 0.05; done; echo end";
 
     [Fact]
-    public async Task B06_ChannelLostWhileAStepRuns_NothingIsMissingAfterwards()
+    public async Task B06_Channel_LostDuringStep_DeliversAllOutputAfterReconnect()
     {
-        await Start();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, Counting));
-        await Orchestrator.Assign(assignment);
+        await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, CountingScript));
+        await Orchestrator.AssignSessionAsync(assignment);
         Orchestrator.AcknowledgesOutput = false;
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        await Orchestrator.Next<StepOutputFrame>();
-        await Orchestrator.Cut();
-        await Orchestrator.Connected();
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await Orchestrator.WaitForFrameAsync<StepOutputFrame>();
+        await Orchestrator.DropConnectionAsync();
+        await Orchestrator.WaitForConnectionAsync();
         Orchestrator.AcknowledgesOutput = true;
-        await Orchestrator.Cut();
-        await File.WriteAllTextAsync(Path.Combine(WorkFolder(1), "go"), "");
-        await Orchestrator.Connected();
-        var result = await Orchestrator.Next<StepResultFrame>();
+        await Orchestrator.DropConnectionAsync();
+        await File.WriteAllTextAsync(Path.Combine(GetWorkFolder(1), "go"), "");
+        await Orchestrator.WaitForConnectionAsync();
+        var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
         result.Status.ShouldBe(StepOutcome.Succeeded);
-        var lines = Orchestrator.Output(StandIn.Command(assignment, 1)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines = Orchestrator.GetOutput(OrchestratorStandIn.CreateCommand(assignment, 1)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         lines.ShouldBe([.. Enumerable.Range(1, 200).Select(i => $"line {i}"), "end"]);
-        Orchestrator.All.OfType<StepOutputFrame>().Max(frame => frame.StreamSeq).ShouldBe(result.LastStreamSeq);
-        Orchestrator.All.OfType<StepStartedFrame>().DistinctBy(frame => frame.MessageId).Count().ShouldBe(1);
+        Orchestrator.ReceivedFrames.OfType<StepOutputFrame>().Max(frame => frame.StreamSeq).ShouldBe(result.LastStreamSeq);
+        Orchestrator.ReceivedFrames.OfType<StepStartedFrame>().DistinctBy(frame => frame.MessageId).Count().ShouldBe(1);
     }
 
     [Fact]
-    public async Task ResultNotAcknowledged_IsSentAgainUntilItIs()
+    public async Task StepResult_NotAcknowledged_IsResentUntilAcknowledged()
     {
-        await Start();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "echo x"));
-        await Orchestrator.Assign(assignment);
-        Orchestrator.Acknowledges = false;
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        var first = await Orchestrator.Next<StepResultFrame>();
-        await Orchestrator.Cut();
-        var again = await Orchestrator.Next<StepResultFrame>();
-        (again.MessageId, again.IdempotencyKey).ShouldBe((first.MessageId, first.IdempotencyKey));
-        Orchestrator.Acknowledges = true;
-        await Orchestrator.Cut();
-        await Orchestrator.Next<StepResultFrame>();
-        await Orchestrator.Send(StandIn.Cancel(assignment));
-        await Orchestrator.Next<AckFrame>();
-        await Orchestrator.Cut();
-        await Orchestrator.Connected();
-        await Orchestrator.Send(StandIn.Cancel(assignment));
-        await Orchestrator.Next<AckFrame>();
-        Orchestrator.All.OfType<StepResultFrame>().Count().ShouldBe(3);
+        await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "echo x"));
+        await Orchestrator.AssignSessionAsync(assignment);
+        Orchestrator.AcknowledgesFrames = false;
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        var first = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        await Orchestrator.DropConnectionAsync();
+        var resent = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        (resent.MessageId, resent.IdempotencyKey).ShouldBe((first.MessageId, first.IdempotencyKey));
+        Orchestrator.AcknowledgesFrames = true;
+        await Orchestrator.DropConnectionAsync();
+        await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCancelFrame(assignment));
+        await Orchestrator.WaitForFrameAsync<AckFrame>();
+        await Orchestrator.DropConnectionAsync();
+        await Orchestrator.WaitForConnectionAsync();
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCancelFrame(assignment));
+        await Orchestrator.WaitForFrameAsync<AckFrame>();
+        Orchestrator.ReceivedFrames.OfType<StepResultFrame>().Count().ShouldBe(3);
     }
 
     [Fact]
-    public async Task OutputNotAcknowledged_HoldsTheStepAtTheBound()
+    public async Task StepOutput_NotAcknowledged_BlocksStepAtFrameLimit()
     {
-        await Start();
+        await StartWorkerAsync();
         // Alternating between stdout and stderr makes each write a separate chunk.
         const string script = "i=0; while [ $i -lt 400 ]; do echo o; echo e >&2; i=$((i+1)); done; touch finished";
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, script + "; yes | head -c 20000000"));
-        await Orchestrator.Assign(assignment);
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, script + "; yes | head -c 20000000"));
+        await Orchestrator.AssignSessionAsync(assignment);
         Orchestrator.AcknowledgesOutput = false;
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
         StepOutputFrame last;
         do
-            last = await Orchestrator.Next<StepOutputFrame>();
+            last = await Orchestrator.WaitForFrameAsync<StepOutputFrame>();
         while (last.StreamSeq < 100);
         await Orchestrator.Heartbeats.Reader.ReadAsync();
-        Orchestrator.All.OfType<StepOutputFrame>().Count().ShouldBeLessThanOrEqualTo(FrameOutbox.MaxUnackedOutputFrames);
-        Orchestrator.All.OfType<StepResultFrame>().ShouldBeEmpty();
+        Orchestrator.ReceivedFrames.OfType<StepOutputFrame>().Count().ShouldBeLessThanOrEqualTo(FrameOutbox.MaxUnackedOutputFrames);
+        Orchestrator.ReceivedFrames.OfType<StepResultFrame>().ShouldBeEmpty();
         Orchestrator.AcknowledgesOutput = true;
-        await Orchestrator.Cut();
-        var result = await Orchestrator.Next<StepResultFrame>();
+        await Orchestrator.DropConnectionAsync();
+        var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
         result.Status.ShouldBe(StepOutcome.Succeeded, result.Detail);
-        Orchestrator.Output(StandIn.Command(assignment, 1)).Length.ShouldBe(1600 + 20_000_000);
+        Orchestrator.GetOutput(OrchestratorStandIn.CreateCommand(assignment, 1)).Length.ShouldBe(1600 + 20_000_000);
     }
 
     [Fact]
-    public async Task OrchestratorForgotTheWorker_ItRegistersAgain()
+    public async Task Heartbeat_WorkerUnknownToOrchestrator_RegistersAgain()
     {
-        await Start();
-        Orchestrator.Knows = false;
+        await StartWorkerAsync();
+        Orchestrator.IsWorkerRegistered = false;
         await Orchestrator.Heartbeats.Reader.ReadAsync();
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        while (Orchestrator.Registrations < 2)
-            await Orchestrator.Heartbeats.Reader.ReadAsync(limit.Token);
-        Orchestrator.Knows.ShouldBeTrue();
+        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
+        while (Orchestrator.RegistrationCount < 2)
+            await Orchestrator.Heartbeats.Reader.ReadAsync(timeout.Token);
+        Orchestrator.IsWorkerRegistered.ShouldBeTrue();
     }
 
     [Theory]
     [InlineData(300, null)]
     [InlineData(10, 5)] // The worker is not offline yet, but its sessions may have failed over to other workers.
-    public async Task B05_CommandThatWaitedWhileTheWorkerWasFrozen_IsNotStarted(int frozenSeconds, int? failoverGraceSeconds)
+    public async Task B05_Command_QueuedWhileWorkerWasFrozen_IsNotStarted(int frozenSeconds, int? failoverGraceSeconds)
     {
-        Stepped = new SteppedClock();
+        Clock = new SteppedTimestampProvider();
         Orchestrator.FailoverGrace = failoverGraceSeconds is { } grace ? TimeSpan.FromSeconds(grace) : null;
-        var server = await Start();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "touch ran"), StandIn.Step(2, "true"));
-        await Orchestrator.Assign(assignment);
+        var server = await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "touch ran"), OrchestratorStandIn.CreateStep(2, "true"));
+        await Orchestrator.AssignSessionAsync(assignment);
         await Orchestrator.Heartbeats.Reader.ReadAsync();
         // Simulate SIGSTOP and SIGCONT: the lease has expired, the command is waiting in the socket, and the orchestrator has revoked the
         // assignment.
-        server.Reachable = false;
-        Stepped.Step(TimeSpan.FromSeconds(frozenSeconds));
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        await Orchestrator.Send(StandIn.Command(assignment with { AssignmentId = new("asg-9-9") }, 1));
-        (await Orchestrator.Next<AckFrame>()).Code.ShouldBe("stale_assignment");
-        Orchestrator.Revoked = [assignment.AssignmentId];
-        server.Reachable = true;
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        while ((await Orchestrator.Heartbeats.Reader.ReadAsync(limit.Token)).CurrentLoad != 0)
+        server.IsReachable = false;
+        Clock.Advance(TimeSpan.FromSeconds(frozenSeconds));
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment with { AssignmentId = new("asg-9-9") }, 1));
+        (await Orchestrator.WaitForFrameAsync<AckFrame>()).Code.ShouldBe("stale_assignment");
+        Orchestrator.RevokedAssignments = [assignment.AssignmentId];
+        server.IsReachable = true;
+        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
+        while ((await Orchestrator.Heartbeats.Reader.ReadAsync(timeout.Token)).CurrentLoad != 0)
         {
             // Keep reading until the worker has dropped the revoked assignment.
         }
 
-        Orchestrator.All.OfType<StepStartedFrame>().ShouldBeEmpty();
-        Orchestrator.All.OfType<StepResultFrame>().ShouldAllBe(result => result.AssignmentId != assignment.AssignmentId);
+        Orchestrator.ReceivedFrames.OfType<StepStartedFrame>().ShouldBeEmpty();
+        Orchestrator.ReceivedFrames.OfType<StepResultFrame>().ShouldAllBe(result => result.AssignmentId != assignment.AssignmentId);
     }
 
     [Fact]
-    public async Task B05_HeardButNotToldThatItMayStart_StartsWhenItIsTold()
+    public async Task B05_Command_HeartbeatForbidsStart_WaitsUntilAllowed()
     {
-        Stepped = new SteppedClock();
-        await Start();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "true"));
-        await Orchestrator.Assign(assignment);
+        Clock = new SteppedTimestampProvider();
+        await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "true"));
+        await Orchestrator.AssignSessionAsync(assignment);
         Orchestrator.MayStart = false;
-        Stepped.Step(TimeSpan.FromMinutes(1));
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        for (var heard = 0; heard < 3; heard++) await Orchestrator.Heartbeats.Reader.ReadAsync();
-        Orchestrator.All.OfType<StepStartedFrame>().ShouldBeEmpty();
+        Clock.Advance(TimeSpan.FromMinutes(1));
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        for (var heartbeats = 0; heartbeats < 3; heartbeats++) await Orchestrator.Heartbeats.Reader.ReadAsync();
+        Orchestrator.ReceivedFrames.OfType<StepStartedFrame>().ShouldBeEmpty();
 
         Orchestrator.MayStart = true;
-        (await Orchestrator.Next<StepResultFrame>()).Status.ShouldBe(StepOutcome.Succeeded);
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Status.ShouldBe(StepOutcome.Succeeded);
     }
 
     [Fact]
-    public async Task Crash_WhileAStepRuns_IsReportedAsUnknownAndNeverRunAgain()
+    public async Task Crash_DuringStep_ReportsUnknownWithoutRerunning()
     {
-        await Start();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "echo run >>note; sleep 60"), StandIn.Step(2, "cat note"));
-        await Orchestrator.Assign(assignment);
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        await Orchestrator.Next<StepStartedFrame>();
-        await new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(10)).UntilAsync(() => File.Exists(Path.Combine(WorkFolder(1), "note")));
-        await Restart();
+        await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "echo run >>note; sleep 60"), OrchestratorStandIn.CreateStep(2, "cat note"));
+        await Orchestrator.AssignSessionAsync(assignment);
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await Orchestrator.WaitForFrameAsync<StepStartedFrame>();
+        await new Poller(OrchestratorStandIn.WaitTimeout, TimeSpan.FromMilliseconds(10))
+            .UntilAsync(() => File.Exists(Path.Combine(GetWorkFolder(1), "note")));
+        await RestartWorkerAsync();
 
-        var unknown = await Orchestrator.Next<StepResultFrame>();
-        (unknown.Status, unknown.Reason, unknown.LastStreamSeq).ShouldBe((StepOutcome.Unknown, StepReason.WorkerLost, 0));
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        (await Orchestrator.Next<StepResultFrame>()).Status.ShouldBe(StepOutcome.Unknown);
+        var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        (result.Status, result.Reason, result.LastStreamSeq).ShouldBe((StepOutcome.Unknown, StepReason.WorkerLost, 0));
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Status.ShouldBe(StepOutcome.Unknown);
         // The assignment and its work folder survived the crash, so the session can continue.
-        await Orchestrator.Send(StandIn.Command(assignment, 2));
-        (await Orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("run\n");
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 2));
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("run\n");
     }
 
     [Fact]
-    public async Task Crash_BeforeTheResultWasAcknowledged_ReportsItAgain()
+    public async Task Crash_BeforeResultAcknowledged_ResendsResult()
     {
-        await Start();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "echo run >>note; wc -l <note"));
-        await Orchestrator.Assign(assignment);
-        Orchestrator.Acknowledges = false;
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        await Orchestrator.Next<StepResultFrame>();
-        await Restart();
-        var again = await Orchestrator.Next<StepResultFrame>();
-        (again.Status, again.Stdout, again.LastStreamSeq, again.Truncated).ShouldBe((StepOutcome.Succeeded, "1\n", 0, true));
+        await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "echo run >>note; wc -l <note"));
+        await Orchestrator.AssignSessionAsync(assignment);
+        Orchestrator.AcknowledgesFrames = false;
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        await RestartWorkerAsync();
+        var resent = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        (resent.Status, resent.Stdout, resent.LastStreamSeq, resent.Truncated).ShouldBe((StepOutcome.Succeeded, "1\n", 0, true));
     }
 }

@@ -9,20 +9,20 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 
 /// <summary>Tests the worker over real TLS, HTTP and WebSocket connections.</summary>
-public sealed class WebSocketChannelTests : AgentFixture
+public sealed class WebSocketChannelTests : WorkerTestBase
 {
     private WorkerCertificateAuthority _authority = null!;
-    private KestrelStandIn? _server;
+    private WorkerPortStandIn? _server;
 
     public override ValueTask InitializeAsync()
     {
-        _authority = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(Folder, "installation")), TimeProvider.System);
+        _authority = TestCertificateAuthority.LoadOrCreate(new DataDirectory(Path.Combine(Folder, "installation")), TimeProvider.System);
         return ValueTask.CompletedTask;
     }
 
     public override async ValueTask DisposeAsync()
     {
-        await Stop();
+        await StopWorkerAsync();
         if (_server is not null)
             await _server.DisposeAsync();
         _authority.Dispose();
@@ -32,33 +32,33 @@ public sealed class WebSocketChannelTests : AgentFixture
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Session_OverTheWire_SurvivesALostChannel(bool batch)
+    public async Task Session_WebSocketDropped_DeliversAllOutput(bool useBatchProtocol)
     {
-        await StartOverTheWire(batch);
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "seq 1 2000; while [ ! -e go ]; do sleep 0.05; done; echo grüße"));
-        (await Orchestrator.Assign(assignment)).Ok.ShouldBeTrue();
+        await StartWorkerOverWebSocketAsync(useBatchProtocol);
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "seq 1 2000; while [ ! -e go ]; do sleep 0.05; done; echo grüße"));
+        (await Orchestrator.AssignSessionAsync(assignment)).Ok.ShouldBeTrue();
         Orchestrator.AcknowledgesOutput = false;
-        await Orchestrator.Send(StandIn.Command(assignment, 1));
-        await Orchestrator.Next<StepOutputFrame>();
-        await Orchestrator.Cut();
-        await Orchestrator.Connected();
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await Orchestrator.WaitForFrameAsync<StepOutputFrame>();
+        await Orchestrator.DropConnectionAsync();
+        await Orchestrator.WaitForConnectionAsync();
         Orchestrator.AcknowledgesOutput = true;
-        await Orchestrator.Cut();
-        await Orchestrator.Connected();
-        await File.WriteAllTextAsync(Path.Combine(WorkFolder(1), "go"), "");
-        var result = await Orchestrator.Next<StepResultFrame>();
+        await Orchestrator.DropConnectionAsync();
+        await Orchestrator.WaitForConnectionAsync();
+        await File.WriteAllTextAsync(Path.Combine(GetWorkFolder(1), "go"), "");
+        var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
         result.Status.ShouldBe(StepOutcome.Succeeded, result.Detail);
-        Orchestrator.Output(StandIn.Command(assignment, 1)).ShouldBe(string.Concat(Enumerable.Range(1, 2000).Select(i => i + "\n")) + "grüße\n");
+        Orchestrator.GetOutput(OrchestratorStandIn.CreateCommand(assignment, 1)).ShouldBe(string.Concat(Enumerable.Range(1, 2000).Select(i => i + "\n")) + "grüße\n");
         Orchestrator.Registration!.WorkerId.ShouldBe("worker-1");
     }
 
     [Fact]
-    public async Task D03_CertificateOfAnotherWorker_IsAFinalRefusal()
+    public async Task D03_Register_CertificateOfAnotherWorker_FailsPermanently()
     {
-        _server = await KestrelStandIn.Start(Orchestrator, _authority, batch: true);
-        await using var server = Client("worker-2");
+        _server = await WorkerPortStandIn.StartAsync(Orchestrator, _authority, useBatchProtocol: true);
+        await using var client = CreateClient("worker-2");
         var error = await Should.ThrowAsync<OrchestratorClientException>(() =>
-            server.RegisterWorkerAsync(
+            client.RegisterWorkerAsync(
                 new()
                 {
                     WorkerId = "worker-1",
@@ -73,13 +73,13 @@ public sealed class WebSocketChannelTests : AgentFixture
     }
 
     [Fact]
-    public async Task OrchestratorOfAnotherAuthority_IsNotTrusted()
+    public async Task Register_ServerCertificateFromOtherCa_FailsAsUnreachable()
     {
-        using var other = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(Folder, "other")), TimeProvider.System);
-        _server = await KestrelStandIn.Start(Orchestrator, other, batch: true);
-        await using var server = Client("worker-1");
+        using var otherAuthority = TestCertificateAuthority.LoadOrCreate(new DataDirectory(Path.Combine(Folder, "other")), TimeProvider.System);
+        _server = await WorkerPortStandIn.StartAsync(Orchestrator, otherAuthority, useBatchProtocol: true);
+        await using var client = CreateClient("worker-1");
         var error = await Should.ThrowAsync<OrchestratorClientException>(() =>
-            server.RegisterWorkerAsync(
+            client.RegisterWorkerAsync(
                 new()
                 {
                     WorkerId = "worker-1",
@@ -91,30 +91,30 @@ public sealed class WebSocketChannelTests : AgentFixture
             )
         );
         error.Code.ShouldBe("unreachable");
-        Orchestrator.Registrations.ShouldBe(0);
+        Orchestrator.RegistrationCount.ShouldBe(0);
     }
 
     [Fact]
-    public async Task SeveralHosts_TheFirstIsDead_TheNextTryIsAtTheOther()
+    public async Task Register_FirstServerDown_RetryUsesNextServer()
     {
-        _server = await KestrelStandIn.Start(Orchestrator, _authority, batch: true);
+        _server = await WorkerPortStandIn.StartAsync(Orchestrator, _authority, useBatchProtocol: true);
         // Nothing listens on port 1.
-        await using var server = Client("worker-1", new Uri("https://127.0.0.1:1"));
+        await using var client = CreateClient("worker-1", new Uri("https://127.0.0.1:1"));
         var registration = new AgentRegistration { WorkerId = "worker-1", Capabilities = [], NetworkSegment = "x", Environments = [] };
-        (await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(registration, CancellationToken.None))).Code.ShouldBe(
+        (await Should.ThrowAsync<OrchestratorClientException>(() => client.RegisterWorkerAsync(registration, CancellationToken.None))).Code.ShouldBe(
             "unreachable");
 
-        await server.RegisterWorkerAsync(registration, CancellationToken.None);
-        await using var link = await server.OpenChannelAsync(CancellationToken.None);
+        await client.RegisterWorkerAsync(registration, CancellationToken.None);
+        await using var link = await client.OpenChannelAsync(CancellationToken.None);
 
-        Orchestrator.Registrations.ShouldBe(1);
+        Orchestrator.RegistrationCount.ShouldBe(1);
     }
 
     [Fact]
-    public async Task Unregister_OverTheWire_Leaves()
+    public async Task Drain_OverHttp_UnregistersWorker()
     {
-        await StartOverTheWire(batch: true);
-        await Agent!.DrainAsync(CancellationToken.None).WaitAsync(StandIn.Generous);
+        await StartWorkerOverWebSocketAsync(useBatchProtocol: true);
+        await Worker!.DrainAsync(CancellationToken.None).WaitAsync(OrchestratorStandIn.WaitTimeout);
         Orchestrator.Unregistered.Task.IsCompleted.ShouldBeTrue();
     }
 
@@ -124,11 +124,11 @@ public sealed class WebSocketChannelTests : AgentFixture
     [InlineData("[1]")]
     [InlineData("{\"type\":\"ack\",\"message_id\":\"a\",\"message_id\":\"b\"}")]
     [InlineData("not json")]
-    public void Frame_ThatIsNone_IsRefusedAndTheOthersCount(string bad)
+    public void ReadFrames_InvalidFrameInBatch_RejectsOnlyThatFrame(string invalidFrame)
     {
         var problems = new List<string>();
         var frames = FrameCodec.ReadFrames(
-            System.Text.Encoding.UTF8.GetBytes(bad + "\n{\"type\":\"ack\",\"message_id\":\"m\",\"more\":1}\n"),
+            System.Text.Encoding.UTF8.GetBytes(invalidFrame + "\n{\"type\":\"ack\",\"message_id\":\"m\",\"more\":1}\n"),
             isBatch: true,
             problems.Add
         );
@@ -136,15 +136,15 @@ public sealed class WebSocketChannelTests : AgentFixture
         problems.Count.ShouldBe(1);
     }
 
-    private async Task StartOverTheWire(bool batch)
+    private async Task StartWorkerOverWebSocketAsync(bool useBatchProtocol)
     {
-        _server = await KestrelStandIn.Start(Orchestrator, _authority, batch);
-        await Start(Client("worker-1"));
+        _server = await WorkerPortStandIn.StartAsync(Orchestrator, _authority, useBatchProtocol);
+        await StartWorkerAsync(CreateClient("worker-1"));
     }
 
-    private HttpOrchestratorClient Client(string certificateOf, params Uri[] before)
+    private HttpOrchestratorClient CreateClient(string certificateName, params Uri[] precedingUrls)
     {
-        var issued = _authority.IssueWorkerCertificate(certificateOf, WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
+        var issued = _authority.IssueWorkerCertificate(certificateName, WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
         var (certificate, key) = (Path.Combine(Folder, "client.crt"), Path.Combine(Folder, "client.key"));
         File.WriteAllText(certificate, issued.CertificatePem);
         File.WriteAllText(key, issued.KeyPem);
@@ -156,7 +156,7 @@ public sealed class WebSocketChannelTests : AgentFixture
             TimeProvider.System,
             _ => null
         );
-        return new HttpOrchestratorClient("worker-1", [.. before, _server!.Address], files.CreateTlsClientOptions(), TimeSpan.FromSeconds(5), problem =>
+        return new HttpOrchestratorClient("worker-1", [.. precedingUrls, _server!.Address], files.CreateTlsClientOptions(), TimeSpan.FromSeconds(5), problem =>
             Assert.Fail(problem)
         );
     }

@@ -9,60 +9,60 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Tests steps that run as root or another user, on real hosts with real sudo and doas.</summary>
 [Trait("Tier", "Slow")]
-public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Machines machines)
+public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.BecomeHostsFixture hostFixture)
     : IClassFixture<SandboxFixture>,
-        IClassFixture<BecomeStepTests.Machines>
+        IClassFixture<BecomeStepTests.BecomeHostsFixture>
 {
     private const string Password = "it's \"geheim\" $HOME";
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
     [SshHostsFact]
-    public async Task Words_RunAsRootExactlyAsWritten()
+    public async Task Become_ArgvCommand_RunsAsTargetUserWithExactArguments()
     {
-        const string Odd = "it's \"$HOME\"; `id` * \\";
-        (await Run("open", ["id", "-un"])).Output.ShouldBe("root\n");
-        (await Run("password", ["id", "-un"])).Output.ShouldBe("root\n");
-        (await Run("doas", ["id", "-un"])).Output.ShouldBe("root\n");
-        (await Run("open", ["printf", "<%s>", Odd, ""])).Output.ShouldBe($"<{Odd}><>");
-        (await Run("open", ["id", "-un"], account: "nobody")).Output.ShouldBe("nobody\n");
-        (await Run("open", ["id", "-un"], account: "deploy")).Output.ShouldBe("deploy\n");
-        (await Run("narrow", ["id", "-u"])).Output.ShouldBe("0\n");
+        const string SpecialCharacters = "it's \"$HOME\"; `id` * \\";
+        (await RunStepAsync("open", ["id", "-un"])).Output.ShouldBe("root\n");
+        (await RunStepAsync("password", ["id", "-un"])).Output.ShouldBe("root\n");
+        (await RunStepAsync("doas", ["id", "-un"])).Output.ShouldBe("root\n");
+        (await RunStepAsync("open", ["printf", "<%s>", SpecialCharacters, ""])).Output.ShouldBe($"<{SpecialCharacters}><>");
+        (await RunStepAsync("open", ["id", "-un"], account: "nobody")).Output.ShouldBe("nobody\n");
+        (await RunStepAsync("open", ["id", "-un"], account: "deploy")).Output.ShouldBe("deploy\n");
+        (await RunStepAsync("narrow", ["id", "-u"])).Output.ShouldBe("0\n");
     }
 
     [SshHostsFact]
-    public async Task Script_RunsAsRoot_AndReadsNoInput()
+    public async Task Become_Script_RunsAsRootWithEmptyStdin()
     {
         const string Script = "id -un; read -r line; echo \"[$line]\"; exit 3";
         foreach (var host in new[] { "open", "password", "doas" })
         {
-            var (end, output) = await Run(host, [Script], shell: true);
-            (end.ExitCode, output).ShouldBe((3, "root\n[]\n"), host + ": " + end.Detail);
+            var (result, output) = await RunStepAsync(host, [Script], shell: true);
+            (result.ExitCode, output).ShouldBe((3, "root\n[]\n"), host + ": " + result.Detail);
         }
 
-        (await Run("password", ["#!/bin/bash\nwords=(a b); echo \"${words[1]} $EUID\""], shell: true)).Output.ShouldBe("b 0\n");
+        (await RunStepAsync("password", ["#!/bin/bash\nwords=(a b); echo \"${words[1]} $EUID\""], shell: true)).Output.ShouldBe("b 0\n");
     }
 
     [SshHostsTheory]
     [InlineData("open")]
     [InlineData("password")]
     [InlineData("doas")]
-    public async Task Credential_SurvivesTheChange_InWordsAndScripts(string host)
+    public async Task Become_CredentialVariable_ReachesCommandsAndScripts(string host)
     {
-        (await Run(host, ["printenv", "SECRET"], hasSecret: true)).Output.ShouldBe("a'b\"c\n");
-        (await Run(host, ["printf %s \"$SECRET\""], shell: true, hasSecret: true)).Output.ShouldBe("a'b\"c");
+        (await RunStepAsync(host, ["printenv", "SECRET"], hasSecret: true)).Output.ShouldBe("a'b\"c\n");
+        (await RunStepAsync(host, ["printf %s \"$SECRET\""], shell: true, hasSecret: true)).Output.ShouldBe("a'b\"c");
     }
 
     [SshHostsFact]
-    public async Task PasswordForSudo_StandsNowhere()
+    public async Task Become_SudoPassword_IsNotExposedOnHost()
     {
-        const string Look =
+        const string SearchScript =
             "cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null | tr '\\0' '\\n' | grep -c gehei[m]; ls -A /tmp; cat /dev/stdin";
-        var (end, output) = await Run("password", [Look], shell: true);
+        var (result, output) = await RunStepAsync("password", [SearchScript], shell: true);
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
         output.Split('\n')[0].ShouldBe("0");
         output.ShouldNotContain("geheim");
-        (await machines.Hosts.Run("password", "ls -A /tmp; grep -rs geheim /tmp /var /run /home | head")).Output.ShouldBeEmpty();
+        (await hostFixture.Hosts.RunCommandAsync("password", "ls -A /tmp; grep -rs geheim /tmp /var /run /home | head")).Output.ShouldBeEmpty();
     }
 
     [SshHostsTheory]
@@ -72,13 +72,13 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
     [InlineData("tty", "useradd", "deploy ALL=(root) NOPASSWD: /usr/sbin/useradd eve\\,x")]
     [InlineData("plain", "useradd", "deploy ALL=(root) NOPASSWD: /usr/sbin/useradd eve\\,x")]
     [InlineData("wrong", "useradd", "deploy ALL=(root) NOPASSWD: /usr/sbin/useradd eve\\,x")]
-    public async Task HostThatRefuses_ChangesNothing_AndItsLineIsShown(string host, string program, string line)
+    public async Task Become_HostDeniesCommand_SuggestsSudoersRule(string host, string program, string expectedRule)
     {
-        var (end, _) = await Run(host, [program, "eve,x"]);
+        var (result, _) = await RunStepAsync(host, [program, "eve,x"]);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.BecomeRefused), end.Detail + end.StderrTail);
-        end.Detail.ShouldNotBeNull().ShouldContain("Nothing was changed");
-        end.Detail.ShouldEndWith(line);
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.BecomeRefused), result.Detail + result.StderrTail);
+        result.Detail.ShouldNotBeNull().ShouldContain("Nothing was changed");
+        result.Detail.ShouldEndWith(expectedRule);
     }
 
     [SshHostsTheory]
@@ -87,13 +87,13 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
     [InlineData("tty")]
     [InlineData("plain")]
     [InlineData("wrong")]
-    public async Task HostThatRefusesAScript_NeverReadIt(string host)
+    public async Task Become_HostDeniesScript_DoesNotRunScript(string host)
     {
-        var (end, _) = await Run(host, ["touch /tmp/ran"], shell: true);
+        var (result, _) = await RunStepAsync(host, ["touch /tmp/ran"], shell: true);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.BecomeRefused), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldEndWith("deploy ALL=(root) NOPASSWD: /bin/sh \"\"");
-        (await machines.Hosts.Run(host, "ls -A /tmp")).Output.ShouldBeEmpty();
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.BecomeRefused), result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldEndWith("deploy ALL=(root) NOPASSWD: /bin/sh \"\"");
+        (await hostFixture.Hosts.RunCommandAsync(host, "ls -A /tmp")).Output.ShouldBeEmpty();
     }
 
     /// <summary>A user who copies the suggested sudoers rule must allow only that exact command.</summary>
@@ -107,24 +107,24 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
     [InlineData("!x", "$HOME", "(x) {a} ~ &|;<>`'\"")]
     [InlineData("", " a  b", "c")]
     [InlineData]
-    public async Task ShownLine_AllowsExactlyThatCommand(params string[] arguments)
+    public async Task FormatRule_InstalledInSudoers_AllowsOnlyThatCommand(params string[] arguments)
     {
-        var line = SudoRuleFormatter.FormatRule(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/printf", arguments).ShouldNotBeNull();
-        await File.WriteAllTextAsync(Path.Combine(machines.Hosts["lines"].Root, "etc/sudoers"), line + "\n");
-        async Task<StepReason?> Reason(params string[] words) => (await Run("lines", ["printf", .. words])).End.Reason;
+        var rule = SudoRuleFormatter.FormatRule(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/printf", arguments).ShouldNotBeNull();
+        await File.WriteAllTextAsync(Path.Combine(hostFixture.Hosts["lines"].Root, "etc/sudoers"), rule + "\n");
+        async Task<StepReason?> RunPrintfAsync(params string[] printfArguments) => (await RunStepAsync("lines", ["printf", .. printfArguments])).End.Reason;
 
-        (await Reason(arguments)).ShouldNotBe(StepReason.BecomeRefused, line);
-        (await Reason([.. arguments, "x"])).ShouldBe(StepReason.BecomeRefused, line);
-        (await Reason([.. arguments.Select(a => a.Replace('*', 'x').Replace("[a]", "a", StringComparison.Ordinal) + "y")])).ShouldBe(
-            arguments.Length == 0 ? StepReason.ExitCode : StepReason.BecomeRefused, line);
+        (await RunPrintfAsync(arguments)).ShouldNotBe(StepReason.BecomeRefused, rule);
+        (await RunPrintfAsync([.. arguments, "x"])).ShouldBe(StepReason.BecomeRefused, rule);
+        (await RunPrintfAsync([.. arguments.Select(a => a.Replace('*', 'x').Replace("[a]", "a", StringComparison.Ordinal) + "y")])).ShouldBe(
+            arguments.Length == 0 ? StepReason.ExitCode : StepReason.BecomeRefused, rule);
     }
 
     [SshHostsFact]
-    public async Task ExitCode1_OfACommandThatRan_IsItsOwn()
+    public async Task Become_CommandExitsWith1_IsNotReportedAsSudoDenial()
     {
-        var (end, _) = await Run("open", ["grep", "nobody-of-that-name", "/etc/shadow"]);
+        var (result, _) = await RunStepAsync("open", ["grep", "nobody-of-that-name", "/etc/shadow"]);
 
-        (end.Outcome, end.Reason, end.ExitCode).ShouldBe((StepOutcome.Failed, StepReason.ExitCode, 1), end.Detail);
+        (result.Outcome, result.Reason, result.ExitCode).ShouldBe((StepOutcome.Failed, StepReason.ExitCode, 1), result.Detail);
     }
 
     [SshHostsTheory]
@@ -134,78 +134,78 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
     [InlineData("open", true)]
     [InlineData("password", true)]
     [InlineData("doas", true)]
-    public async Task StoppedStep_LeavesNothingOfRootRunning(string host, bool isScript)
+    public async Task Become_Cancelled_LeavesNoRootProcesses(string host, bool isScript)
     {
-        using var stop = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         var seconds = isScript ? "6131" : "6132";
         ImmutableArray<string> argv = isScript ? [$"trap '' TERM; echo begun; sleep {seconds} & sleep {seconds}"]
             : ["tail", "-f", "/etc/passwd", $"--sleep-interval={seconds}"];
 
-        var (end, _) = await Run(host, argv, isScript, atFirstOutput: stop.CancelAsync, cancellationToken: stop.Token);
+        var (result, _) = await RunStepAsync(host, argv, isScript, onFirstOutput: cancellation.CancelAsync, cancellationToken: cancellation.Token);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.Cancelled), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("were terminated");
-        (await Left(host, seconds)).ShouldBe("0");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.Cancelled), result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("were terminated");
+        (await CountRemainingProcessesAsync(host, seconds)).ShouldBe("0");
     }
 
     [SshHostsTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task StepOverItsTime_LeavesNothingOfRootRunning(bool isScript)
+    public async Task Become_TimedOut_LeavesNoRootProcesses(bool isScript)
     {
         var seconds = isScript ? "6134" : "6135";
-        var (end, _) = await Run("open", isScript ? [$"sleep {seconds}"] : ["sleep", seconds], isScript, timeout: TimeSpan.FromSeconds(4));
+        var (result, _) = await RunStepAsync("open", isScript ? [$"sleep {seconds}"] : ["sleep", seconds], isScript, timeout: TimeSpan.FromSeconds(4));
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.Timeout), end.Detail);
-        (await Left("open", seconds)).ShouldBe("0");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.Timeout), result.Detail);
+        (await CountRemainingProcessesAsync("open", seconds)).ShouldBe("0");
     }
 
     [SshHostsFact]
-    public async Task SudoWrittenOut_ThatOutlivesItsStep_IsUnknown()
+    public async Task ExplicitSudo_SurvivesCancellation_ReportsUnknown()
     {
-        using var stop = new CancellationTokenSource();
-        var (end, _) = await Run("open", ["echo begun; sudo -n sleep 6136 >/dev/null 2>&1"], shell: true, account: null,
-            atFirstOutput: stop.CancelAsync, cancellationToken: stop.Token);
+        using var cancellation = new CancellationTokenSource();
+        var (result, _) = await RunStepAsync("open", ["echo begun; sudo -n sleep 6136 >/dev/null 2>&1"], shell: true, account: null,
+            onFirstOutput: cancellation.CancelAsync, cancellationToken: cancellation.Token);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled), end.Detail);
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled), result.Detail);
     }
 
     [SshHostsFact]
-    public async Task CommandThatCannotBeEnded_IsUnknown_AndSaysSo()
+    public async Task Become_CommandCannotBeKilled_ReportsUnknown()
     {
-        using var stop = new CancellationTokenSource();
-        var (end, _) = await Run("doas", ["sh", "-c", "echo begun; exec sleep 6133"], atFirstOutput: stop.CancelAsync, cancellationToken: stop.Token);
+        using var cancellation = new CancellationTokenSource();
+        var (result, _) = await RunStepAsync("doas", ["sh", "-c", "echo begun; exec sleep 6133"], onFirstOutput: cancellation.CancelAsync, cancellationToken: cancellation.Token);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("may still be running as root");
-        (await Left("doas", "6133")).ShouldBe("1");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled), result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("may still be running as root");
+        (await CountRemainingProcessesAsync("doas", "6133")).ShouldBe("1");
     }
 
     [SshHostsFact]
-    public async Task Rollback_HasItsOwnAccount()
+    public async Task Rollback_UsesItsOwnBecomeUser()
     {
-        (await Run("open", ["id", "-un"], account: null, rollbackAccount: "root", isRollback: true)).Output.ShouldBe("root\n");
-        (await Run("open", ["id", "-un"], account: "root", rollbackAccount: null, isRollback: true)).Output.ShouldBe("deploy\n");
+        (await RunStepAsync("open", ["id", "-un"], account: null, rollbackAccount: "root", isRollback: true)).Output.ShouldBe("root\n");
+        (await RunStepAsync("open", ["id", "-un"], account: "root", rollbackAccount: null, isRollback: true)).Output.ShouldBe("deploy\n");
     }
 
-    private async Task<string> Left(string host, string text) =>
-        (await machines.Hosts.Run(host, $"cat /proc/[0-9]*/cmdline | tr '\\0' '\\n' | grep -c '[^ ]*{text[..^1]}[{text[^1]}]$'")).Output.Trim();
+    private async Task<string> CountRemainingProcessesAsync(string host, string argumentSuffix) =>
+        (await hostFixture.Hosts.RunCommandAsync(host, $"cat /proc/[0-9]*/cmdline | tr '\\0' '\\n' | grep -c '[^ ]*{argumentSuffix[..^1]}[{argumentSuffix[^1]}]$'")).Output.Trim();
 
-    private async Task<(StepExecutionResult End, string Output)> Run(
+    private async Task<(StepExecutionResult End, string Output)> RunStepAsync(
         string host, ImmutableArray<string> argv, bool shell = false, string? account = "root", string? rollbackAccount = null,
-        bool isRollback = false, bool hasSecret = false, TimeSpan? timeout = null, Func<Task>? atFirstOutput = null,
+        bool isRollback = false, bool hasSecret = false, TimeSpan? timeout = null, Func<Task>? onFirstOutput = null,
         CancellationToken cancellationToken = default)
     {
-        var key = await File.ReadAllBytesAsync(machines.Hosts.KeyFile, CancellationToken.None);
+        var key = await File.ReadAllBytesAsync(hostFixture.Hosts.KeyFile, CancellationToken.None);
         var hasPassword = host is "password" or "wrong";
-        var planned = HostStep.Planned(machines.Hosts[host]) with
+        var planned = HostStepFactory.CreatePlannedHost(hostFixture.Hosts[host]) with
         {
             BecomeMethod = host == "doas" ? BecomeMethod.Doas : BecomeMethod.Sudo,
             BecomeCredential = hasPassword ? "cred-sudo" : null,
         };
-        var step = HostStep.Of([planned], argv, sandbox.NewWorkFolder(), key);
-        var output = new Told(atFirstOutput);
-        var run = sandbox.Executor().RunStepAsync(step with
+        var step = HostStepFactory.CreateSshStep([planned], argv, sandbox.CreateWorkFolder(), key);
+        var observer = new StdoutObserver(onFirstOutput);
+        var execution = sandbox.CreateExecutor().RunStepAsync(step with
         {
             Command = new StepCommand { Argv = argv, Shell = shell },
             Planned = step.Planned! with
@@ -222,33 +222,33 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
                 .. step.Credentials,
                 new CredentialFile("cred-sudo", Encoding.UTF8.GetBytes(host == "wrong" ? "wrong\n" : Password + "\n")),
             ],
-        }, output, cancellationToken);
-        return (await run.WaitAsync(Generous, CancellationToken.None), output.Text);
+        }, observer, cancellationToken);
+        return (await execution.WaitAsync(WaitTimeout, CancellationToken.None), observer.Text);
     }
 
     /// <summary>SSH hosts with different sudo and doas configurations.</summary>
-    public sealed class Machines : IAsyncLifetime
+    public sealed class BecomeHostsFixture : IAsyncLifetime
     {
-        private SshHosts? _hosts;
+        private SshHostFixture? _hosts;
 
-        internal SshHosts Hosts => _hosts!;
+        internal SshHostFixture Hosts => _hosts!;
 
         public async ValueTask InitializeAsync()
         {
             if (new SshHostsFactAttribute().Skip is not null)
                 return;
-            const string Some = "deploy ALL=(root) NOPASSWD: /usr/bin/id -u, /usr/bin/tail\ndeploy ALL=(root) PASSWD: /usr/bin/whoami";
-            const string Everything = "deploy ALL=(ALL) NOPASSWD: ALL";
-            _hosts = await SshHosts.Start(
-                new SshHostSetup("open") { Sudoers = Everything },
-                new SshHostSetup("narrow") { Sudoers = Some },
-                new SshHostSetup("password") { Sudoers = "Defaults timestamp_timeout=0, lecture=never\ndeploy ALL=(ALL) ALL", Password = Password },
-                new SshHostSetup("wrong") { Sudoers = "deploy ALL=(ALL) ALL", Password = Password },
-                new SshHostSetup("lines") { Sudoers = "root ALL=(ALL) ALL" },
-                new SshHostSetup("none") { Sudoers = "root ALL=(ALL) ALL" },
-                new SshHostSetup("tty") { Sudoers = "Defaults requiretty\n" + Everything },
-                new SshHostSetup("plain"),
-                new SshHostSetup("doas") { Doas = "permit nopass deploy as root" });
+            const string NarrowSudoers = "deploy ALL=(root) NOPASSWD: /usr/bin/id -u, /usr/bin/tail\ndeploy ALL=(root) PASSWD: /usr/bin/whoami";
+            const string OpenSudoers = "deploy ALL=(ALL) NOPASSWD: ALL";
+            _hosts = await SshHostFixture.StartAsync(
+                new SshHostOptions("open") { Sudoers = OpenSudoers },
+                new SshHostOptions("narrow") { Sudoers = NarrowSudoers },
+                new SshHostOptions("password") { Sudoers = "Defaults timestamp_timeout=0, lecture=never\ndeploy ALL=(ALL) ALL", Password = Password },
+                new SshHostOptions("wrong") { Sudoers = "deploy ALL=(ALL) ALL", Password = Password },
+                new SshHostOptions("lines") { Sudoers = "root ALL=(ALL) ALL" },
+                new SshHostOptions("none") { Sudoers = "root ALL=(ALL) ALL" },
+                new SshHostOptions("tty") { Sudoers = "Defaults requiretty\n" + OpenSudoers },
+                new SshHostOptions("plain"),
+                new SshHostOptions("doas") { DoasConfig = "permit nopass deploy as root" });
         }
 
         public async ValueTask DisposeAsync()
@@ -258,10 +258,10 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
         }
     }
 
-    private sealed class Told(Func<Task>? atFirstOutput) : IStepObserver
+    private sealed class StdoutObserver(Func<Task>? onFirstOutput) : IStepObserver
     {
         private readonly StringBuilder _text = new();
-        private Func<Task>? _next = atFirstOutput;
+        private Func<Task>? _pendingCallback = onFirstOutput;
 
         internal string Text => _text.ToString();
 
@@ -274,8 +274,8 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
             if (chunk.Type != "stdout")
                 return;
             _text.Append(chunk.Data);
-            if (Interlocked.Exchange(ref _next, null) is { } act)
-                await act();
+            if (Interlocked.Exchange(ref _pendingCallback, null) is { } callback)
+                await callback();
         }
     }
 }

@@ -7,6 +7,6 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 public sealed class ConnectorClientTests
 {
     [Fact]
-    public void ConnectorWhoseClientIsTheWorkersProgram_HasOne() =>
+    public void Clients_MatchRegisteredRemoteClientConnectors() =>
         ConnectorProgram.Clients.Keys.ShouldBe(StepConnectorRegistry.All.OfType<RemoteClientConnector>().Select(c => c.Name), ignoreOrder: true);
 }

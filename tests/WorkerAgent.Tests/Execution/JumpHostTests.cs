@@ -7,135 +7,137 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Tests jump hosts and target hosts that limit concurrent logins, as sshd does by default.</summary>
 [Trait("Tier", "Slow")]
-public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines machines)
-    : IClassFixture<SandboxFixture>, IClassFixture<JumpHostTests.Machines>
+public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.JumpHostsFixture hostFixture)
+    : IClassFixture<SandboxFixture>, IClassFixture<JumpHostTests.JumpHostsFixture>
 {
-    private const int Many = 12;
+    private const int HostCount = 12;
 
     [SshHostsFact]
-    public async Task ManyHosts_BehindOneJumpHost_ShareOneLogin()
+    public async Task JumpHost_ManyTargetHosts_ShareOneLogin()
     {
-        var before = machines.Logins("busy");
-        var executor = sandbox.Executor();
-        var session = sandbox.NewWorkFolder();
-        var hosts = Same(machines.Inner with { Jump = machines.Busy });
+        var initialLogins = hostFixture.CountLogins("busy");
+        var executor = sandbox.CreateExecutor();
+        var workFolder = sandbox.CreateWorkFolder();
+        var hosts = CreateAliases(hostFixture.InnerHost with { Jump = hostFixture.BusyHost });
 
-        var first = await Run(executor, hosts, session);
-        var next = await Run(executor, hosts[..2], session);
+        var first = await RunStepAsync(executor, hosts, workFolder);
+        var second = await RunStepAsync(executor, hosts[..2], workFolder);
 
         first.Outcome.ShouldBe(StepOutcome.Succeeded, first.Detail);
-        next.Outcome.ShouldBe(StepOutcome.Succeeded, next.Detail);
-        (machines.Logins("busy") - before).ShouldBe(1);
-        await executor.ReleaseSessionResourcesAsync(session);
+        second.Outcome.ShouldBe(StepOutcome.Succeeded, second.Detail);
+        (hostFixture.CountLogins("busy") - initialLogins).ShouldBe(1);
+        await executor.ReleaseSessionResourcesAsync(workFolder);
     }
 
     [SshHostsFact]
-    public async Task JumpHostBehindAJumpHost_IsReachedByNameAndAddressThere()
+    public async Task JumpHost_Chained_ResolvesNamesOnPreviousHop()
     {
         // These names resolve on the jump host, but not on the worker.
-        var far = machines.Inner with { Address = "inner", Jump = machines.Busy with { Name = "second", Address = "busy", Jump = machines.Busy } };
+        var targetHost = hostFixture.InnerHost with { Address = "inner", Jump = hostFixture.BusyHost with { Name = "second", Address = "busy", Jump = hostFixture.BusyHost } };
 
-        var end = await Run(sandbox.Executor(), [far], sandbox.NewWorkFolder());
+        var result = await RunStepAsync(sandbox.CreateExecutor(), [targetHost], sandbox.CreateWorkFolder());
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
     }
 
     [SshHostsFact]
-    public async Task ManyLogins_AtOneServerWithoutRoom_AreTriedAgain()
+    public async Task Login_DroppedByMaxStartups_IsRetried()
     {
-        var end = await Run(sandbox.Executor(), Same(machines.Busy), sandbox.NewWorkFolder());
+        var result = await RunStepAsync(sandbox.CreateExecutor(), CreateAliases(hostFixture.BusyHost), sandbox.CreateWorkFolder());
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
     }
 
     [SshHostsFact]
-    public async Task AnotherKeyForTheJumpHost_DoesNotGetTheLoginOfTheFirst()
+    public async Task JumpHost_DifferentLoginKey_DoesNotReuseConnection()
     {
-        var executor = sandbox.Executor();
-        var session = sandbox.NewWorkFolder();
-        ImmutableArray<PlannedHost> hosts = [machines.Inner with { Jump = machines.Busy with { KeyCredential = "cred-jump" } }];
-        (await Run(executor, hosts, session, machines.Key)).Outcome.ShouldBe(StepOutcome.Succeeded);
+        var executor = sandbox.CreateExecutor();
+        var workFolder = sandbox.CreateWorkFolder();
+        ImmutableArray<PlannedHost> hosts = [hostFixture.InnerHost with { Jump = hostFixture.BusyHost with { KeyCredential = "cred-jump" } }];
+        (await RunStepAsync(executor, hosts, workFolder, hostFixture.Key)).Outcome.ShouldBe(StepOutcome.Succeeded);
 
-        var end = await Run(executor, hosts, session, "no key at all\n"u8.ToArray());
+        var result = await RunStepAsync(executor, hosts, workFolder, "no key at all\n"u8.ToArray());
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("its jump host busy: deploy@");
-        end.Detail.ShouldContain("Permission denied");
-        await executor.ReleaseSessionResourcesAsync(session);
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("its jump host busy: deploy@");
+        result.Detail.ShouldContain("Permission denied");
+        await executor.ReleaseSessionResourcesAsync(workFolder);
     }
 
     [SshHostsFact]
-    public async Task JumpHostWithAnotherKey_IsNamedAsTheOneThatChanged()
+    public async Task JumpHost_HostKeyChanged_ErrorNamesJumpHost()
     {
-        var other = machines.Busy with { HostKeys = machines.Inner.HostKeys };
+        var jumpHost = hostFixture.BusyHost with { HostKeys = hostFixture.InnerHost.HostKeys };
 
-        var end = await Run(sandbox.Executor(), [machines.Inner with { Jump = other }], sandbox.NewWorkFolder());
+        var result = await RunStepAsync(sandbox.CreateExecutor(), [hostFixture.InnerHost with { Jump = jumpHost }], sandbox.CreateWorkFolder());
 
-        end.Reason.ShouldBe(StepReason.HostKeyChanged, end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("busy presented an unexpected host key");
+        result.Reason.ShouldBe(StepReason.HostKeyChanged, result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("busy presented an unexpected host key");
     }
 
     [SshHostsFact]
-    public async Task HostBehindAJumpHost_ThatIsNotThere_SaysWhatTheJumpHostSaw()
+    public async Task JumpHost_TargetUnreachable_ReportsJumpHostError()
     {
-        var end = await Run(sandbox.Executor(), [machines.Inner with { Port = 1, Jump = machines.Busy }], sandbox.NewWorkFolder());
+        var result = await RunStepAsync(
+            sandbox.CreateExecutor(), [hostFixture.InnerHost with { Port = 1, Jump = hostFixture.BusyHost }], sandbox.CreateWorkFolder());
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("Connection refused");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("Connection refused");
     }
 
     [SshHostsFact]
-    public async Task AccountWithoutAShell_IsReportedInTheServersWords()
+    public async Task Login_UserWithoutShell_ReportsServerMessage()
     {
-        var end = await Run(sandbox.Executor(), [HostStep.Planned(machines.Hosts["closed"])], sandbox.NewWorkFolder());
+        var result = await RunStepAsync(
+            sandbox.CreateExecutor(), [HostStepFactory.CreatePlannedHost(hostFixture.Hosts["closed"])], sandbox.CreateWorkFolder());
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("This account is currently not available.");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("This account is currently not available.");
     }
 
-    private static ImmutableArray<PlannedHost> Same(PlannedHost host) =>
-        [.. Enumerable.Range(1, Many).Select(number => host with { Name = $"{host.Name}-{number}" })];
+    private static ImmutableArray<PlannedHost> CreateAliases(PlannedHost host) =>
+        [.. Enumerable.Range(1, HostCount).Select(number => host with { Name = $"{host.Name}-{number}" })];
 
-    private async Task<StepExecutionResult> Run(
-        SandboxStepExecutor executor, ImmutableArray<PlannedHost> hosts, string session, byte[]? jumpKey = null)
+    private async Task<StepExecutionResult> RunStepAsync(
+        SandboxStepExecutor executor, ImmutableArray<PlannedHost> hosts, string workFolder, byte[]? jumpKey = null)
     {
-        var step = HostStep.Of(hosts, ["true"], session, machines.Key);
+        var step = HostStepFactory.CreateSshStep(hosts, ["true"], workFolder, hostFixture.Key);
         step = step with
         {
             Planned = step.Planned! with { Rollout = new Rollout(hosts.Length, hosts.Length, 0) },
-            Credentials = [.. step.Credentials, new("cred-jump", jumpKey ?? machines.Key)],
+            Credentials = [.. step.Credentials, new("cred-jump", jumpKey ?? hostFixture.Key)],
         };
-        return await executor.RunStepAsync(step, new RecordingObserver(), CancellationToken.None).WaitAsync(HostStep.Limit);
+        return await executor.RunStepAsync(step, new RecordingStepObserver(), CancellationToken.None).WaitAsync(HostStepFactory.StepTimeout);
     }
 
     /// <summary>Provides a host that limits concurrent logins, a target host, and a host whose user has no shell.</summary>
-    public sealed class Machines : IAsyncLifetime
+    public sealed class JumpHostsFixture : IAsyncLifetime
     {
-        private SshHosts? _hosts;
+        private SshHostFixture? _hosts;
 
-        internal SshHosts Hosts => _hosts!;
+        internal SshHostFixture Hosts => _hosts!;
 
-        internal PlannedHost Busy => HostStep.Planned(Hosts["busy"]);
+        internal PlannedHost BusyHost => HostStepFactory.CreatePlannedHost(Hosts["busy"]);
 
-        internal PlannedHost Inner => HostStep.Planned(Hosts["inner"]);
+        internal PlannedHost InnerHost => HostStepFactory.CreatePlannedHost(Hosts["inner"]);
 
         internal byte[] Key => File.ReadAllBytes(Hosts.KeyFile);
 
-        internal int Logins(string name) =>
-            File.ReadLines(Hosts[name].Root + "/var/log/auth.log").Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
+        internal int CountLogins(string hostName) =>
+            File.ReadLines(Hosts[hostName].Root + "/var/log/auth.log").Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
 
         public async ValueTask InitializeAsync()
         {
             if (new SshHostsFactAttribute().Skip is not null)
                 return;
-            var closed = new SshHostSetup("closed") { Shell = "/usr/sbin/nologin" };
-            _hosts = await SshHosts.Start(new SshHostSetup("busy"), new SshHostSetup("inner"), closed);
+            var closed = new SshHostOptions("closed") { Shell = "/usr/sbin/nologin" };
+            _hosts = await SshHostFixture.StartAsync(new SshHostOptions("busy"), new SshHostOptions("inner"), closed);
             // Prepend the settings, because sshd uses the first value. sshd then drops new connections while three logins are in progress.
-            var settings = Hosts["busy"].Root + "/etc/ssh/sshd_config";
-            await File.WriteAllTextAsync(settings, "MaxStartups 3:100:3\nMaxSessions 1\n" + await File.ReadAllTextAsync(settings));
+            var configPath = Hosts["busy"].Root + "/etc/ssh/sshd_config";
+            await File.WriteAllTextAsync(configPath, "MaxStartups 3:100:3\nMaxSessions 1\n" + await File.ReadAllTextAsync(configPath));
             await File.WriteAllTextAsync(Hosts["busy"].Root + "/etc/nsswitch.conf", "hosts: files\n");
-            await Hosts.Kill("busy");
-            await Hosts.Restart("busy");
+            await Hosts.KillHostAsync("busy");
+            await Hosts.RestartHostAsync("busy");
         }
 
         public async ValueTask DisposeAsync()

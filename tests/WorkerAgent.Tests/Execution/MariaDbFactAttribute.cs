@@ -5,7 +5,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 public sealed class MariaDbFactAttribute : FactAttribute
 {
     /// <summary>Skips the test if MariaDB is not installed.</summary>
-    public MariaDbFactAttribute() => Skip = MariaDbServer.Obstacle;
+    public MariaDbFactAttribute() => Skip = MariaDbServer.SkipReason;
 }
 
 /// <summary>
@@ -15,5 +15,5 @@ public sealed class MariaDbFactAttribute : FactAttribute
 public sealed class MariaDbTheoryAttribute : TheoryAttribute
 {
     /// <summary>Skips the theory if MariaDB is not installed.</summary>
-    public MariaDbTheoryAttribute() => Skip = MariaDbServer.Obstacle;
+    public MariaDbTheoryAttribute() => Skip = MariaDbServer.SkipReason;
 }

@@ -12,52 +12,52 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 /// </summary>
 public sealed class MariaDbServer : IAsyncLifetime
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-mariadb-").FullName;
     private Process? _process;
 
     /// <summary>Why MariaDB tests cannot run on this machine, or null if they can.</summary>
-    internal static string? Obstacle { get; } = File.Exists("/usr/sbin/mariadbd") ? null : "MariaDB is not installed: apt-get install mariadb-server";
+    internal static string? SkipReason { get; } = File.Exists("/usr/sbin/mariadbd") ? null : "MariaDB is not installed: apt-get install mariadb-server";
 
-    internal string Socket => Path.Combine(_folder, "socket");
+    internal string SocketPath => Path.Combine(_folder, "socket");
 
     /// <summary>The PEM certificate of the CA that signed the server certificate. Null if the server was not started.</summary>
-    internal byte[]? Authority { get; private set; }
+    internal byte[]? CaCertificatePem { get; private set; }
 
     /// <summary>A user with all privileges and no password.</summary>
     internal string User => "app";
 
     public async ValueTask InitializeAsync()
     {
-        if (Obstacle is not null)
+        if (SkipReason is not null)
             return;
-        var start = Path.Combine(_folder, "start.sql");
-        await File.WriteAllTextAsync(start, "CREATE USER app@localhost;\nGRANT ALL ON *.* TO app@localhost;\nCREATE DATABASE shop;\n");
+        var initFile = Path.Combine(_folder, "start.sql");
+        await File.WriteAllTextAsync(initFile, "CREATE USER app@localhost;\nGRANT ALL ON *.* TO app@localhost;\nCREATE DATABASE shop;\n");
         string[] options = ["--no-defaults", $"--datadir={_folder}/data", $"--user={Environment.UserName}"];
-        using var install = Begin("/usr/bin/mariadb-install-db", [.. options, "--skip-test-db", "--auth-root-authentication-method=normal"]);
-        await install.WaitForExitAsync().WaitAsync(Limit);
-        MakeCertificate();
-        string[] own =
+        using var install = StartProcess("/usr/bin/mariadb-install-db", [.. options, "--skip-test-db", "--auth-root-authentication-method=normal"]);
+        await install.WaitForExitAsync().WaitAsync(WaitTimeout);
+        CreateCertificates();
+        string[] serverOptions =
         [
             $"--ssl-cert={_folder}/cert.pem",
             $"--ssl-key={_folder}/key.pem",
-            $"--socket={Socket}",
+            $"--socket={SocketPath}",
             "--skip-networking",
             "--innodb-buffer-pool-size=16M",
             "--innodb-flush-log-at-trx-commit=0",
-            $"--init-file={start}",
+            $"--init-file={initFile}",
         ];
-        _process = Begin("/usr/sbin/mariadbd", [.. options, .. own]);
-        using var answers = Begin("/usr/bin/mariadb-admin", ["--no-defaults", $"--socket={Socket}", $"--user={User}", "--wait=60", "ping"]);
-        await answers.WaitForExitAsync().WaitAsync(Limit);
-        if (answers.ExitCode != 0)
+        _process = StartProcess("/usr/sbin/mariadbd", [.. options, .. serverOptions]);
+        using var ping = StartProcess("/usr/bin/mariadb-admin", ["--no-defaults", $"--socket={SocketPath}", $"--user={User}", "--wait=60", "ping"]);
+        await ping.WaitForExitAsync().WaitAsync(WaitTimeout);
+        if (ping.ExitCode != 0)
             throw new InvalidOperationException($"mariadbd does not answer: {await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}");
     }
 
     /// <summary>Executes a statement and returns the first column of the first row.</summary>
-    internal async Task<string?> Ask(string statement)
+    internal async Task<string?> ExecuteScalarAsync(string statement)
     {
-        await using var connection = new MySqlConnection(Connection);
+        await using var connection = new MySqlConnection(ConnectionString);
         await connection.OpenAsync();
 #pragma warning disable CA2100 // Texts of the tests.
         await using var command = new MySqlCommand(statement, connection);
@@ -70,43 +70,43 @@ public sealed class MariaDbServer : IAsyncLifetime
         if (_process is not null)
         {
             _process.Kill();
-            await _process.WaitForExitAsync().WaitAsync(Limit);
+            await _process.WaitForExitAsync().WaitAsync(WaitTimeout);
             _process.Dispose();
         }
 
         Directory.Delete(_folder, recursive: true);
     }
 
-    private void MakeCertificate()
+    private void CreateCertificates()
     {
-        var (from, until) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var (notBefore, notAfter) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         using var authorityKey = RSA.Create(2048);
-        var authority = new CertificateRequest("CN=test authority", authorityKey, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        authority.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using var signer = authority.CreateSelfSigned(from, until);
+        var caRequest = new CertificateRequest("CN=test authority", authorityKey, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        caRequest.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var caCertificate = caRequest.CreateSelfSigned(notBefore, notAfter);
         using var key = RSA.Create(2048);
-        var server = new CertificateRequest("CN=test server", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        var serverRequest = new CertificateRequest("CN=test server", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
-        server.CertificateExtensions.Add(names.Build());
-        using var certificate = server.Create(signer, from, until, [1]);
+        serverRequest.CertificateExtensions.Add(names.Build());
+        using var certificate = serverRequest.Create(caCertificate, notBefore, notAfter, [1]);
         File.WriteAllText(Path.Combine(_folder, "cert.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(Path.Combine(_folder, "key.pem"), key.ExportPkcs8PrivateKeyPem());
-        Authority = Encoding.ASCII.GetBytes(signer.ExportCertificatePem());
+        CaCertificatePem = Encoding.ASCII.GetBytes(caCertificate.ExportCertificatePem());
     }
 
-    private string Connection => new MySqlConnectionStringBuilder
+    private string ConnectionString => new MySqlConnectionStringBuilder
     {
-        Server = Socket,
+        Server = SocketPath,
         ConnectionProtocol = MySqlConnectionProtocol.UnixSocket,
         UserID = User,
         Database = "shop",
         Pooling = false,
     }.ConnectionString;
 
-    private Process Begin(string program, string[] arguments)
+    private Process StartProcess(string program, string[] arguments)
     {
-        var start = new ProcessStartInfo("/bin/sh", ["-c", $"exec \"$0\" \"$@\" >>{_folder}/log 2>&1", program, .. arguments]);
-        return Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
+        var startInfo = new ProcessStartInfo("/bin/sh", ["-c", $"exec \"$0\" \"$@\" >>{_folder}/log 2>&1", program, .. arguments]);
+        return Process.Start(startInfo) ?? throw new InvalidOperationException($"{program} did not start");
     }
 }

@@ -7,33 +7,33 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 // that have not succeeded.
 public sealed partial class PlaybookStepTests
 {
-    private const string ForAll = "hosts: all, gather_facts: false";
-    private const string Passes = "{debug: {msg: done}}";
-    private const string FailsOnFirst = "{fail: {msg: broken}, when: inventory_hostname == 'web-1'}";
+    private const string AllHostsPlay = "hosts: all, gather_facts: false";
+    private const string PassingTask = "{debug: {msg: done}}";
+    private const string FailOnFirstHostTask = "{fail: {msg: broken}, when: inventory_hostname == 'web-1'}";
 
     [SshHostsTheory]
-    [InlineData($"[{{{ForAll}, tasks: [{Passes}, {{fail: {{msg: broken}}, run_once: true}}, {Passes}]}}]")]
-    [InlineData($"[{{{ForAll}, any_errors_fatal: true, tasks: [{FailsOnFirst}, {Passes}]}}]")]
-    [InlineData($"[{{{ForAll}, max_fail_percentage: 10, tasks: [{FailsOnFirst}, {Passes}]}}]")]
-    [InlineData($"[{{{ForAll}, tasks: [{Passes}]}}, {{{ForAll}, serial: 1, tasks: [{FailsOnFirst}]}}]")]
-    [InlineData($"[{{{ForAll}, tasks: [{Passes}]}}, {{hosts: web-1, gather_facts: false, tasks: [{FailsOnFirst}]}}, {{{ForAll}}}]")]
-    public async Task HostThatAnsibleAborted_HasFailed_AndNamesTheCause(string play)
+    [InlineData($"[{{{AllHostsPlay}, tasks: [{PassingTask}, {{fail: {{msg: broken}}, run_once: true}}, {PassingTask}]}}]")]
+    [InlineData($"[{{{AllHostsPlay}, any_errors_fatal: true, tasks: [{FailOnFirstHostTask}, {PassingTask}]}}]")]
+    [InlineData($"[{{{AllHostsPlay}, max_fail_percentage: 10, tasks: [{FailOnFirstHostTask}, {PassingTask}]}}]")]
+    [InlineData($"[{{{AllHostsPlay}, tasks: [{PassingTask}]}}, {{{AllHostsPlay}, serial: 1, tasks: [{FailOnFirstHostTask}]}}]")]
+    [InlineData($"[{{{AllHostsPlay}, tasks: [{PassingTask}]}}, {{hosts: web-1, gather_facts: false, tasks: [{FailOnFirstHostTask}]}}, {{{AllHostsPlay}}}]")]
+    public async Task Playbook_AbortedByFailureOnOtherHost_FailsHostWithCause(string play)
     {
-        var (_, said) = await Run(play, ["site.yml"]);
+        var (_, observer) = await RunPlaybookAsync(play, ["site.yml"]);
 
-        var aborted = GetResult(said, "web-2");
+        var aborted = GetResult(observer, "web-2");
         (aborted.State, aborted.Outcome).ShouldBe((StepState.Failed, StepOutcome.Failed));
         aborted.Detail.ShouldBe("Ansible aborted the playbook on this host after a failure on web-1: fail: broken");
     }
 
     [SshHostsTheory]
     [InlineData("- hosts: [", StepOutcome.Failed)]
-    [InlineData($"[{{{ForAll}, tasks: [{{debug: {{msg: \"{{{{ lookup('pipe', 'kill -KILL 0') }}}}\"}}}}]}}]", StepOutcome.Unknown)]
-    [InlineData($"[{{{ForAll}, tasks: [{{block: [{FailsOnFirst}], rescue: [{Passes}]}}, {{meta: end_play}}]}}]", StepOutcome.Succeeded)]
-    public async Task SecondPlaybook_DecidesTheOutcome_AfterTheFirstSucceeded(string second, StepOutcome outcome)
+    [InlineData($"[{{{AllHostsPlay}, tasks: [{{debug: {{msg: \"{{{{ lookup('pipe', 'kill -KILL 0') }}}}\"}}}}]}}]", StepOutcome.Unknown)]
+    [InlineData($"[{{{AllHostsPlay}, tasks: [{{block: [{FailOnFirstHostTask}], rescue: [{PassingTask}]}}, {{meta: end_play}}]}}]", StepOutcome.Succeeded)]
+    public async Task Playbook_FirstOfTwoSucceeds_SecondDeterminesOutcome(string secondPlaybook, StepOutcome outcome)
     {
-        var (end, said) = await Run($"[{{{ForAll}, tasks: [{Passes}]}}]", ["site.yml", "second.yml"], other: ("second.yml", second));
+        var (result, observer) = await RunPlaybookAsync($"[{{{AllHostsPlay}, tasks: [{PassingTask}]}}]", ["site.yml", "second.yml"], extraFile: ("second.yml", secondPlaybook));
 
-        GetResult(said, "web-1").Outcome.ShouldBe(outcome, end.Detail);
+        GetResult(observer, "web-1").Outcome.ShouldBe(outcome, result.Detail);
     }
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 public sealed partial class PlaybookStepTests
 {
     [SshHostsFact]
-    public async Task Playbook_BehindAJumpHost_ReachesItsHost_AndNoOther()
+    public async Task Playbook_ViaJumpHost_ReachesOnlyStepHosts()
     {
         const string Play = """
             - hosts: all
@@ -29,50 +29,51 @@ public sealed partial class PlaybookStepTests
                 - debug: {msg: "files {{ query('fileglob', '/run/cavra/credentials/*') | map('basename') | list }}"}
             """;
         ImmutableArray<string> command =
-            ["site.yml", "-e", "jump=" + machines.Hosts["other"].Address, "-e", "neighbor=" + machines.Hosts["web-2"].Address];
+            ["site.yml", "-e", "jump=" + hostFixture.Hosts["other"].Address, "-e", "neighbor=" + hostFixture.Hosts["web-2"].Address];
 
-        var (end, said) = await Run(Play, command, [machines.Planned()[0] with { Jump = CreateJumpHost() }], change: AddJumpKey);
+        var (result, observer) = await RunPlaybookAsync(
+            Play, command, [hostFixture.CreatePlannedWebHosts()[0] with { Jump = CreateJumpHost() }], configureStep: AddJumpKey);
 
-        (await machines.Hosts.Run("web-1", "ls /tmp")).Output.ShouldContain("reached", customMessage: end.Detail + said.Text("stdout"));
-        (await machines.Hosts.Run("other", "ls /tmp")).Output.ShouldNotContain("reached");
-        (await machines.Hosts.Run("web-2", "ls /tmp")).Output.ShouldNotContain("reached");
-        said.Text("stdout").ShouldContain("other is not one of the hosts of this step");
-        said.Text("stdout").ShouldContain("files ['cred-key']");
+        (await hostFixture.Hosts.RunCommandAsync("web-1", "ls /tmp")).Output.ShouldContain("reached", customMessage: result.Detail + observer.GetText("stdout"));
+        (await hostFixture.Hosts.RunCommandAsync("other", "ls /tmp")).Output.ShouldNotContain("reached");
+        (await hostFixture.Hosts.RunCommandAsync("web-2", "ls /tmp")).Output.ShouldNotContain("reached");
+        observer.GetText("stdout").ShouldContain("other is not one of the hosts of this step");
+        observer.GetText("stdout").ShouldContain("files ['cred-key']");
     }
 
     /// <summary>The step has more hosts behind the jump host than the sandbox's connection limit.</summary>
     [SshHostsFact]
-    public async Task Playbook_DelegatesToOtherHostsOfTheStep_IncludingItsJumpHost()
+    public async Task Playbook_DelegateTo_ReachesStepHostsIncludingJumpHost()
     {
         const string Play =
             "[{hosts: all, gather_facts: false, tasks: [{raw: touch /tmp/delegated, delegate_to: '{{ item }}', loop: [other, far-150]}]}]";
-        var (jump, planned) = (CreateJumpHost(), machines.Planned());
-        var far = Enumerable.Range(1, 150).Select(number => planned[1] with { Name = $"far-{number}", Jump = jump });
+        var (jump, planned) = (CreateJumpHost(), hostFixture.CreatePlannedWebHosts());
+        var remoteHosts = Enumerable.Range(1, 150).Select(number => planned[1] with { Name = $"far-{number}", Jump = jump });
 
-        var (end, _) = await Run(Play, ["site.yml"], [planned[0] with { Jump = jump }], change: step =>
-            AddJumpKey(step) with { Planned = step.Planned! with { Hosts = [.. step.Hosts, jump, .. far] } });
+        var (result, _) = await RunPlaybookAsync(Play, ["site.yml"], [planned[0] with { Jump = jump }], configureStep: step =>
+            AddJumpKey(step) with { Planned = step.Planned! with { Hosts = [.. step.Hosts, jump, .. remoteHosts] } });
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
-        (await machines.Hosts.Run("other", "ls /tmp")).Output.ShouldContain("delegated");
-        (await machines.Hosts.Run("web-2", "ls /tmp")).Output.ShouldContain("delegated");
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        (await hostFixture.Hosts.RunCommandAsync("other", "ls /tmp")).Output.ShouldContain("delegated");
+        (await hostFixture.Hosts.RunCommandAsync("web-2", "ls /tmp")).Output.ShouldContain("delegated");
     }
 
     [SshHostsFact]
-    public async Task JumpHostWithAnotherKey_IsNamed_AndOtherHostsRun()
+    public async Task Playbook_JumpHostKeyChanged_SkipsOnlyAffectedHost()
     {
-        var planned = machines.Planned();
+        var planned = hostFixture.CreatePlannedWebHosts();
         ImmutableArray<PlannedHost> hosts = [planned[0] with { Jump = CreateJumpHost() with { HostKeys = planned[1].HostKeys } }, planned[1]];
 
-        var (_, said) = await Run("[{hosts: all, gather_facts: false, tasks: [{raw: 'true'}]}]", ["site.yml"], hosts, change: AddJumpKey);
+        var (_, observer) = await RunPlaybookAsync("[{hosts: all, gather_facts: false, tasks: [{raw: 'true'}]}]", ["site.yml"], hosts, configureStep: AddJumpKey);
 
-        var refused = GetResult(said, "web-1");
-        (refused.Outcome, refused.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged), refused.Detail);
-        refused.Detail.ShouldStartWith("other presented an unexpected host key");
-        GetResult(said, "web-2").State.ShouldBe(StepState.Succeeded);
+        var skippedHost = GetResult(observer, "web-1");
+        (skippedHost.Outcome, skippedHost.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged), skippedHost.Detail);
+        skippedHost.Detail.ShouldStartWith("other presented an unexpected host key");
+        GetResult(observer, "web-2").State.ShouldBe(StepState.Succeeded);
     }
 
     private static StepExecution AddJumpKey(StepExecution step) =>
         step with { Credentials = [.. step.Credentials, new CredentialFile("cred-jump", step.Credentials[0].Content)] };
 
-    private PlannedHost CreateJumpHost() => HostStep.Planned(machines.Hosts["other"]) with { KeyCredential = "cred-jump" };
+    private PlannedHost CreateJumpHost() => HostStepFactory.CreatePlannedHost(hostFixture.Hosts["other"]) with { KeyCredential = "cred-jump" };
 }

@@ -7,31 +7,31 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 public sealed partial class PlaybookStepTests
 {
     [SshHostsFact]
-    public async Task FatalError_AfterTheFirstTask_IsNamedForEachHost()
+    public async Task Playbook_FatalErrorAfterFirstTask_ReportsItForEachHost()
     {
         const string Play = """
             - {hosts: web-1, gather_facts: false, tasks: [{debug: {msg: done}}]}
             - {hosts: "{{ missing }}", gather_facts: false}
             """;
 
-        var (end, said) = await Run(Play, ["site.yml"]);
+        var (result, observer) = await RunPlaybookAsync(Play, ["site.yml"]);
 
-        var (started, waiting) = (GetResult(said, "web-1"), GetResult(said, "web-2"));
-        (end.Outcome, started.Outcome, waiting.Outcome).ShouldBe((StepOutcome.Failed, StepOutcome.Failed, StepOutcome.NotRun), end.Detail);
+        var (started, waiting) = (GetResult(observer, "web-1"), GetResult(observer, "web-2"));
+        (result.Outcome, started.Outcome, waiting.Outcome).ShouldBe((StepOutcome.Failed, StepOutcome.Failed, StepOutcome.NotRun), result.Detail);
         started.Detail.ShouldNotBeNull().ShouldContain("'missing' is undefined");
         waiting.Detail.ShouldBe("the process exited before it reached web-2: " + started.Detail);
     }
 
     [SshHostsFact]
-    public async Task InvalidPlaybook_IsReportedWithoutTheSourceExcerpt()
+    public async Task Playbook_Invalid_ReportsErrorWithoutSourceExcerpt()
     {
-        var (end, _) = await Run("- hosts: all\n  tasks:\n    - name: Both\n      ping:\n      raw: id\n", ["site.yml"]);
+        var (result, _) = await RunPlaybookAsync("- hosts: all\n  tasks:\n    - name: Both\n      ping:\n      raw: id\n", ["site.yml"]);
 
-        end.Detail.ShouldEndWith("site.yml:3:7: conflicting action statements: ping, raw");
+        result.Detail.ShouldEndWith("site.yml:3:7: conflicting action statements: ping, raw");
     }
 
     [SshHostsFact]
-    public async Task Debug_PrintsEveryKindOfValue()
+    public async Task Playbook_DebugTask_PrintsEveryValueType()
     {
         const string Play = """
             - hosts: all
@@ -40,18 +40,18 @@ public sealed partial class PlaybookStepTests
               tasks: [{debug: {var: enabled}}, {debug: {var: count}}, {debug: {var: pending}}, {debug: {var: cmd}}]
             """;
 
-        var (_, said) = await Run(Play, ["site.yml"], [machines.Planned()[0]]);
+        var (_, observer) = await RunPlaybookAsync(Play, ["site.yml"], [hostFixture.CreatePlannedWebHosts()[0]]);
 
-        said.Text("stdout").Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        observer.GetText("stdout").Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Where(line => !line.StartsWith("ok", StringComparison.Ordinal)).ShouldBe(["false", "0", "[]", "{", "\"start\": \"run\"", "}"]);
     }
 
     [SshHostsFact]
-    public async Task Preview_OfANewFile_NamesItsPath()
+    public async Task Preview_NewFile_ShowsItsPath()
     {
         const string Play = "[{hosts: all, gather_facts: false, tasks: [{template: {src: new.j2, dest: /tmp/new-file}}]}]";
 
-        var (output, _) = await PreviewAsync(Play, CreateFolder(("new.j2", "text\n")));
+        var (output, _) = await RunPreviewAsync(Play, CreateFolder(("new.j2", "text\n")));
 
         output.ShouldContain("+++ after: /tmp/new-file\n");
     }

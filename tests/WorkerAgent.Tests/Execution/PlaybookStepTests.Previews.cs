@@ -11,7 +11,7 @@ public sealed partial class PlaybookStepTests
     private const string VaultPassword = "correct horse";
 
     [SshHostsFact]
-    public async Task Preview_WithLoopsAndTemporaryPaths_ShowsEveryDiff_AndHasAStableDigest()
+    public async Task Preview_LoopsAndTemporaryPaths_ShowsAllDiffsWithStableDigest()
     {
         const string Play = """
             - hosts: all
@@ -23,7 +23,7 @@ public sealed partial class PlaybookStepTests
             """;
         var folder = CreateFolder(("files/one", "first file\n"), ("files/two", "second file\n"));
 
-        var (first, second) = (await PreviewAsync(Play, folder), await PreviewAsync(Play, folder));
+        var (first, second) = (await RunPreviewAsync(Play, folder), await RunPreviewAsync(Play, folder));
 
         first.Output.ShouldContain("+first file\n");
         first.Output.ShouldContain("+second file\n");
@@ -31,18 +31,18 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
-    public async Task Preview_OfContentThatIsNotShown_MarksIt_AndItsDigestCoversIt()
+    public async Task Preview_HiddenContentChanges_ChangesDigest()
     {
         const string Play = """
             - hosts: all
               gather_facts: false
               tasks: [{copy: {content: "new\n", dest: "/tmp/unshown-{{ item }}"}, loop: [long, binary]}]
             """;
-        await machines.Hosts.Run("web-1", "seq 9000 >/tmp/unshown-long; head -c 9 /dev/zero >/tmp/unshown-binary");
+        await hostFixture.Hosts.RunCommandAsync("web-1", "seq 9000 >/tmp/unshown-long; head -c 9 /dev/zero >/tmp/unshown-binary");
 
-        var approved = await PreviewAsync(Play, CreateFolder());
-        await machines.Hosts.Run("web-1", "sed -i s/8999/edit/ /tmp/unshown-long; echo x >>/tmp/unshown-binary");
-        var changed = await PreviewAsync(Play, CreateFolder());
+        var approved = await RunPreviewAsync(Play, CreateFolder());
+        await hostFixture.Hosts.RunCommandAsync("web-1", "sed -i s/8999/edit/ /tmp/unshown-long; echo x >>/tmp/unshown-binary");
+        var changed = await RunPreviewAsync(Play, CreateFolder());
 
         changed.Output.ShouldNotContain("edit");
         changed.Digest.ShouldNotBe(approved.Digest);
@@ -51,7 +51,7 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
-    public async Task Preview_WithVaultValues_MasksThem_AndItsDigestCoversThem()
+    public async Task Preview_VaultValues_AreMaskedButIncludedInDigest()
     {
         const string Play = """
             - hosts: all
@@ -68,15 +68,15 @@ public sealed partial class PlaybookStepTests
             ("group_vars/all.yml", "cache: hush-1\nquoted: 'hush \"2\" ü'\nlines: |\n  hush-3\n  hush-4\n"),
             ("app.j2", "port 6380\nmasterauth {{ cache }}\nworkers 4\n{{ lines }}{{ quoted | to_json }}\n"),
             ("encrypted.j2", "hush-5 on {{ inventory_hostname }}\n"), ("encrypted", "hush-6\nhush-7\n"), ("inline.yml", "hush-8"));
-        await EncryptAsync(folder, "group_vars/all.yml", "encrypted.j2", "encrypted", "inline.yml");
-        var inline = Path.Combine(folder, "inline.yml");
-        await File.WriteAllLinesAsync(inline, ["inline: !vault |", .. (await File.ReadAllLinesAsync(inline)).Select(line => "  " + line)]);
-        const string Previous = "printf 'port 6379\\nmasterauth hush-%s\\nworkers 4\\n' $n >/tmp/vault-app; echo hush-0 >/tmp/vault-copy";
-        await machines.Hosts.Run("web-1", "n=old; " + Previous);
+        await EncryptWithAnsibleVaultAsync(folder, "group_vars/all.yml", "encrypted.j2", "encrypted", "inline.yml");
+        var inlineFile = Path.Combine(folder, "inline.yml");
+        await File.WriteAllLinesAsync(inlineFile, ["inline: !vault |", .. (await File.ReadAllLinesAsync(inlineFile)).Select(line => "  " + line)]);
+        const string SetupScript = "printf 'port 6379\\nmasterauth hush-%s\\nworkers 4\\n' $n >/tmp/vault-app; echo hush-0 >/tmp/vault-copy";
+        await hostFixture.Hosts.RunCommandAsync("web-1", "n=old; " + SetupScript);
 
-        var (approved, repeated) = (await PreviewAsync(Play, folder), await PreviewAsync(Play, folder));
-        await machines.Hosts.Run("web-1", "n=other; " + Previous);
-        var changed = await PreviewAsync(Play, folder);
+        var (approved, repeated) = (await RunPreviewAsync(Play, folder), await RunPreviewAsync(Play, folder));
+        await hostFixture.Hosts.RunCommandAsync("web-1", "n=other; " + SetupScript);
+        var changed = await RunPreviewAsync(Play, folder);
 
         approved.Output.ShouldNotContain("hush");
         approved.Output.ShouldNotContain(Convert.ToBase64String("hush \"2\" ü"u8));
@@ -87,26 +87,26 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
-    public async Task VaultValue_InAnErrorOfAnsibleItself_IsMasked()
+    public async Task Playbook_VaultValueInAnsibleError_IsMasked()
     {
         var folder = CreateFolder(("secrets.yml", "part: hush-with-hyphens\n"));
-        await EncryptAsync(folder, "secrets.yml");
+        await EncryptWithAnsibleVaultAsync(folder, "secrets.yml");
 
-        var (end, said) = await Run(
+        var (result, observer) = await RunPlaybookAsync(
             "- import_playbook: '{{ part }}.yml'",
             ["site.yml", "-e", "@secrets.yml", "--vault-password-file", "/run/cavra/credentials/cred-vault"],
-            change: step => step with { Credentials = [.. step.Credentials, new("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))] },
+            configureStep: step => step with { Credentials = [.. step.Credentials, new("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))] },
             folder: folder);
 
-        said.Text("stderr").ShouldContain("***.yml");
-        (said.Text("stderr") + said.Text("stdout") + end.Detail).ShouldNotContain("hush");
+        observer.GetText("stderr").ShouldContain("***.yml");
+        (observer.GetText("stderr") + observer.GetText("stdout") + result.Detail).ShouldNotContain("hush");
     }
 
-    private static async Task EncryptAsync(string folder, params string[] files)
+    private static async Task EncryptWithAnsibleVaultAsync(string folder, params string[] files)
     {
-        var password = folder + ".password";
-        await File.WriteAllTextAsync(password, VaultPassword);
-        var start = new ProcessStartInfo("ansible-vault", ["encrypt", "--vault-password-file", password, .. files])
+        var passwordFile = folder + ".password";
+        await File.WriteAllTextAsync(passwordFile, VaultPassword);
+        var startInfo = new ProcessStartInfo("ansible-vault", ["encrypt", "--vault-password-file", passwordFile, .. files])
         {
             WorkingDirectory = folder,
             UseShellExecute = false,
@@ -115,26 +115,26 @@ public sealed partial class PlaybookStepTests
             RedirectStandardError = true,
             Environment = { ["LC_ALL"] = "C.UTF-8" },
         };
-        using var limit = new CancellationTokenSource(Generous);
-        using var vault = Process.Start(start)!;
-        var error = await vault.StandardError.ReadToEndAsync(limit.Token);
-        await vault.WaitForExitAsync(limit.Token);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
+        using var vault = Process.Start(startInfo)!;
+        var error = await vault.StandardError.ReadToEndAsync(timeout.Token);
+        await vault.WaitForExitAsync(timeout.Token);
         vault.ExitCode.ShouldBe(0, error);
     }
 
-    private async Task<(string Output, string Digest)> PreviewAsync(string play, string folder)
+    private async Task<(string Output, string Digest)> RunPreviewAsync(string play, string folder)
     {
-        var (end, said) = await Run(
+        var (result, observer) = await RunPlaybookAsync(
             play,
             ["site.yml", "--check", "--diff", "--vault-password-file", "/run/cavra/credentials/cred-vault"],
-            [machines.Planned()[0]],
-            change: step => step with
+            [hostFixture.CreatePlannedWebHosts()[0]],
+            configureStep: step => step with
             {
                 Planned = step.Planned! with { Outputs = [new StepOutputRule("effect", null, null, null) { Ignore = [] }] },
                 Credentials = [.. step.Credentials, new CredentialFile("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))],
             },
             folder: folder);
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail + said.Text("stderr"));
-        return (said.Text("stdout") + said.Text("stderr"), GetResult(said, "web-1").Outputs.Single().Value);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail + observer.GetText("stderr"));
+        return (observer.GetText("stdout") + observer.GetText("stderr"), GetResult(observer, "web-1").Outputs.Single().Value);
     }
 }

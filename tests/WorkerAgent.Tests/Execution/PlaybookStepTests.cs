@@ -7,13 +7,13 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Runs unmodified playbooks with real Ansible on real SSH hosts.</summary>
 [Trait("Tier", "Slow")]
-public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.Machines machines)
-    : IClassFixture<SandboxFixture>, IClassFixture<PlaybookStepTests.Machines>
+public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.PlaybookHostsFixture hostFixture)
+    : IClassFixture<SandboxFixture>, IClassFixture<PlaybookStepTests.PlaybookHostsFixture>
 {
-    private static readonly TimeSpan Generous = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(4);
 
     [SshHostsFact]
-    public async Task Playbook_ChangesItsHosts_AndSaysForEachHostAndTaskWhatItDid()
+    public async Task Playbook_Succeeds_ReportsEachTaskPerHost()
     {
         const string Play = """
             - hosts: web
@@ -30,17 +30,17 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
                 - debug: {var: who.stdout}
             """;
 
-        var (first, said) = await Run(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
-        var (second, _) = await Run(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
+        var (first, observer) = await RunPlaybookAsync(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
+        var (second, _) = await RunPlaybookAsync(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
 
-        first.Outcome.ShouldBe(StepOutcome.Succeeded, first.Detail + first.StderrTail + said.Text("stdout"));
-        var output = said.Chunks.Where(c => c is { Type: "stdout", Host: "web-1" }).Aggregate("", (text, chunk) => text + chunk.Data);
+        first.Outcome.ShouldBe(StepOutcome.Succeeded, first.Detail + first.StderrTail + observer.GetText("stdout"));
+        var output = observer.Chunks.Where(c => c is { Type: "stdout", Host: "web-1" }).Aggregate("", (text, chunk) => text + chunk.Data);
         output.ShouldContain("changed     A line for people\n");
         output.ShouldContain("root");
         output.ShouldContain("ok=5 changed=1");
-        said.Chunks.SelectMany(c => c.Hosts.IsDefault ? [] : c.Hosts).Where(h => h.State == StepState.Succeeded).Select(h => h.Host)
+        observer.Chunks.SelectMany(c => c.Hosts.IsDefault ? [] : c.Hosts).Where(h => h.State == StepState.Succeeded).Select(h => h.Host)
             .ShouldBe(["web-1", "web-2"], ignoreOrder: true);
-        (await machines.Hosts.Run("web-2", "cat '/etc/motd.d-{{ 7*7 }}'")).Output.ShouldBe("from web-2 in fra\n");
+        (await hostFixture.Hosts.RunCommandAsync("web-2", "cat '/etc/motd.d-{{ 7*7 }}'")).Output.ShouldBe("from web-2 in fra\n");
         second.Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
@@ -48,7 +48,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
     /// A value that an earlier step captured on a host becomes a variable of that host. It overrides a playbook variable of the same name.
     /// </summary>
     [SshHostsFact]
-    public async Task ValueThatDiffersBetweenHosts_IsAVariableOfEach()
+    public async Task Playbook_PerHostValue_BecomesHostVariable()
     {
         const string Play = """
             - hosts: all
@@ -59,7 +59,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
             """;
         var command = new StepCommand { Argv = ["site.yml", "-e", "found={{steps.look.found}}"] };
 
-        var (end, said) = await Run(Play, ["site.yml", "-e", "found=steps.look.found"], change: step => step with
+        var (result, observer) = await RunPlaybookAsync(Play, ["site.yml", "-e", "found=steps.look.found"], configureStep: step => step with
         {
             Planned = step.Planned! with
             {
@@ -68,16 +68,16 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
             },
         });
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail + end.StderrTail);
-        said.Text("stdout").ShouldContain("True is True, next to {{ 7*7 }}");
-        said.Text("stdout").ShouldContain("{{ 7*7 }} is True, next to {{ 7*7 }}");
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail + result.StderrTail);
+        observer.GetText("stdout").ShouldContain("True is True, next to {{ 7*7 }}");
+        observer.GetText("stdout").ShouldContain("{{ 7*7 }} is True, next to {{ 7*7 }}");
     }
 
     /// <summary>
     /// A load balancer's configuration needs the addresses of other hosts, but the playbook must act only on the step's hosts.
     /// </summary>
     [SshHostsFact]
-    public async Task HostBesideThoseOfTheStep_IsKnown_AndCannotBeReached()
+    public async Task Playbook_InventoryHostOutsideStep_IsVisibleButUnreachable()
     {
         const string Play = """
             - hosts: web
@@ -89,19 +89,19 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
             """;
         var labels = ImmutableSortedDictionary<string, string>.Empty.Add("role", "db").Add("port_of_db", "5432");
 
-        var (end, said) = await Run(Play, ["site.yml"], change: step => step with
+        var (result, observer) = await RunPlaybookAsync(Play, ["site.yml"], configureStep: step => step with
         {
-            Planned = step.Planned! with { Inventory = [new("other", machines.Hosts["other"].Address, labels)] },
+            Planned = step.Planned! with { Inventory = [new("other", hostFixture.Hosts["other"].Address, labels)] },
         });
 
-        said.Text("stdout").ShouldContain($"['other'] at {machines.Hosts["other"].Address} with 5432");
-        end.Outcome.ShouldNotBe(StepOutcome.Succeeded);
-        end.Detail!.ShouldContain("is not one of the hosts of this step");
-        (await machines.Hosts.Run("other", "ls /tmp/acted")).ExitCode.ShouldNotBe(0);
+        observer.GetText("stdout").ShouldContain($"['other'] at {hostFixture.Hosts["other"].Address} with 5432");
+        result.Outcome.ShouldNotBe(StepOutcome.Succeeded);
+        result.Detail!.ShouldContain("is not one of the hosts of this step");
+        (await hostFixture.Hosts.RunCommandAsync("other", "ls /tmp/acted")).ExitCode.ShouldNotBe(0);
     }
 
     [SshHostsFact]
-    public async Task TaskThatFailsOnOneHost_FailsThatHost_AndTheOthersGoOn()
+    public async Task Playbook_TaskFailsOnOneHost_OtherHostsContinue()
     {
         const string Play = """
             - hosts: all
@@ -111,17 +111,17 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
                   shell: test $(hostname) != web-1 || { echo "no such unit" >&2; exit 3; }
             """;
 
-        var (end, said) = await Run(Play, ["site.yml"]);
+        var (result, observer) = await RunPlaybookAsync(Play, ["site.yml"]);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.ExitCode), end.StderrTail);
-        end.Detail!.ShouldContain("failed on 1 of 2 hosts (web-1)");
-        end.Detail!.ShouldContain("Reload: ");
-        said.Text("stdout").ShouldContain("no such unit");
-        said.Chunks.SelectMany(c => c.Hosts.IsDefault ? [] : c.Hosts).Single(h => h.State == StepState.Succeeded).Host.ShouldBe("web-2");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.ExitCode), result.StderrTail);
+        result.Detail!.ShouldContain("failed on 1 of 2 hosts (web-1)");
+        result.Detail!.ShouldContain("Reload: ");
+        observer.GetText("stdout").ShouldContain("no such unit");
+        observer.Chunks.SelectMany(c => c.Hosts.IsDefault ? [] : c.Hosts).Single(h => h.State == StepState.Succeeded).Host.ShouldBe("web-2");
     }
 
     [SshHostsFact]
-    public async Task DryRun_NamesTheTasksThatItSaysNothingAbout()
+    public async Task Playbook_CheckMode_MarksTasksWithUnknownEffect()
     {
         const string Play = """
             - hosts: all
@@ -133,10 +133,10 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
                 - {name: Line, copy: {content: "x\n", dest: /tmp/dry}}
             """;
 
-        var (end, said) = await Run(Play, ["site.yml", "--check", "--diff"]);
+        var (result, observer) = await RunPlaybookAsync(Play, ["site.yml", "--check", "--diff"]);
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail + end.StderrTail);
-        var output = said.Chunks.Where(c => c is { Type: "stdout", Host: "web-1" }).Aggregate("", (text, chunk) => text + chunk.Data);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail + result.StderrTail);
+        var output = observer.Chunks.Where(c => c is { Type: "stdout", Host: "web-1" }).Aggregate("", (text, chunk) => text + chunk.Data);
         output.ShouldContain("unseen      Restart: what it would do is not known beforehand\n");
         output.ShouldContain("unseen      Each one: what it would do is not known beforehand\n");
         output.ShouldContain("skipped     Never\n");
@@ -149,27 +149,28 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
     [InlineData("- hosts: all", "other.yml", "other.yml")]
     [InlineData("- hosts: db\n  tasks: [{ping: }]", "site.yml", "no play in site.yml matches web-1: its groups are web, site_fra")]
     [InlineData("- hosts: all\n  vars: {x: !vault '$ANSIBLE_VAULT;1.1;AES256\n\n    3061'}\n  tasks: [{debug: {var: x}}]", "site.yml", "--vault-password-file /run/cavra/credentials/ID")]
-    public async Task PlaybookThatCannotRun_ChangesNothing_AndSaysWhy(string play, string name, string why)
+    public async Task Playbook_CannotStart_ReportsNotRunWithReason(string play, string fileName, string expectedError)
     {
-        var (end, _) = await Run(play, [name]);
+        var (end, _) = await RunPlaybookAsync(play, [fileName]);
 
-        (end.Outcome, end.Detail).ShouldSatisfyAllConditions(e => e.Outcome.ShouldBe(StepOutcome.NotRun), e => e.Detail!.ShouldContain(why));
+        (end.Outcome, end.Detail)
+            .ShouldSatisfyAllConditions(e => e.Outcome.ShouldBe(StepOutcome.NotRun), e => e.Detail!.ShouldContain(expectedError));
     }
 
     [SshHostsFact]
-    public async Task HostKeyThatIsNotTheApprovedOne_IsNotTrusted_WhateverTheRepositorySays()
+    public async Task Playbook_ConfigDisablesHostKeyCheck_StillRejectsChangedKey()
     {
-        var others = machines.Planned().Select(h => h with { HostKeys = [machines.OtherKey] }).ToImmutableArray();
+        var hostsWithWrongKey = hostFixture.CreatePlannedWebHosts().Select(h => h with { HostKeys = [hostFixture.OtherHostKey] }).ToImmutableArray();
 
-        var (end, _) = await Run(
-            "- hosts: all\n  gather_facts: false\n  tasks: [{ping: }]", ["site.yml"], others,
+        var (result, _) = await RunPlaybookAsync(
+            "- hosts: all\n  gather_facts: false\n  tasks: [{ping: }]", ["site.yml"], hostsWithWrongKey,
             ("ansible.cfg", "[defaults]\nhost_key_checking = False\n[ssh_connection]\nssh_args = -o StrictHostKeyChecking=no\n"));
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged), end.Detail);
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged), result.Detail);
     }
 
     [SshHostsFact]
-    public async Task StoppedPlaybook_BeginsNoFurtherTask()
+    public async Task Playbook_Cancelled_StartsNoFurtherTask()
     {
         const string Play = """
             - hosts: all
@@ -178,36 +179,38 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
                 - {name: First, shell: "touch /tmp/first; sleep 3"}
                 - {name: Second, shell: "touch /tmp/second"}
             """;
-        using var stop = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
 
-        var running = Run(Play, ["site.yml"], stop: stop.Token);
-        await machines.FileExists("web-1", "/tmp/first");
-        await stop.CancelAsync();
-        var (end, _) = await running;
+        var running = RunPlaybookAsync(Play, ["site.yml"], cancellationToken: cancellation.Token);
+        await hostFixture.WaitForFileAsync("web-1", "/tmp/first");
+        await cancellation.CancelAsync();
+        var (result, _) = await running;
 
-        end.Reason.ShouldBe(StepReason.Cancelled, end.Detail);
-        (await machines.Hosts.Run("web-1", "ls /tmp")).Output.ShouldNotContain("second");
+        result.Reason.ShouldBe(StepReason.Cancelled, result.Detail);
+        (await hostFixture.Hosts.RunCommandAsync("web-1", "ls /tmp")).Output.ShouldNotContain("second");
     }
 
-    private async Task<(StepExecutionResult End, RecordingObserver Said)> Run(
-        string play, ImmutableArray<string> command, ImmutableArray<PlannedHost> hosts = default, (string Name, string Text)? other = null,
-        Func<StepExecution, StepExecution>? change = null, string? folder = null, CancellationToken stop = default)
+    private async Task<(StepExecutionResult End, RecordingStepObserver Said)> RunPlaybookAsync(
+        string play, ImmutableArray<string> command, ImmutableArray<PlannedHost> hosts = default, (string Name, string Text)? extraFile = null,
+        Func<StepExecution, StepExecution>? configureStep = null, string? folder = null, CancellationToken cancellationToken = default)
     {
-        var observer = new RecordingObserver();
+        var observer = new RecordingStepObserver();
         folder ??= CreateFolder();
         await File.WriteAllTextAsync(Path.Combine(folder, "site.yml"), play, CancellationToken.None);
-        if (other is var (name, text))
+        if (extraFile is var (name, text))
             await File.WriteAllTextAsync(Path.Combine(folder, name), text, CancellationToken.None);
-        var acted = hosts.IsDefault ? machines.Planned() : hosts;
-        var step = HostStep.Of(acted, command, sandbox.NewWorkFolder(), await File.ReadAllBytesAsync(machines.Hosts.KeyFile, CancellationToken.None));
-        step = HostStep.ConvertToPlaybook(step, folder);
-        step = change?.Invoke(step) ?? step;
-        return (await sandbox.Executor().RunStepAsync(step, observer, stop).WaitAsync(Generous, CancellationToken.None), observer);
+        var targetHosts = hosts.IsDefault ? hostFixture.CreatePlannedWebHosts() : hosts;
+        var step = HostStepFactory.CreateSshStep(
+            targetHosts, command, sandbox.CreateWorkFolder(), await File.ReadAllBytesAsync(hostFixture.Hosts.KeyFile, CancellationToken.None));
+        step = HostStepFactory.ConvertToPlaybook(step, folder);
+        step = configureStep?.Invoke(step) ?? step;
+        return (await sandbox.CreateExecutor().RunStepAsync(step, observer, cancellationToken)
+            .WaitAsync(WaitTimeout, CancellationToken.None), observer);
     }
 
     private string CreateFolder(params (string Name, string Text)[] files)
     {
-        var folder = Directory.CreateDirectory(sandbox.NewWorkFolder() + "-playbooks").FullName;
+        var folder = Directory.CreateDirectory(sandbox.CreateWorkFolder() + "-playbooks").FullName;
         foreach (var (name, text) in files)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(folder, name))!);
@@ -217,20 +220,20 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         return folder;
     }
 
-    private static HostProgress GetResult(RecordingObserver said, string host) =>
-        said.Chunks.SelectMany(chunk => chunk.Hosts.IsDefault ? [] : chunk.Hosts).Last(progress => progress.Host == host);
+    private static HostProgress GetResult(RecordingStepObserver observer, string host) =>
+        observer.Chunks.SelectMany(chunk => chunk.Hosts.IsDefault ? [] : chunk.Hosts).Last(progress => progress.Host == host);
 
     /// <summary>Provides two web servers and one additional host. The SSH user can become root on all of them.</summary>
-    public sealed class Machines : IAsyncLifetime
+    public sealed class PlaybookHostsFixture : IAsyncLifetime
     {
-        internal SshHosts Hosts { get; private set; } = null!;
+        internal SshHostFixture Hosts { get; private set; } = null!;
 
-        internal string OtherKey => Hosts["other"].HostKey;
+        internal string OtherHostKey => Hosts["other"].HostKey;
 
         public async ValueTask InitializeAsync()
         {
             if (new SshHostsFactAttribute().Skip is null)
-                Hosts = await SshHosts.Start([.. new[] { "web-1", "web-2", "other" }.Select(n => new SshHostSetup(n) { Sudoers = "deploy ALL=(ALL) NOPASSWD: ALL" })]);
+                Hosts = await SshHostFixture.StartAsync([.. new[] { "web-1", "web-2", "other" }.Select(n => new SshHostOptions(n) { Sudoers = "deploy ALL=(ALL) NOPASSWD: ALL" })]);
         }
 
         public async ValueTask DisposeAsync()
@@ -239,20 +242,20 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
                 await Hosts.DisposeAsync();
         }
 
-        internal ImmutableArray<PlannedHost> Planned() =>
+        internal ImmutableArray<PlannedHost> CreatePlannedWebHosts() =>
         [
-            .. new[] { "web-1", "web-2" }.Select(name => HostStep.Planned(Hosts[name]) with
+            .. new[] { "web-1", "web-2" }.Select(name => HostStepFactory.CreatePlannedHost(Hosts[name]) with
             {
                 Labels = ImmutableSortedDictionary<string, string>.Empty.Add("group", "web").Add("site", "fra"),
             }),
         ];
 
-        internal async Task FileExists(string host, string path)
+        internal async Task WaitForFileAsync(string host, string path)
         {
-            using var bound = new CancellationTokenSource(Generous);
+            using var timeout = new CancellationTokenSource(WaitTimeout);
             // Poll on the host itself, so that one SSH call is enough.
-            var found = await Hosts.Run(host, $"for n in $(seq 500); do test -e {path} && exit; sleep 0.1; done; exit 1").WaitAsync(bound.Token);
-            found.ExitCode.ShouldBe(0);
+            var result = await Hosts.RunCommandAsync(host, $"for n in $(seq 500); do test -e {path} && exit; sleep 0.1; done; exit 1").WaitAsync(timeout.Token);
+            result.ExitCode.ShouldBe(0);
         }
     }
 }

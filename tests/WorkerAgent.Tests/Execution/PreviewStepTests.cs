@@ -12,64 +12,64 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 [Trait("Tier", "Slow")]
 public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
-    private const string Found = "steps.preview_1.effect";
+    private const string PreviewValueName = "steps.preview_1.effect";
 
     [Theory]
     [InlineData("as it was", StepOutcome.Succeeded)]
     [InlineData("something else", StepOutcome.NotRun)]
-    public async Task StepOnTheWorker_RunsOnlyWhileThePreviewIsTheSame(string now, StepOutcome outcome)
+    public async Task RunStep_OnWorker_RunsOnlyIfPreviewUnchanged(string currentPreview, StepOutcome outcome)
     {
-        var step = With(HostStep.Of([], ["sh", "-c", "echo changed"], sandbox.NewWorkFolder(), []), $"echo {now}; date +%N", [new(Found, Digest("as it was\n"))]);
-        var said = new RecordingObserver();
+        var step = WithPreview(HostStepFactory.CreateSshStep([], ["sh", "-c", "echo changed"], sandbox.CreateWorkFolder(), []), $"echo {currentPreview}; date +%N", [new(PreviewValueName, ComputePreviewDigest("as it was\n"))]);
+        var observer = new RecordingStepObserver();
 
-        var end = await sandbox.Executor()
-            .RunStepAsync(step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, said, default);
+        var result = await sandbox.CreateExecutor()
+            .RunStepAsync(step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, observer, default);
 
-        end.Outcome.ShouldBe(outcome, end.Detail);
-        end.Reason.ShouldBe(outcome == StepOutcome.NotRun ? StepReason.DigestMismatch : null);
-        said.Text("stdout").ShouldBe(outcome == StepOutcome.NotRun ? "" : "changed\n");
-        said.Text("status").Contains("what would change now:\nsomething else", StringComparison.Ordinal).ShouldBe(outcome == StepOutcome.NotRun);
+        result.Outcome.ShouldBe(outcome, result.Detail);
+        result.Reason.ShouldBe(outcome == StepOutcome.NotRun ? StepReason.DigestMismatch : null);
+        observer.GetText("stdout").ShouldBe(outcome == StepOutcome.NotRun ? "" : "changed\n");
+        observer.GetText("status").Contains("what would change now:\nsomething else", StringComparison.Ordinal).ShouldBe(outcome == StepOutcome.NotRun);
     }
 
     [Fact]
-    public async Task PreviewThatCannotBeComparedAsAWhole_StopsTheStep()
+    public async Task RunStep_PreviewTooLargeToCompare_DoesNotRun()
     {
-        var step = With(HostStep.Of([], ["true"], sandbox.NewWorkFolder(), []), "yes | head -c 2000000", [new(Found, "a")]);
+        var step = WithPreview(HostStepFactory.CreateSshStep([], ["true"], sandbox.CreateWorkFolder(), []), "yes | head -c 2000000", [new(PreviewValueName, "a")]);
 
-        var end = await sandbox.Executor().RunStepAsync(
-            step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, new RecordingObserver(), default);
+        var result = await sandbox.CreateExecutor().RunStepAsync(
+            step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, new RecordingStepObserver(), default);
 
-        end.Outcome.ShouldBe(StepOutcome.NotRun);
-        end.Detail!.ShouldContain("too much to compare");
+        result.Outcome.ShouldBe(StepOutcome.NotRun);
+        result.Detail!.ShouldContain("too much to compare");
     }
 
     [SshHostsFact]
-    public async Task HostThatChangedSince_IsLeftAlone()
+    public async Task RunStep_PreviewChangedOnOneHost_SkipsThatHost()
     {
-        await using var machines = await SshHosts.Start(2);
-        var hosts = machines.All.Select(HostStep.Planned).ToImmutableArray();
-        var step = HostStep.Of(hosts, ["touch", "/tmp/done"], sandbox.NewWorkFolder(), await File.ReadAllBytesAsync(machines.KeyFile));
-        step = With(step, "ls /var/tmp", default);
-        ImmutableArray<NamedValue> seen = [new(Found, Digest(""))];
-        step = step with { Planned = step.Planned! with { HostValues = [.. hosts.Select(h => new HostValues(h.Name, seen))] } };
-        (await machines.Run("host-2", "touch /var/tmp/new")).ExitCode.ShouldBe(0);
+        await using var sshHosts = await SshHostFixture.StartAsync(2);
+        var hosts = sshHosts.All.Select(HostStepFactory.CreatePlannedHost).ToImmutableArray();
+        var step = HostStepFactory.CreateSshStep(hosts, ["touch", "/tmp/done"], sandbox.CreateWorkFolder(), await File.ReadAllBytesAsync(sshHosts.KeyFile));
+        step = WithPreview(step, "ls /var/tmp", default);
+        ImmutableArray<NamedValue> approvedValues = [new(PreviewValueName, ComputePreviewDigest(""))];
+        step = step with { Planned = step.Planned! with { HostValues = [.. hosts.Select(h => new HostValues(h.Name, approvedValues))] } };
+        (await sshHosts.RunCommandAsync("host-2", "touch /var/tmp/new")).ExitCode.ShouldBe(0);
 
-        var end = await sandbox.Executor().RunStepAsync(step, new RecordingObserver(), default).WaitAsync(HostStep.Limit);
+        var result = await sandbox.CreateExecutor().RunStepAsync(step, new RecordingStepObserver(), default).WaitAsync(HostStepFactory.StepTimeout);
 
-        end.Detail!.ShouldContain("failed on 1 of 2 hosts (host-2)");
-        (await machines.Run("host-1", "ls /tmp/done")).ExitCode.ShouldBe(0);
-        (await machines.Run("host-2", "ls /tmp/done")).ExitCode.ShouldNotBe(0);
+        result.Detail!.ShouldContain("failed on 1 of 2 hosts (host-2)");
+        (await sshHosts.RunCommandAsync("host-1", "ls /tmp/done")).ExitCode.ShouldBe(0);
+        (await sshHosts.RunCommandAsync("host-2", "ls /tmp/done")).ExitCode.ShouldNotBe(0);
     }
 
-    private static string Digest(string text) => StepOutputReader.ExtractValue(new("effect", null, null, null) { Ignore = ["^[0-9]+$"] }, text, out _)!;
+    private static string ComputePreviewDigest(string text) => StepOutputReader.ExtractValue(new("effect", null, null, null) { Ignore = ["^[0-9]+$"] }, text, out _)!;
 
-    private static StepExecution With(StepExecution step, string preview, ImmutableArray<NamedValue> seen) => step with
+    private static StepExecution WithPreview(StepExecution step, string previewScript, ImmutableArray<NamedValue> approvedValues) => step with
     {
         Planned = step.Planned! with
         {
-            Preview = new PlannedPreview(new StepCommand { Argv = [preview], Shell = true }, ["^[0-9]+$"], Found),
-            Template = new StepTemplate { Needs = [Found] },
-            Values = seen,
+            Preview = new PlannedPreview(new StepCommand { Argv = [previewScript], Shell = true }, ["^[0-9]+$"], PreviewValueName),
+            Template = new StepTemplate { Needs = [PreviewValueName] },
+            Values = approvedValues,
         },
     };
 }

@@ -5,120 +5,120 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 /// <summary>
 /// Tests <c>connector: sql</c> steps that fail or are interrupted. The reported outcome must match the state of the database server.
 /// </summary>
-[Collection(nameof(SqlSteps))]
+[Collection(nameof(SqlStepFixture))]
 [Trait("Tier", "Slow")]
-public sealed class SqlOutcomeTests(SqlSteps sql)
+public sealed class SqlOutcomeTests(SqlStepFixture sql)
 {
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task StatementOutlivesTheStep_TheServerEndsIt()
+    public async Task SqlStep_Timeout_CancelsStatementOnServer()
     {
-        await sql.Ask("CREATE TABLE late (id int)");
+        await sql.ExecuteScalarAsync("CREATE TABLE late (id int)");
 
-        var end = await sql.Run(Short, CancellationToken.None, sql.Postgres, "INSERT INTO late SELECT 1 FROM pg_sleep(600)");
+        var result = await sql.RunStepAsync(ShortTimeout, CancellationToken.None, sql.PostgresUrl, "INSERT INTO late SELECT 1 FROM pg_sleep(600)");
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.Timeout), end.Detail);
-        end.Detail!.ShouldContain("cancel");
-        (await sql.Ask("SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'INSERT INTO late%' AND state = 'active'")).ShouldBe("0");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.Timeout), result.Detail);
+        result.Detail!.ShouldContain("cancel");
+        (await sql.ExecuteScalarAsync("SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'INSERT INTO late%' AND state = 'active'")).ShouldBe("0");
     }
 
     [Fact]
-    public async Task StepIsStopped_TheTransactionIsTakenBack()
+    public async Task SqlStep_Cancelled_RollsBackTransaction()
     {
-        await sql.Ask("CREATE TABLE stopped (id int)");
-        using var stop = new CancellationTokenSource();
-        var running = sql.Run(
-            SqlSteps.Long, stop.Token, "--transaction", sql.Postgres, "INSERT INTO stopped VALUES (1)", ";", "SELECT 'stopped', pg_sleep(600)");
-        await sql.Works("SELECT ''stopped''%");
+        await sql.ExecuteScalarAsync("CREATE TABLE stopped (id int)");
+        using var cancellation = new CancellationTokenSource();
+        var running = sql.RunStepAsync(
+            SqlStepFixture.DefaultTimeout, cancellation.Token, "--transaction", sql.PostgresUrl, "INSERT INTO stopped VALUES (1)", ";", "SELECT 'stopped', pg_sleep(600)");
+        await sql.WaitForActiveStatementAsync("SELECT ''stopped''%");
 
-        await stop.CancelAsync();
-        var end = await running;
+        await cancellation.CancelAsync();
+        var result = await running;
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.Cancelled), end.Detail);
-        end.Detail!.ShouldEndWith("nothing was changed");
-        (await sql.Ask("SELECT count(*) FROM stopped")).ShouldBe("0");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.Cancelled), result.Detail);
+        result.Detail!.ShouldEndWith("nothing was changed");
+        (await sql.ExecuteScalarAsync("SELECT count(*) FROM stopped")).ShouldBe("0");
     }
 
     [Fact]
-    public async Task ConnectionBreaksDuringAStatement_TheOutcomeIsUnknown()
+    public async Task SqlStep_ConnectionLostDuringStatement_ReportsUnknown()
     {
-        await sql.Ask("CREATE TABLE lost (id int)");
-        using var door = sql.NewDoor();
-        var running = sql.Run(sql.PostgresBy(door), "INSERT INTO lost SELECT 1 FROM pg_sleep(600)");
-        await sql.Works("INSERT INTO lost%");
+        await sql.ExecuteScalarAsync("CREATE TABLE lost (id int)");
+        using var proxy = sql.CreatePostgresProxy();
+        var running = sql.RunStepAsync(sql.GetPostgresUrl(proxy), "INSERT INTO lost SELECT 1 FROM pg_sleep(600)");
+        await sql.WaitForActiveStatementAsync("INSERT INTO lost%");
 
-        door.Cut();
-        var end = await running;
+        proxy.DropConnections();
+        var result = await running;
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Unknown, StepReason.ConnectionLost), end.Detail);
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Unknown, StepReason.ConnectionLost), result.Detail);
     }
 
     [Theory]
     [InlineData(true, StepOutcome.Unknown)]
     [InlineData(false, StepOutcome.Failed)]
-    public async Task CommitTakesLong_OnlyTheServerKnowsHowItEnds(bool isCut, StepOutcome outcome)
+    public async Task SqlStep_InterruptedDuringCommit_ReportsUnknownIfDisconnected(bool dropsConnection, StepOutcome outcome)
     {
-        var name = isCut ? "cut" : "slow";
-        await sql.Ask(
+        var name = dropsConnection ? "cut" : "slow";
+        await sql.ExecuteScalarAsync(
             $"""
             CREATE TABLE {name} (id int);
             CREATE FUNCTION {name}_wait() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(600); RETURN NULL; END';
             CREATE CONSTRAINT TRIGGER wait AFTER INSERT ON {name} DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION {name}_wait()
             """);
-        using var door = sql.NewDoor();
-        using var stop = new CancellationTokenSource();
-        var running = sql.Run(SqlSteps.Long, stop.Token, "--transaction", sql.PostgresBy(door), $"INSERT INTO {name} VALUES (1)");
-        await sql.Works("COMMIT%");
+        using var proxy = sql.CreatePostgresProxy();
+        using var cancellation = new CancellationTokenSource();
+        var running = sql.RunStepAsync(SqlStepFixture.DefaultTimeout, cancellation.Token, "--transaction", sql.GetPostgresUrl(proxy), $"INSERT INTO {name} VALUES (1)");
+        await sql.WaitForActiveStatementAsync("COMMIT%");
 
-        if (isCut)
-            door.Cut();
+        if (dropsConnection)
+            proxy.DropConnections();
         else
-            await stop.CancelAsync();
-        var end = await running;
+            await cancellation.CancelAsync();
+        var result = await running;
 
-        end.Outcome.ShouldBe(outcome, end.Detail);
-        end.Detail!.ShouldContain(isCut ? "COMMIT" : "nothing was changed");
+        result.Outcome.ShouldBe(outcome, result.Detail);
+        result.Detail!.ShouldContain(dropsConnection ? "COMMIT" : "nothing was changed");
         // Terminate the backend. The server is slow to notice a lost client, and the other test case would mistake this `COMMIT` for its
         // own.
-        await sql.Ask("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE query LIKE 'COMMIT%'");
+        await sql.ExecuteScalarAsync("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE query LIKE 'COMMIT%'");
     }
 
     [Fact]
-    public async Task DatabaseIsNotReached_NothingRan()
+    public async Task SqlStep_DatabaseUnreachable_ReportsNotRun()
     {
-        using var door = sql.NewDoor();
-        door.Dispose();
+        using var proxy = sql.CreatePostgresProxy();
+        proxy.Dispose();
 
-        var end = await sql.Run(sql.PostgresBy(door), "SELECT 1");
+        var result = await sql.RunStepAsync(sql.GetPostgresUrl(proxy), "SELECT 1");
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), result.Detail);
     }
 
     [MariaDbFact]
-    public async Task MariaDb_StatementOutlivesTheStep_TheServerEndsIt()
+    public async Task SqlStep_MariaDbTimeout_CancelsStatementOnServer()
     {
-        await sql.MariaDb.Ask("CREATE TABLE late (id int)");
+        await sql.MariaDb.ExecuteScalarAsync("CREATE TABLE late (id int)");
 
-        var end = await sql.Run(Short, CancellationToken.None, sql.MariaDbAddress, "INSERT INTO late SELECT SLEEP(600)");
+        var result = await sql.RunStepAsync(ShortTimeout, CancellationToken.None, sql.MariaDbUrl, "INSERT INTO late SELECT SLEEP(600)");
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.Timeout), end.Detail);
-        (await sql.MariaDb.Ask("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT INTO late%'")).ShouldBe("0");
-        (await sql.MariaDb.Ask("SELECT COUNT(*) FROM late")).ShouldBe("0");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.Timeout), result.Detail);
+        (await sql.MariaDb.ExecuteScalarAsync("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT INTO late%'")).ShouldBe("0");
+        (await sql.MariaDb.ExecuteScalarAsync("SELECT COUNT(*) FROM late")).ShouldBe("0");
     }
 
     [MariaDbTheory]
     [InlineData("INSERT INTO kept (id) VALUES (1)", "nothing was changed")]
     [InlineData("ALTER TABLE kept ADD name text", "earlier auto-committed changes remain in effect")]
     [InlineData("INSERT INTO plain VALUES (1)", "earlier auto-committed changes remain in effect")]
-    public async Task MariaDb_TransactionThatIsNotAllTakenBack_IsNotCalledSo(string second, string said)
+    public async Task SqlStep_MariaDbTransactionFails_ReportsWhetherChangesRemain(string secondStatement, string expectedMessage)
     {
-        await sql.MariaDb.Ask("CREATE OR REPLACE TABLE kept (id int)");
-        await sql.MariaDb.Ask("CREATE OR REPLACE TABLE plain (id int) ENGINE=MyISAM");
+        await sql.MariaDb.ExecuteScalarAsync("CREATE OR REPLACE TABLE kept (id int)");
+        await sql.MariaDb.ExecuteScalarAsync("CREATE OR REPLACE TABLE plain (id int) ENGINE=MyISAM");
 
-        var end = await sql.Run("--transaction", sql.MariaDbAddress, "INSERT INTO kept (id) VALUES (0)", ";", second, ";", "SELECT * FROM nowhere");
+        var result = await sql.RunStepAsync("--transaction", sql.MariaDbUrl, "INSERT INTO kept (id) VALUES (0)", ";", secondStatement, ";", "SELECT * FROM nowhere");
 
-        end.Outcome.ShouldBe(StepOutcome.Failed);
-        end.Error.ShouldContain($"Table 'shop.nowhere' doesn't exist; {said}\n");
+        result.Outcome.ShouldBe(StepOutcome.Failed);
+        result.Error.ShouldContain($"Table 'shop.nowhere' doesn't exist; {expectedMessage}\n");
     }
 }

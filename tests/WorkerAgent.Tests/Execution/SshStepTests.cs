@@ -8,187 +8,188 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Tests steps on real SSH servers, including misconfigured and failing ones.</summary>
 [Trait("Tier", "Slow")]
-public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines machines)
+public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.SshStepHostsFixture hostFixture)
     : IClassFixture<SandboxFixture>,
-        IClassFixture<SshStepTests.Machines>
+        IClassFixture<SshStepTests.SshStepHostsFixture>
 {
-    private static readonly TimeSpan Generous = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
     [SshHostsFact]
-    public async Task ArgumentList_OnAnyKindOfHost_ArrivesAsItIs()
+    public async Task SshStep_SpecialCharactersInArguments_ArriveUnchanged()
     {
-        const string Odd = "it's \"$HOME\"; id `id` * \\ \n%s ü";
-        var (end, output) = await Run(Of("plain", "noisy", "dash", "full"), ["printf", "<%s>", Odd, ""]);
+        const string SpecialCharacters = "it's \"$HOME\"; id `id` * \\ \n%s ü";
+        var (result, output) = await RunStepAsync(CreatePlannedHosts("plain", "noisy", "dash", "full"), ["printf", "<%s>", SpecialCharacters, ""]);
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
-        output.Text("plain").ShouldBe($"<{Odd}><>");
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        output.GetStdout("plain").ShouldBe($"<{SpecialCharacters}><>");
         // Banners and startup file output must not appear in the command output. A full disk must not fail the step.
-        output.Text("noisy").ShouldBe(output.Text("plain"));
-        output.Text("dash").ShouldBe(output.Text("plain"));
-        output.Text("full").ShouldBe(output.Text("plain"));
+        output.GetStdout("noisy").ShouldBe(output.GetStdout("plain"));
+        output.GetStdout("dash").ShouldBe(output.GetStdout("plain"));
+        output.GetStdout("full").ShouldBe(output.GetStdout("plain"));
     }
 
     [SshHostsFact]
-    public async Task Secret_ForTheCommand_StandsInNoProcessList()
+    public async Task SshStep_Secret_IsNotVisibleInProcessList()
     {
-        var (end, output) = await Run(
-            Of("plain"),
+        var (result, output) = await RunStepAsync(
+            CreatePlannedHosts("plain"),
             ["test \"$SECRET\" = \"a'b\\\"c\" && echo same; cat /proc/[0-9]*/cmdline | tr '\\0' ' ' | grep -c \"b\\\\\\\"c\""],
             shell: true
         );
 
-        output.Text("plain").ShouldBe("same\n0\n", end.Detail);
-        end.Reason.ShouldBe(StepReason.ExitCode);
+        output.GetStdout("plain").ShouldBe("same\n0\n", result.Detail);
+        result.Reason.ShouldBe(StepReason.ExitCode);
     }
 
     [SshHostsFact]
-    public async Task Script_NamesItsInterpreter_OnAnyKindOfHost()
+    public async Task SshStep_ScriptWithShebang_UsesThatInterpreter()
     {
-        var (end, output) = await Run(
-            Of("plain", "dash", "full"),
+        var (result, output) = await RunStepAsync(
+            CreatePlannedHosts("plain", "dash", "full"),
             ["#!/usr/bin/env bash\nwords=(one \"it's two\")\nread -r line; echo \"${words[1]}$line\"\nexit 0"],
             shell: true
         );
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
-        new[] { "plain", "dash", "full" }.Select(output.Text).Distinct().ShouldBe(["it's two\n"]);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        new[] { "plain", "dash", "full" }.Select(output.GetStdout).Distinct().ShouldBe(["it's two\n"]);
     }
 
     [SshHostsFact]
-    public async Task ExitCode255_IsTheCommands_AndAnAbsentHostIsUnreachable()
+    public async Task SshStep_ExitCode255_IsDistinguishedFromUnreachableHost()
     {
-        var of255 = await Run(Of("plain"), ["exit 255"], shell: true);
-        var absent = await Run([Of("plain")[0] with { Port = 1 }], ["true"]);
+        var exit255 = await RunStepAsync(CreatePlannedHosts("plain"), ["exit 255"], shell: true);
+        var unreachable = await RunStepAsync([CreatePlannedHosts("plain")[0] with { Port = 1 }], ["true"]);
 
-        (of255.End.Outcome, of255.End.Reason, of255.End.ExitCode).ShouldBe(
+        (exit255.End.Outcome, exit255.End.Reason, exit255.End.ExitCode).ShouldBe(
             (StepOutcome.Failed, StepReason.ExitCode, 255),
-            of255.End.StderrTail + of255.Output.Text("plain")
+            exit255.End.StderrTail + exit255.Output.GetStdout("plain")
         );
-        (absent.End.Outcome, absent.End.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), absent.End.Detail);
+        (unreachable.End.Outcome, unreachable.End.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), unreachable.End.Detail);
     }
 
     [SshHostsFact]
-    public async Task FailedCommand_EndsWithItsLastErrorLine()
+    public async Task SshStep_CommandFails_DetailEndsWithLastStderrLine()
     {
-        var (end, _) = await Run(Of("plain"), ["echo working; echo 'first' >&2; echo 'no room left' >&2; exit 3"], shell: true);
+        var (result, _) = await RunStepAsync(CreatePlannedHosts("plain"), ["echo working; echo 'first' >&2; echo 'no room left' >&2; exit 3"], shell: true);
 
-        end.Detail.ShouldNotBeNull().ShouldEndWith("plain: exit code 3, expected 0: no room left");
+        result.Detail.ShouldNotBeNull().ShouldEndWith("plain: exit code 3, expected 0: no room left");
     }
 
     [SshHostsFact]
-    public async Task AnotherHostKey_StopsTheStep_AndBothFingerprintsAreNamed()
+    public async Task SshStep_HostKeyChanged_StopsAndReportsBothFingerprints()
     {
-        var hosts = Of("changed", "plain");
-        await machines.Hosts.ChangeHostKey("changed");
+        var hosts = CreatePlannedHosts("changed", "plain");
+        await hostFixture.Hosts.ChangeHostKeyAsync("changed");
 
-        var (end, output) = await Run(hosts, ["echo", "ran"]);
+        var (result, output) = await RunStepAsync(hosts, ["echo", "ran"]);
 
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged));
-        end.Detail.ShouldNotBeNull().Split("SHA256:").Length.ShouldBe(3, end.Detail);
-        output.Text("plain").ShouldBeEmpty();
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged));
+        result.Detail.ShouldNotBeNull().Split("SHA256:").Length.ShouldBe(3, result.Detail);
+        output.GetStdout("plain").ShouldBeEmpty();
     }
 
     [SshHostsFact]
-    public async Task HostThatDies_WhileTheCommandRuns_LeavesItsOutcomeOpen()
+    public async Task SshStep_HostDiesDuringCommand_ReportsConnectionLost()
     {
-        var (end, _) = await Run(Of("dying"), ["echo begun; sleep 600"], shell: true, atFirstOutput: () => machines.Hosts.Kill("dying"));
+        var (result, _) = await RunStepAsync(CreatePlannedHosts("dying"), ["echo begun; sleep 600"], shell: true, onFirstOutput: () => hostFixture.Hosts.KillHostAsync("dying"));
 
-        end.Reason.ShouldBe(StepReason.ConnectionLost, end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("dying");
+        result.Reason.ShouldBe(StepReason.ConnectionLost, result.Detail);
+        result.Detail.ShouldNotBeNull().ShouldContain("dying");
     }
 
     [SshHostsFact]
-    public async Task HeldStep_FinishesTheHostThatRuns_AndBeginsNoOther()
+    public async Task SshStep_PauseRequested_FinishesCurrentHostOnly()
     {
-        var isHeld = false;
-        var (end, output) = await Run(
-            Of("plain", "dash"),
+        var isPaused = false;
+        var (result, output) = await RunStepAsync(
+            CreatePlannedHosts("plain", "dash"),
             ["echo begun; sleep 1; echo ended"],
             shell: true,
-            atFirstOutput: () =>
+            onFirstOutput: () =>
             {
-                isHeld = true;
+                isPaused = true;
                 return Task.CompletedTask;
             },
-            isHeld: () => isHeld);
+            isPauseRequested: () => isPaused);
 
-        (end.Outcome, end.Reason, end.Detail).ShouldBe((StepOutcome.Failed, StepReason.Cancelled, "stopped; 1 host has not started"));
-        output.Text("plain").ShouldBe("begun\nended\n");
-        output.Text("dash").ShouldBeEmpty();
+        (result.Outcome, result.Reason, result.Detail).ShouldBe((StepOutcome.Failed, StepReason.Cancelled, "stopped; 1 host has not started"));
+        output.GetStdout("plain").ShouldBe("begun\nended\n");
+        output.GetStdout("dash").ShouldBeEmpty();
     }
 
     [SshHostsFact]
-    public async Task StoppedStep_LeavesNothingRunningOnTheHost()
+    public async Task SshStep_Cancelled_LeavesNoProcessesOnHost()
     {
-        using var stop = new CancellationTokenSource();
-        var (end, _) = await Run(
-            Of("plain"),
+        using var cancellation = new CancellationTokenSource();
+        var (result, _) = await RunStepAsync(
+            CreatePlannedHosts("plain"),
             ["trap '' TERM; echo begun; sleep 6123 & sleep 6123"],
             shell: true,
-            atFirstOutput: stop.CancelAsync,
-            cancellationToken: stop.Token
+            onFirstOutput: cancellation.CancelAsync,
+            cancellationToken: cancellation.Token
         );
 
-        end.Reason.ShouldBe(StepReason.Cancelled);
-        end.Detail.ShouldNotBeNull().ShouldContain("were terminated");
-        (await machines.Hosts.Run("plain", "cat /proc/[0-9]*/cmdline | tr '\\0' ' ' | grep -c '[s]leep 6123'")).Output.Trim().ShouldBe("0");
+        result.Reason.ShouldBe(StepReason.Cancelled);
+        result.Detail.ShouldNotBeNull().ShouldContain("were terminated");
+        (await hostFixture.Hosts.RunCommandAsync("plain", "cat /proc/[0-9]*/cmdline | tr '\\0' ' ' | grep -c '[s]leep 6123'")).Output.Trim().ShouldBe("0");
     }
 
     [SshHostsFact]
-    public async Task ProcessLeftOnTheHost_Stays_AndNothingOfTheStepDoes()
+    public async Task SshStep_BackgroundProcess_IsTheOnlyProcessLeftOnHost()
     {
-        var (end, _) = await Run(Of("plain"), ["sleep 6124 >/dev/null 2>&1 & echo $!"], shell: true);
+        var (result, _) = await RunStepAsync(CreatePlannedHosts("plain"), ["sleep 6124 >/dev/null 2>&1 & echo $!"], shell: true);
 
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
         // Check over a new connection. By then, the step's connection has closed, and the processes that wait for it have exited.
-        var left = (
-            await machines.Hosts.Run("plain", "for p in /proc/[0-9]*; do tr '\\0' ' ' <$p/cmdline; echo; done | grep -E '^/bin/sh $|^sleep '")
+        var remaining = (
+            await hostFixture.Hosts.RunCommandAsync("plain", "for p in /proc/[0-9]*; do tr '\\0' ' ' <$p/cmdline; echo; done | grep -E '^/bin/sh $|^sleep '")
         ).Output;
-        left.Trim().ShouldBe("sleep 6124");
-        await machines.Hosts.Run("plain", "pkill -x sleep");
+        remaining.Trim().ShouldBe("sleep 6124");
+        await hostFixture.Hosts.RunCommandAsync("plain", "pkill -x sleep");
     }
 
-    private ImmutableArray<PlannedHost> Of(params string[] names) => [.. names.Select(name => HostStep.Planned(machines.Hosts[name]))];
+    private ImmutableArray<PlannedHost> CreatePlannedHosts(params string[] names) =>
+        [.. names.Select(name => HostStepFactory.CreatePlannedHost(hostFixture.Hosts[name]))];
 
-    private async Task<(StepExecutionResult End, Told Output)> Run(
+    private async Task<(StepExecutionResult End, PerHostOutputObserver Output)> RunStepAsync(
         ImmutableArray<PlannedHost> hosts,
         ImmutableArray<string> argv,
         bool shell = false,
-        Func<Task>? atFirstOutput = null,
-        Func<bool>? isHeld = null,
+        Func<Task>? onFirstOutput = null,
+        Func<bool>? isPauseRequested = null,
         CancellationToken cancellationToken = default
     )
     {
-        var output = new Told(atFirstOutput);
-        var key = await File.ReadAllBytesAsync(machines.Hosts.KeyFile, CancellationToken.None);
-        var step = HostStep.Of(hosts, argv, sandbox.NewWorkFolder(), key) with
+        var output = new PerHostOutputObserver(onFirstOutput);
+        var key = await File.ReadAllBytesAsync(hostFixture.Hosts.KeyFile, CancellationToken.None);
+        var step = HostStepFactory.CreateSshStep(hosts, argv, sandbox.CreateWorkFolder(), key) with
         {
             Command = new StepCommand { Argv = argv, Shell = shell },
             SecretEnvironment = [new SecretVariable("SECRET", "a'b\"c"u8.ToArray())],
-            IsPauseRequested = isHeld ?? (static () => false),
+            IsPauseRequested = isPauseRequested ?? (static () => false),
         };
-        var run = sandbox.Executor().RunStepAsync(step, output, cancellationToken);
-        return (await run.WaitAsync(Generous, CancellationToken.None), output);
+        var execution = sandbox.CreateExecutor().RunStepAsync(step, output, cancellationToken);
+        return (await execution.WaitAsync(WaitTimeout, CancellationToken.None), output);
     }
 
     /// <summary>Provides the SSH hosts for these tests. Creates no hosts if the tests are skipped.</summary>
-    public sealed class Machines : IAsyncLifetime
+    public sealed class SshStepHostsFixture : IAsyncLifetime
     {
-        private SshHosts? _hosts;
+        private SshHostFixture? _hosts;
 
-        internal SshHosts Hosts => _hosts!;
+        internal SshHostFixture Hosts => _hosts!;
 
         public async ValueTask InitializeAsync()
         {
             if (new SshHostsFactAttribute().Skip is not null)
                 return;
-            _hosts = await SshHosts.Start(
-                new SshHostSetup("plain"),
-                new SshHostSetup("noisy") { Banner = "Authorised use only\n", ProfileOutput = "Welcome back" },
-                new SshHostSetup("dash") { Shell = "/bin/dash" },
-                new SshHostSetup("full") { HasFullDisks = true },
-                new SshHostSetup("changed"),
-                new SshHostSetup("dying"));
+            _hosts = await SshHostFixture.StartAsync(
+                new SshHostOptions("plain"),
+                new SshHostOptions("noisy") { Banner = "Authorised use only\n", ProfileOutput = "Welcome back" },
+                new SshHostOptions("dash") { Shell = "/bin/dash" },
+                new SshHostOptions("full") { HasFullDisks = true },
+                new SshHostOptions("changed"),
+                new SshHostOptions("dying"));
         }
 
         public async ValueTask DisposeAsync()
@@ -198,12 +199,12 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
         }
     }
 
-    private sealed class Told(Func<Task>? atFirstOutput) : IStepObserver
+    private sealed class PerHostOutputObserver(Func<Task>? onFirstOutput) : IStepObserver
     {
         private readonly List<OutputChunk> _chunks = [];
-        private Func<Task>? _next = atFirstOutput;
+        private Func<Task>? _pendingCallback = onFirstOutput;
 
-        internal string Text(string host) => string.Concat(_chunks.Where(c => c.Host == host && c.Type == "stdout").Select(c => c.Data));
+        internal string GetStdout(string host) => string.Concat(_chunks.Where(c => c.Host == host && c.Type == "stdout").Select(c => c.Data));
 
         public Task OnStartingAsync() => Task.CompletedTask;
 
@@ -212,8 +213,8 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
         public async ValueTask OnOutputAsync(OutputChunk chunk, CancellationToken cancellationToken)
         {
             _chunks.Add(chunk);
-            if (chunk.Type == "stdout" && Interlocked.Exchange(ref _next, null) is { } act)
-                await act();
+            if (chunk.Type == "stdout" && Interlocked.Exchange(ref _pendingCallback, null) is { } callback)
+                await callback();
         }
     }
 }

@@ -1,16 +1,16 @@
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
-/// <summary>A stream that returns at most <paramref name="size"/> bytes per read.</summary>
-internal sealed class SlicedStream(byte[] bytes, int size) : MemoryStream(bytes)
+/// <summary>A stream that returns at most <paramref name="readSize"/> bytes per read.</summary>
+internal sealed class FixedReadSizeStream(byte[] bytes, int readSize) : MemoryStream(bytes)
 {
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        base.ReadAsync(buffer[..Math.Min(buffer.Length, size)], cancellationToken);
+        base.ReadAsync(buffer[..Math.Min(buffer.Length, readSize)], cancellationToken);
 }
 
 /// <summary>A stream that repeats one byte value without buffering the content.</summary>
-internal sealed class RepeatedStream(byte value, long length) : Stream
+internal sealed class RepeatedByteStream(byte value, long length) : Stream
 {
-    internal long Served { get; private set; }
+    internal long BytesRead { get; private set; }
 
     public override bool CanRead => true;
 
@@ -20,13 +20,13 @@ internal sealed class RepeatedStream(byte value, long length) : Stream
 
     public override long Length => length;
 
-    public override long Position { get => Served; set => throw new NotSupportedException(); }
+    public override long Position { get => BytesRead; set => throw new NotSupportedException(); }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var count = (int)Math.Min(buffer.Length, length - Served);
+        var count = (int)Math.Min(buffer.Length, length - BytesRead);
         buffer.Span[..count].Fill(value);
-        Served += count;
+        BytesRead += count;
         return ValueTask.FromResult(count);
     }
 

@@ -8,7 +8,7 @@ public sealed class TransportSettingsTests
     private static readonly string[] GrainClient = ["--name", "w", "--transport", "orleans"];
 
     [Fact]
-    public void OrleansTransport_NeedsNoApi_AndConfinesSteps()
+    public void Load_OrleansTransport_HidesGatewayPortsAndKeyFromSteps()
     {
         var settings = WorkerProcessSettings.Load([.. GrainClient, "--gateway", "silo-1:30000, [fd00::1]:30001", "--key", "w.key"], "/srv");
 
@@ -18,7 +18,7 @@ public sealed class TransportSettingsTests
     }
 
     [Fact]
-    public void DefaultTransport_IsTheWebSocket() =>
+    public void Load_NoTransportOption_DefaultsToWebSocket() =>
         WorkerProcessSettings.Load(["--name", "w", "--api", "https://x:1", "--gateway", "silo-1:30000"], "/srv").Gateways.ShouldBeEmpty();
 
     [Theory]
@@ -31,6 +31,6 @@ public sealed class TransportSettingsTests
     [InlineData("--gateway is not on loopback", "--gateway", "silo-1:30000", "--bench-noop-executor")]
     [InlineData("--host-access services cannot be combined", "--gateway", "silo-1:30000", "--host-access", "services")]
     [InlineData("is inside /usr, which steps can read", "--gateway", "silo-1:30000", "--key", "/usr/local/etc/worker.key")]
-    public void InvalidOrUnconfinableSettings_AreRejected(string expected, params string[] arguments) =>
+    public void Load_InvalidOrUnsafeOrleansSettings_Throws(string expected, params string[] arguments) =>
         Should.Throw<WorkerStartupException>(() => WorkerProcessSettings.Load([.. GrainClient, .. arguments], "/srv")).Message.ShouldContain(expected);
 }

@@ -3,18 +3,18 @@ namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
 /// <summary>Hazard B03: the worker's code never reads the wall clock, so an incorrect clock has no effect.</summary>
 public class WorkerClockTests
 {
-    private static readonly string[] WallClocks = ["UtcNow", "GetLocalNow", "DateTime.Now", "DateTimeOffset.Now", "DateTime.Today"];
+    private static readonly string[] WallClockApis = ["UtcNow", "GetLocalNow", "DateTime.Now", "DateTimeOffset.Now", "DateTime.Today"];
 
     [Fact]
-    public void B03_NoLineOfTheWorkerReadsAWallClock()
+    public void B03_WorkerSource_NeverReadsWallClock()
     {
-        var read = Directory.EnumerateFiles(Folder(), "*.cs", SearchOption.AllDirectories)
-            .SelectMany(file => File.ReadLines(file).Select((line, at) => (Place: $"{Path.GetFileName(file)}:{at + 1}", Line: line)))
-            .Where(l => WallClocks.Any(word => l.Line.Contains(word, StringComparison.Ordinal))).Select(l => l.Place);
-        read.ShouldBeEmpty();
+        var violations = Directory.EnumerateFiles(GetWorkerSourceFolder(), "*.cs", SearchOption.AllDirectories)
+            .SelectMany(file => File.ReadLines(file).Select((line, index) => (Place: $"{Path.GetFileName(file)}:{index + 1}", Line: line)))
+            .Where(l => WallClockApis.Any(word => l.Line.Contains(word, StringComparison.Ordinal))).Select(l => l.Place);
+        violations.ShouldBeEmpty();
     }
 
-    private static string Folder()
+    private static string GetWorkerSourceFolder()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Cavra.Actors.sln"))) folder = folder.Parent;

@@ -18,15 +18,15 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-worker-").FullName;
     private readonly List<Process> _processes = [];
     private WorkerCertificateAuthority _authority = null!;
-    private StandIn _orchestrator = new();
-    private KestrelStandIn? _server;
+    private OrchestratorStandIn _orchestrator = new();
+    private WorkerPortStandIn? _server;
     private string _address = "";
 
     public async ValueTask InitializeAsync()
     {
-        _authority = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(_folder, "installation")), TimeProvider.System);
+        _authority = TestCertificateAuthority.LoadOrCreate(new DataDirectory(Path.Combine(_folder, "installation")), TimeProvider.System);
         _authority.EnrollWorker(Path.Combine(_folder, "keys"), "worker-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
-        _server = await KestrelStandIn.Start(_orchestrator, _authority, batch: true);
+        _server = await WorkerPortStandIn.StartAsync(_orchestrator, _authority, useBatchProtocol: true);
         _address = _server.Address.ToString();
     }
 
@@ -39,245 +39,245 @@ public sealed class WorkerProcessTests : IAsyncLifetime
             process.Dispose();
         }
 
-        await GoAway();
+        await StopOrchestratorAsync();
         _authority.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]
-    public async Task Killed_WhileAStepRuns_LeavesNoProcessAndReportsUnknown()
+    public async Task Sigkill_DuringStep_ReportsUnknownAfterRestart()
     {
         var worker = StartWorker();
         var marker = "97" + Random.Shared.Next(100_000, 999_999).ToString(System.Globalization.CultureInfo.InvariantCulture);
-        var assignment = StandIn.Assignment(
+        var assignment = OrchestratorStandIn.CreateAssignment(
             1,
-            StandIn.Step(1, $"echo run >>note; (setsid sleep {marker} &); sleep {marker}"),
-            StandIn.Step(2, "cat note")
+            OrchestratorStandIn.CreateStep(1, $"echo run >>note; (setsid sleep {marker} &); sleep {marker}"),
+            OrchestratorStandIn.CreateStep(2, "cat note")
         );
-        await _orchestrator.Assign(assignment);
-        await _orchestrator.Send(StandIn.Command(assignment, 1));
-        await _orchestrator.Next<StepStartedFrame>();
-        await AwaitCommandLines(marker, some: true);
+        await _orchestrator.AssignSessionAsync(assignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepStartedFrame>();
+        await WaitForMarkedProcessesAsync(marker, shouldExist: true);
         worker.Kill();
         await worker.WaitForExitAsync();
-        await AwaitCommandLines(marker, some: false);
+        await WaitForMarkedProcessesAsync(marker, shouldExist: false);
 
-        await StartOver();
+        await RestartOrchestratorAsync();
         StartWorker();
-        var result = await _orchestrator.Next<StepResultFrame>();
+        var result = await _orchestrator.WaitForFrameAsync<StepResultFrame>();
         (result.Status, result.Reason, result.ProcessesStopped).ShouldBe((StepOutcome.Unknown, StepReason.WorkerLost, true));
-        await _orchestrator.Send(StandIn.Command(assignment, 2));
-        (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("run\n");
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 2));
+        (await _orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("run\n");
     }
 
     [Fact]
-    public async Task B09_Terminated_FinishesUnregistersAndExitsWithZero()
+    public async Task B09_Sigterm_DuringStep_DrainsAndExitsWithZero()
     {
         var worker = StartWorker();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "while [ ! -e go ]; do sleep 0.05; done; echo finished"));
-        await _orchestrator.Assign(assignment);
-        await _orchestrator.Send(StandIn.Command(assignment, 1));
-        await _orchestrator.Next<StepStartedFrame>();
-        Signal(worker, "TERM");
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "while [ ! -e go ]; do sleep 0.05; done; echo finished"));
+        await _orchestrator.AssignSessionAsync(assignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepStartedFrame>();
+        SendSignal(worker, "TERM");
         await File.WriteAllTextAsync(Path.Combine(_folder, "data", "work", "asg-1-1", "go"), "");
-        (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("finished\n");
-        await _orchestrator.Send(StandIn.Cancel(assignment, "completed"));
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        (await _orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("finished\n");
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCancelFrame(assignment, "completed"));
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
         worker.ExitCode.ShouldBe(0);
         _orchestrator.Unregistered.Task.IsCompleted.ShouldBeTrue();
     }
 
     /// <summary>Restarting a worker must not block on a session that is waiting for approval.</summary>
     [Fact]
-    public async Task B09_TerminatedWhileItsSessionWaitsForAPerson_StopsAndTheNextGoesOnInTheSameFolder()
+    public async Task B09_Sigterm_SessionAwaitsApproval_SessionResumesAfterRestart()
     {
         var worker = StartWorker();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "echo kept >note"), StandIn.Step(2, "cat note"));
-        await _orchestrator.Assign(assignment);
-        await _orchestrator.Send(StandIn.Command(assignment, 1));
-        await _orchestrator.Next<StepResultFrame>();
-        _orchestrator.LetsGo = true;
-        Signal(worker, "TERM");
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "echo kept >note"), OrchestratorStandIn.CreateStep(2, "cat note"));
+        await _orchestrator.AssignSessionAsync(assignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepResultFrame>();
+        _orchestrator.AllowsEarlyUnregister = true;
+        SendSignal(worker, "TERM");
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
         worker.ExitCode.ShouldBe(0);
 
-        await StartOver();
+        await RestartOrchestratorAsync();
         StartWorker();
-        await _orchestrator.Send(StandIn.Command(assignment, 2));
-        (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("kept\n");
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 2));
+        (await _orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("kept\n");
     }
 
     /// <summary>
     /// The step was approved while the worker was stopped. The session requests any worker and is assigned to the same one again.
     /// </summary>
     [Fact]
-    public async Task SessionLeftWhileTheWorkerWasStopped_ComesBack_AndFindsItsFiles()
+    public async Task Session_ReassignedAfterWorkerRestart_KeepsItsFiles()
     {
         var worker = StartWorker();
-        var former = StandIn.Assignment(1, StandIn.Step(1, "echo kept >note"), StandIn.Step(2, "cat note"));
-        await _orchestrator.Assign(former);
-        await _orchestrator.Send(StandIn.Command(former, 1));
-        await _orchestrator.Next<StepResultFrame>();
-        _orchestrator.LetsGo = true;
-        Signal(worker, "TERM");
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        var oldAssignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "echo kept >note"), OrchestratorStandIn.CreateStep(2, "cat note"));
+        await _orchestrator.AssignSessionAsync(oldAssignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(oldAssignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepResultFrame>();
+        _orchestrator.AllowsEarlyUnregister = true;
+        SendSignal(worker, "TERM");
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
 
-        await StartOver();
-        _orchestrator.Revoked = [former.AssignmentId];
+        await RestartOrchestratorAsync();
+        _orchestrator.RevokedAssignments = [oldAssignment.AssignmentId];
         StartWorker();
-        using var limit = new CancellationTokenSource(StandIn.Generous);
+        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
         var load = 1;
         while (load > 0)
-            load = (await _orchestrator.Heartbeats.Reader.ReadAsync(limit.Token)).CurrentLoad;
-        var present = former with { AssignmentId = AssignmentId.ForSession(former.SessionId, 2), Attempt = 2 };
-        await _orchestrator.Assign(present);
-        await _orchestrator.Send(StandIn.Command(present, 2));
-        (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("kept\n");
+            load = (await _orchestrator.Heartbeats.Reader.ReadAsync(timeout.Token)).CurrentLoad;
+        var newAssignment = oldAssignment with { AssignmentId = AssignmentId.ForSession(oldAssignment.SessionId, 2), Attempt = 2 };
+        await _orchestrator.AssignSessionAsync(newAssignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(newAssignment, 2));
+        (await _orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("kept\n");
     }
 
     [Fact]
-    public async Task TerminatedTwice_StopsAtOnce()
+    public async Task Sigterm_SentTwice_ExitsImmediately()
     {
         var worker = StartWorker();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "sleep 60"));
-        await _orchestrator.Assign(assignment);
-        await _orchestrator.Send(StandIn.Command(assignment, 1));
-        await _orchestrator.Next<StepStartedFrame>();
-        Signal(worker, "TERM");
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        while (!_orchestrator.Drained)
-            await _orchestrator.Heartbeats.Reader.ReadAsync(limit.Token);
-        Signal(worker, "TERM");
-        await worker.WaitForExitAsync(limit.Token);
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "sleep 60"));
+        await _orchestrator.AssignSessionAsync(assignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepStartedFrame>();
+        SendSignal(worker, "TERM");
+        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
+        while (!_orchestrator.IsDrainRequested)
+            await _orchestrator.Heartbeats.Reader.ReadAsync(timeout.Token);
+        SendSignal(worker, "TERM");
+        await worker.WaitForExitAsync(timeout.Token);
         worker.ExitCode.ShouldBe(0);
-        _orchestrator.All.OfType<StepResultFrame>().ShouldBeEmpty();
+        _orchestrator.ReceivedFrames.OfType<StepResultFrame>().ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Terminated_WhileTheOrchestratorIsAway_Ends()
+    public async Task Sigterm_OrchestratorUnreachable_Exits()
     {
         var worker = StartWorker();
-        await _orchestrator.Connected();
-        await GoAway();
-        Signal(worker, "TERM");
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        await _orchestrator.WaitForConnectionAsync();
+        await StopOrchestratorAsync();
+        SendSignal(worker, "TERM");
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
         worker.ExitCode.ShouldBe(0);
     }
 
     [Fact]
-    public async Task Terminated_WhileTheOrchestratorIsAwayAndAStepRuns_EndsAfterTheStepAndReportsItLater()
+    public async Task Sigterm_OrchestratorUnreachableDuringStep_ReportsAfterRestart()
     {
         var worker = StartWorker();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "while [ ! -e go ]; do sleep 0.05; done; echo finished"));
-        await _orchestrator.Assign(assignment);
-        await _orchestrator.Send(StandIn.Command(assignment, 1));
-        await _orchestrator.Next<StepStartedFrame>();
-        await GoAway();
-        Signal(worker, "TERM");
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "while [ ! -e go ]; do sleep 0.05; done; echo finished"));
+        await _orchestrator.AssignSessionAsync(assignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepStartedFrame>();
+        await StopOrchestratorAsync();
+        SendSignal(worker, "TERM");
         await File.WriteAllTextAsync(Path.Combine(_folder, "data", "work", "asg-1-1", "go"), "");
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
-        await StartOver();
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
+        await RestartOrchestratorAsync();
         StartWorker();
-        (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("finished\n");
+        (await _orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("finished\n");
     }
 
     [Theory]
     [InlineData("INT")]
     [InlineData("TERM")]
-    public async Task Ended_WhileItTriesItsFirstSandbox_LeavesNoProcess(string signal)
+    public async Task Signal_DuringSandboxSelfTest_LeavesNoProcesses(string signal)
     {
         var label = SandboxInfrastructure.GetSandboxLabel(Path.Combine(_folder, "data"));
         var worker = StartWorker();
         // The trial folder is created immediately before the first sandbox starts. That sandbox runs for less than a second.
-        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
+        var poller = new Poller(OrchestratorStandIn.WaitTimeout, TimeSpan.FromMilliseconds(1));
         await poller.UntilAsync(() => Directory.Exists(Path.Combine(_folder, "data", "sandbox", "trial")));
-        Signal(worker, signal);
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
-        Process.GetProcesses().Where(process => Mentions(process.Id, label)).ShouldBeEmpty();
+        SendSignal(worker, signal);
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
+        Process.GetProcesses().Where(process => CommandLineContains(process.Id, label)).ShouldBeEmpty();
     }
 
     /// <summary>If a user presses Ctrl+C during startup, the worker must clean up everything that it has created so far.</summary>
     [Theory]
-    [InlineData("INT", StartedSoFar.Journal)]
-    [InlineData("TERM", StartedSoFar.Configuration)]
-    [InlineData("INT", StartedSoFar.ControlGroup)]
-    [InlineData("TERM", StartedSoFar.ControlGroup)]
-    [InlineData("INT", StartedSoFar.Sandbox)]
-    [InlineData("TERM", StartedSoFar.Sandbox)]
-    [InlineData("INT", StartedSoFar.Connection)]
-    public async Task Ended_AtAnyMomentOfItsStart_LeavesNothing(string signal, StartedSoFar moment)
+    [InlineData("INT", WorkerStartupStage.Journal)]
+    [InlineData("TERM", WorkerStartupStage.Configuration)]
+    [InlineData("INT", WorkerStartupStage.ControlGroup)]
+    [InlineData("TERM", WorkerStartupStage.ControlGroup)]
+    [InlineData("INT", WorkerStartupStage.Sandbox)]
+    [InlineData("TERM", WorkerStartupStage.Sandbox)]
+    [InlineData("INT", WorkerStartupStage.Connection)]
+    public async Task Signal_AtAnyStartupStage_LeaksNoResources(string signal, WorkerStartupStage stage)
     {
         var worker = StartWorker();
-        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
-        await poller.UntilAsync(() => HasCome(moment, worker.Id), $"startup to reach {moment}");
+        var poller = new Poller(OrchestratorStandIn.WaitTimeout, TimeSpan.FromMilliseconds(1));
+        await poller.UntilAsync(() => HasReachedStage(stage, worker.Id), $"startup to reach {stage}");
 
-        Signal(worker, signal);
+        SendSignal(worker, signal);
 
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
         worker.ExitCode.ShouldBe(0);
-        Left(worker.Id).ShouldBeEmpty();
+        FindLeakedResources(worker.Id).ShouldBeEmpty();
     }
 
     [Theory]
     [InlineData("INT")]
     [InlineData("TERM")]
-    public async Task EndedTwice_WhileAStepRuns_LeavesNothing(string signal)
+    public async Task Signal_SentTwiceDuringStep_LeaksNoResources(string signal)
     {
         var worker = StartWorker();
-        var assignment = StandIn.Assignment(1, StandIn.Step(1, "(setsid sleep 60 &); sleep 60"));
-        await _orchestrator.Assign(assignment);
-        await _orchestrator.Send(StandIn.Command(assignment, 1));
-        await _orchestrator.Next<StepStartedFrame>();
-        Signal(worker, signal);
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        while (!_orchestrator.Drained)
-            await _orchestrator.Heartbeats.Reader.ReadAsync(limit.Token);
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "(setsid sleep 60 &); sleep 60"));
+        await _orchestrator.AssignSessionAsync(assignment);
+        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+        await _orchestrator.WaitForFrameAsync<StepStartedFrame>();
+        SendSignal(worker, signal);
+        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
+        while (!_orchestrator.IsDrainRequested)
+            await _orchestrator.Heartbeats.Reader.ReadAsync(timeout.Token);
 
-        Signal(worker, signal);
+        SendSignal(worker, signal);
 
-        await worker.WaitForExitAsync(limit.Token);
-        Left(worker.Id).ShouldBeEmpty();
+        await worker.WaitForExitAsync(timeout.Token);
+        FindLeakedResources(worker.Id).ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task Check_ThatIsInterrupted_LeavesNothing()
+    public async Task CheckOption_Interrupted_LeaksNoResources()
     {
-        var temporary = Directory.CreateDirectory(Path.Combine(_folder, "temporary")).FullName;
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.WorkerAgent.dll"), "--check"])
+        var tempFolder = Directory.CreateDirectory(Path.Combine(_folder, "temporary")).FullName;
+        var startInfo = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.WorkerAgent.dll"), "--check"])
         {
             RedirectStandardOutput = true,
             UseShellExecute = false,
         };
-        start.Environment["TMPDIR"] = temporary;
-        var check = Process.Start(start)!;
+        startInfo.Environment["TMPDIR"] = tempFolder;
+        var check = Process.Start(startInfo)!;
         _processes.Add(check);
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
+        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
+        var poller = new Poller(OrchestratorStandIn.WaitTimeout, TimeSpan.FromMilliseconds(1));
         await poller.UntilAsync(() =>
-            Directory.GetDirectories(temporary, "cavra-check-*") is [var folder] && Directory.Exists(folder + "/sandbox/trial"));
+            Directory.GetDirectories(tempFolder, "cavra-check-*") is [var folder] && Directory.Exists(folder + "/sandbox/trial"));
 
-        Signal(check, "INT");
+        SendSignal(check, "INT");
 
-        await check.WaitForExitAsync(limit.Token);
-        Directory.GetDirectories(temporary, "cavra-check-*").ShouldBeEmpty();
-        Left(check.Id).ShouldBeEmpty();
+        await check.WaitForExitAsync(timeout.Token);
+        Directory.GetDirectories(tempFolder, "cavra-check-*").ShouldBeEmpty();
+        FindLeakedResources(check.Id).ShouldBeEmpty();
     }
 
     [Theory]
     [InlineData("the certificate", "--name", "worker-2")]
     [InlineData("does not exist. Enroll the worker", "--key", "/no/such/key")]
     [InlineData("unknown option", "--what", "ever")]
-    public async Task Start_ThatCannotWork_SaysWhatToDo(string expected, params string[] arguments)
+    public async Task Start_InvalidArguments_ExitsWithActionableError(string expected, params string[] arguments)
     {
         var worker = StartWorker(arguments);
-        var said = await worker.StandardError.ReadToEndAsync().WaitAsync(StandIn.Generous);
-        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        var error = await worker.StandardError.ReadToEndAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
+        await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
         worker.ExitCode.ShouldBe(2);
-        said.ShouldContain(expected);
+        error.ShouldContain(expected);
     }
 
     /// <summary>The stages of worker startup, in order.</summary>
-    public enum StartedSoFar
+    public enum WorkerStartupStage
     {
         /// <summary>The data folder exists.</summary>
         Journal,
@@ -295,59 +295,60 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         Connection,
     }
 
-    private bool HasCome(StartedSoFar moment, int worker) => moment switch
+    private bool HasReachedStage(WorkerStartupStage stage, int workerPid) => stage switch
     {
-        StartedSoFar.Journal => Directory.Exists(Path.Combine(_folder, "data")),
-        StartedSoFar.Configuration => File.Exists(Path.Combine(_folder, "data", "sandbox", "etc", "hosts")),
+        WorkerStartupStage.Journal => Directory.Exists(Path.Combine(_folder, "data")),
+        WorkerStartupStage.Configuration => File.Exists(Path.Combine(_folder, "data", "sandbox", "etc", "hosts")),
         // Without cgroups, fall through to the sandbox stage. Check the configuration first, because the cgroup search scans the whole
         // machine.
-        StartedSoFar.ControlGroup => HasCome(StartedSoFar.Configuration, worker)
-            && (ControlGroups(worker).Any() || HasCome(StartedSoFar.Sandbox, worker)),
-        StartedSoFar.Sandbox => HasCome(StartedSoFar.Configuration, worker) && (Sandboxes().Any() || HasCome(StartedSoFar.Connection, worker)),
-        _ => _orchestrator.Registrations > 0,
+        WorkerStartupStage.ControlGroup => HasReachedStage(WorkerStartupStage.Configuration, workerPid)
+            && (FindControlGroups(workerPid).Any() || HasReachedStage(WorkerStartupStage.Sandbox, workerPid)),
+        WorkerStartupStage.Sandbox => HasReachedStage(WorkerStartupStage.Configuration, workerPid)
+            && (FindSandboxProcesses().Any() || HasReachedStage(WorkerStartupStage.Connection, workerPid)),
+        _ => _orchestrator.RegistrationCount > 0,
     };
 
     /// <summary>Returns the processes, control groups and mounts that remain after a worker has exited.</summary>
-    private IEnumerable<string> Left(int worker)
+    private IEnumerable<string> FindLeakedResources(int workerPid)
     {
         var mounts = File.ReadLines("/proc/self/mountinfo").Where(line => line.Contains(_folder, StringComparison.Ordinal));
-        return [.. Sandboxes(), .. ControlGroups(worker), .. mounts];
+        return [.. FindSandboxProcesses(), .. FindControlGroups(workerPid), .. mounts];
     }
 
-    private IEnumerable<string> Sandboxes()
+    private IEnumerable<string> FindSandboxProcesses()
     {
         var label = SandboxInfrastructure.GetSandboxLabel(Path.Combine(_folder, "data"));
-        return Process.GetProcesses().Where(process => Mentions(process.Id, label)).Select(process => $"process {process.Id}");
+        return Process.GetProcesses().Where(process => CommandLineContains(process.Id, label)).Select(process => $"process {process.Id}");
     }
 
-    private static IEnumerable<string> ControlGroups(int worker)
+    private static IEnumerable<string> FindControlGroups(int workerPid)
     {
-        var all = new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = true, AttributesToSkip = FileAttributes.None };
-        return Directory.EnumerateDirectories("/sys/fs/cgroup", $"cavra-{worker}-*", all);
+        var options = new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = true, AttributesToSkip = FileAttributes.None };
+        return Directory.EnumerateDirectories("/sys/fs/cgroup", $"cavra-{workerPid}-*", options);
     }
 
-    private async Task GoAway()
+    private async Task StopOrchestratorAsync()
     {
         if (_server is not null) await _server.DisposeAsync();
         _server = null;
     }
 
-    private async Task StartOver()
+    private async Task RestartOrchestratorAsync()
     {
-        await GoAway();
-        _orchestrator = new StandIn();
-        _server = await KestrelStandIn.Start(_orchestrator, _authority, batch: true);
+        await StopOrchestratorAsync();
+        _orchestrator = new OrchestratorStandIn();
+        _server = await WorkerPortStandIn.StartAsync(_orchestrator, _authority, useBatchProtocol: true);
         _address = _server.Address.ToString();
     }
 
     private Process StartWorker(params string[] arguments)
     {
-        var keys = Path.Combine(_folder, "keys");
-        var start = new ProcessStartInfo(
-            Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet",
+        var keyFolder = Path.Combine(_folder, "keys");
+        var startInfo = new ProcessStartInfo(
+            Environment.ProcessPath is { } dotnetPath && Path.GetFileNameWithoutExtension(dotnetPath) == "dotnet" ? dotnetPath : "dotnet",
             [
                 Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.WorkerAgent.dll"), "--name", "worker-1", "--api", _address,
-                "--cert", keys + "/worker.crt", "--key", keys + "/worker.key", "--ca", keys + "/ca.crt", "--data", _folder + "/data",
+                "--cert", keyFolder + "/worker.crt", "--key", keyFolder + "/worker.key", "--ca", keyFolder + "/ca.crt", "--data", _folder + "/data",
                 "--capabilities", "shell", "--log", _folder + "/worker.log", .. arguments,
             ])
         {
@@ -356,27 +357,27 @@ public sealed class WorkerProcessTests : IAsyncLifetime
             WorkingDirectory = _folder,
             UseShellExecute = false,
         };
-        var process = Process.Start(start)!;
+        var process = Process.Start(startInfo)!;
         _processes.Add(process);
         return process;
     }
 
-    private static void Signal(Process process, string signal)
+    private static void SendSignal(Process process, string signal)
     {
         using var kill = Process.Start("kill", [$"-{signal}", $"{process.Id}"]);
         kill.WaitForExit();
     }
 
-    private static async Task AwaitCommandLines(string marker, bool some)
+    private static async Task WaitForMarkedProcessesAsync(string marker, bool shouldExist)
     {
-        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(20));
+        var poller = new Poller(OrchestratorStandIn.WaitTimeout, TimeSpan.FromMilliseconds(20));
         // The script's own command line contains the marker before the script runs, so wait for the `sleep` process itself.
-        var wanted = some ? "sleep\0" + marker : marker;
+        var searchText = shouldExist ? "sleep\0" + marker : marker;
         await poller.UntilAsync(
-            () => Process.GetProcesses().Any(process => Mentions(process.Id, wanted)) == some, $"{(some ? "a" : "no")} process with {marker}");
+            () => Process.GetProcesses().Any(process => CommandLineContains(process.Id, searchText)) == shouldExist, $"{(shouldExist ? "a" : "no")} process with {marker}");
     }
 
-    private static bool Mentions(int pid, string marker)
+    private static bool CommandLineContains(int pid, string marker)
     {
         try
         {

@@ -18,22 +18,22 @@ public sealed class StepJournalTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Restart_AfterEachLine_KnowsHowFarTheRunCame()
+    public async Task Open_AfterEachRecord_RestoresStepProgress()
     {
         var key = new StepKey(Assignment, 1, 1, false);
-        JournalRecord[] lines =
+        JournalRecord[] records =
         [
             new IntentRecord(key, Session, "d"),
             new StartedRecord(key),
-            new EndedRecord(key, Result(1)),
+            new EndedRecord(key, CreateResultFrame(1)),
             new ReportedRecord(key),
         ];
-        foreach (var (line, expected) in lines.Zip(Enum.GetValues<StepProgress>()))
+        foreach (var (journalRecord, expected) in records.Zip(Enum.GetValues<StepProgress>()))
         {
             using (var journal = StepJournal.Open(_folder))
-                await journal.AppendRecordAsync(line);
-            using var again = StepJournal.Open(_folder);
-            again.FindStep(key)!.Progress.ShouldBe(expected);
+                await journal.AppendRecordAsync(journalRecord);
+            using var reopened = StepJournal.Open(_folder);
+            reopened.FindStep(key)!.Progress.ShouldBe(expected);
         }
 
         using var last = StepJournal.Open(_folder);
@@ -42,7 +42,7 @@ public sealed class StepJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Restart_InTheMiddleOfARollout_KnowsWhichHostsHadEnded()
+    public async Task Open_DuringRollout_RestoresHostProgress()
     {
         var key = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(_folder))
@@ -55,8 +55,8 @@ public sealed class StepJournalTests : IDisposable
             await journal.AppendRecordAsync(new HostsRecord(key, [ended]));
         }
 
-        using var again = StepJournal.Open(_folder);
-        var result = StepFrameFactory.CreateUnknownResult(again.FindStep(key)!);
+        using var reopened = StepJournal.Open(_folder);
+        var result = StepFrameFactory.CreateUnknownResult(reopened.FindStep(key)!);
 
         result.Hosts.Select(host => (host.Host, host.State, host.Outcome)).ShouldBe(
         [
@@ -67,7 +67,7 @@ public sealed class StepJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Release_IsTrueAtOnce_AndLinesBeforeItTakeNothingBack()
+    public async Task IsReleased_EarlierRecordStillPending_IsTrueImmediately()
     {
         using var journal = StepJournal.Open(_folder);
         var key = new StepKey(Assignment, 1, 1, false);
@@ -80,7 +80,7 @@ public sealed class StepJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Restart_AfterATornWrite_KeepsEveryWholeLine()
+    public async Task Open_AfterTornWrite_KeepsCompleteRecords()
     {
         using (var journal = StepJournal.Open(_folder))
         {
@@ -88,19 +88,19 @@ public sealed class StepJournalTests : IDisposable
             await journal.AppendRecordAsync(new StartedRecord(new StepKey(Assignment, 1, 1, false)));
         }
 
-        var whole = await File.ReadAllBytesAsync(JournalPath);
-        var end = Array.LastIndexOf(whole, (byte)'\n') + 1;
-        var firstLine = Array.IndexOf(whole, (byte)'\n') + 1;
-        for (var cut = firstLine; cut < end; cut += 7)
+        var content = await File.ReadAllBytesAsync(JournalPath);
+        var end = Array.LastIndexOf(content, (byte)'\n') + 1;
+        var firstLineEnd = Array.IndexOf(content, (byte)'\n') + 1;
+        for (var length = firstLineEnd; length < end; length += 7)
         {
-            await File.WriteAllBytesAsync(JournalPath, whole[..cut]);
+            await File.WriteAllBytesAsync(JournalPath, content[..length]);
             using var journal = StepJournal.Open(_folder);
             journal.FindStep(new StepKey(Assignment, 1, 1, false))!.Progress.ShouldBe(StepProgress.Intended);
         }
     }
 
     [Fact]
-    public async Task Restart_AfterDamageToADurableLine_IsRefused()
+    public async Task Open_DurableRecordCorrupted_Throws()
     {
         using (var journal = StepJournal.Open(_folder))
             foreach (var step in Enumerable.Range(1, 3))
@@ -112,33 +112,33 @@ public sealed class StepJournalTests : IDisposable
     }
 
     [Fact]
-    public void SecondWorker_OnTheSameFolder_IsRefused()
+    public void Open_FolderAlreadyInUse_Throws()
     {
         using var first = StepJournal.Open(_folder);
         Should.Throw<StepJournalException>(() => StepJournal.Open(_folder));
     }
 
     [Fact]
-    public async Task Full_RefusesStartsAndTakesEnds()
+    public async Task AppendRecord_SizeLimitReached_RejectsStartsButAcceptsEnds()
     {
         var running = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(_folder, maximumBytes: 600 * 1024))
         {
             await journal.AppendRecordAsync(new IntentRecord(running, Session, "d"));
             await journal.AppendRecordAsync(new StartedRecord(running));
-            await FillWith(journal);
+            await FillJournalAsync(journal);
             await Should.ThrowAsync<StepJournalException>(() => journal.AppendRecordAsync(new StartedRecord(new StepKey(Assignment, 2, 1, false))));
-            await journal.AppendRecordAsync(new EndedRecord(running, Result(1)));
+            await journal.AppendRecordAsync(new EndedRecord(running, CreateResultFrame(1)));
         }
 
-        using var again = StepJournal.Open(_folder);
-        again.FindStep(running)!.Progress.ShouldBe(StepProgress.Ended);
+        using var reopened = StepJournal.Open(_folder);
+        reopened.FindStep(running)!.Progress.ShouldBe(StepProgress.Ended);
     }
 
     [Fact]
-    public async Task DiskFull_RefusesStartsAndTakesEnds()
+    public async Task AppendRecord_DiskFull_RejectsStartsButAcceptsEnds()
     {
-        using var disk = TinyDisk.TryMount(Path.Combine(_folder, "tiny"), "256k");
+        using var disk = TmpfsMount.TryMount(Path.Combine(_folder, "tiny"), "256k");
         Assert.SkipWhen(disk is null, "needs root: it mounts a small disk");
         var running = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(disk.Path))
@@ -147,87 +147,88 @@ public sealed class StepJournalTests : IDisposable
             disk.Resize("4m");
             await journal.AppendRecordAsync(new IntentRecord(running, Session, "d"));
             await journal.AppendRecordAsync(new StartedRecord(running));
-            disk.Fill();
-            await FillWith(journal);
+            disk.FillCompletely();
+            await FillJournalAsync(journal);
             await Should.ThrowAsync<StepJournalException>(() => journal.AppendRecordAsync(new StartedRecord(new StepKey(Assignment, 2, 1, false))));
-            await journal.AppendRecordAsync(new EndedRecord(running, Result(1)));
+            await journal.AppendRecordAsync(new EndedRecord(running, CreateResultFrame(1)));
         }
 
-        using var again = StepJournal.Open(disk.Path);
-        again.FindStep(running)!.Result!.Status.ShouldBe(StepOutcome.Succeeded);
+        using var reopened = StepJournal.Open(disk.Path);
+        reopened.FindStep(running)!.Result!.Status.ShouldBe(StepOutcome.Succeeded);
     }
 
     [Fact]
-    public async Task ManyWriters_ShareTheirSyncs_AndAllIsThereAfterwards()
+    public async Task AppendRecord_ConcurrentWriters_PersistsAllRecords()
     {
         const int writers = 64;
-        const int each = 60;
+        const int stepsPerWriter = 60;
         using (var journal = StepJournal.Open(_folder))
         {
             await Task.WhenAll(Enumerable.Range(1, writers).Select(async writer =>
             {
-                for (var step = 1; step <= each; step++)
+                for (var step = 1; step <= stepsPerWriter; step++)
                 {
                     var key = new StepKey(AssignmentId.ForSession(new SessionId(writer), 1), step, 1, false);
                     _ = journal.AppendRecordAsync(new IntentRecord(key, new SessionId(writer), "d"));
                     await journal.AppendRecordAsync(new StartedRecord(key));
-                    await journal.AppendRecordAsync(new EndedRecord(key, Result(step)));
+                    await journal.AppendRecordAsync(new EndedRecord(key, CreateResultFrame(step)));
                 }
             })).WaitAsync(TimeSpan.FromSeconds(60));
         }
 
-        using var again = StepJournal.Open(_folder);
-        again.GetStepExecutions().Count(step => step.Progress == StepProgress.Ended).ShouldBe(writers * each);
+        using var reopened = StepJournal.Open(_folder);
+        reopened.GetStepExecutions().Count(step => step.Progress == StepProgress.Ended).ShouldBe(writers * stepsPerWriter);
     }
 
     [Fact]
-    public async Task Compaction_KeepsWhatIsLive_AndBoundsTheFile()
+    public async Task Compaction_ManyReleasedAssignments_KeepsOnlyActiveRecords()
     {
         var live = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(_folder))
         {
-            await journal.AppendRecordAsync(new AssignedRecord(Frame(Assignment)));
+            await journal.AppendRecordAsync(new AssignedRecord(CreateAssignFrame(Assignment)));
             await journal.AppendRecordAsync(new IntentRecord(live, Session, "d"));
             await journal.AppendRecordAsync(new StartedRecord(live));
-            var big = Result(1) with { Stdout = new string('x', 8000) };
+            var largeResult = CreateResultFrame(1) with { Stdout = new string('x', 8000) };
             for (var session = 100; session < 2700; session++)
             {
                 var key = new StepKey(AssignmentId.ForSession(new SessionId(session), 1), 1, 1, false);
-                _ = journal.AppendRecordAsync(new AssignedRecord(Frame(key.Assignment)));
+                _ = journal.AppendRecordAsync(new AssignedRecord(CreateAssignFrame(key.Assignment)));
                 _ = journal.AppendRecordAsync(new IntentRecord(key, new SessionId(session), "d"));
-                _ = journal.AppendRecordAsync(new EndedRecord(key, big));
+                _ = journal.AppendRecordAsync(new EndedRecord(key, largeResult));
                 await journal.AppendRecordAsync(new ReleasedRecord(key.Assignment));
             }
 
             new FileInfo(JournalPath).Length.ShouldBeLessThan(17L * 1024 * 1024);
         }
 
-        using var again = StepJournal.Open(_folder);
-        again.FindStep(live)!.Progress.ShouldBe(StepProgress.Started);
-        again.GetActiveAssignments().Select(frame => frame.AssignmentId).ShouldBe([Assignment]);
-        again.IsReleased(AssignmentId.ForSession(new SessionId(150), 1)).ShouldBeTrue();
-        again.GetStepExecutions().Length.ShouldBe(1);
+        using var reopened = StepJournal.Open(_folder);
+        reopened.FindStep(live)!.Progress.ShouldBe(StepProgress.Started);
+        reopened.GetActiveAssignments().Select(frame => frame.AssignmentId).ShouldBe([Assignment]);
+        reopened.IsReleased(AssignmentId.ForSession(new SessionId(150), 1)).ShouldBeTrue();
+        reopened.GetStepExecutions().Length.ShouldBe(1);
     }
 
-    private static async Task FillWith(StepJournal journal)
+    private static async Task FillJournalAsync(StepJournal journal)
     {
         // Use up the last bytes too: append long records first, then the shortest ones.
-        foreach (var text in new[] { 8000, 0 })
+        foreach (var ticketLength in new[] { 8000, 0 })
         {
-            var full = false;
-            for (var session = 1000; !full; session++)
-                full = !await TryAppend(
+            var isFull = false;
+            for (var session = 1000; !isFull; session++)
+                isFull = !await TryAppendAsync(
                     journal,
-                    new AssignedRecord(Frame(AssignmentId.ForSession(new SessionId(session), 1)) with { TicketId = new string('t', text) })
+                    new AssignedRecord(
+                        CreateAssignFrame(AssignmentId.ForSession(new SessionId(session), 1)) with { TicketId = new string('t', ticketLength) })
                 );
         }
 
-        while (await TryAppend(journal, new StartedRecord(new StepKey(new AssignmentId("a"), 1, 1, false))))
+        while (await TryAppendAsync(journal, new StartedRecord(new StepKey(new AssignmentId("a"), 1, 1, false))))
         {
         }
     }
 
-    private static async Task<bool> TryAppend(StepJournal journal, JournalRecord record)
+    private static async Task<bool> TryAppendAsync(StepJournal journal, JournalRecord record)
     {
         try
         {
@@ -240,18 +241,18 @@ public sealed class StepJournalTests : IDisposable
         }
     }
 
-    private static StepResultFrame Result(int step) => new()
+    private static StepResultFrame CreateResultFrame(int stepNumber) => new()
     {
         SessionId = Session,
         AssignmentId = Assignment,
-        StepNumber = step,
+        StepNumber = stepNumber,
         Attempt = 1,
         Status = StepOutcome.Succeeded,
         ExitCode = 0,
         Stdout = "line\n\u2028\"\\",
     };
 
-    private static AssignFrame Frame(AssignmentId assignment) => new()
+    private static AssignFrame CreateAssignFrame(AssignmentId assignment) => new()
     {
         SessionId = Session,
         AssignmentId = assignment,
@@ -263,21 +264,21 @@ public sealed class StepJournalTests : IDisposable
         SandboxProfile = "dev-flex",
     };
 
-    private sealed class TinyDisk : IDisposable
+    private sealed class TmpfsMount : IDisposable
     {
         internal required string Path { get; init; }
 
-        internal static TinyDisk? TryMount(string path, string size)
+        internal static TmpfsMount? TryMount(string path, string size)
         {
             if (Environment.UserName != "root")
                 return null;
             Directory.CreateDirectory(path);
-            return Mount("-t", "tmpfs", "-o", $"size={size}", "tmpfs", path) == 0 ? new TinyDisk { Path = path } : null;
+            return RunMountCommand("-t", "tmpfs", "-o", $"size={size}", "tmpfs", path) == 0 ? new TmpfsMount { Path = path } : null;
         }
 
-        internal void Resize(string size) => Mount("-o", $"remount,size={size}", Path).ShouldBe(0);
+        internal void Resize(string size) => RunMountCommand("-o", $"remount,size={size}", Path).ShouldBe(0);
 
-        internal void Fill()
+        internal void FillCompletely()
         {
             var block = new byte[64 * 1024];
             using var file = File.Create(Path + "/filler");
@@ -301,7 +302,7 @@ public sealed class StepJournalTests : IDisposable
             process.WaitForExit();
         }
 
-        private static int Mount(params string[] arguments)
+        private static int RunMountCommand(params string[] arguments)
         {
             using var process = Process.Start("mount", arguments);
             process.WaitForExit();

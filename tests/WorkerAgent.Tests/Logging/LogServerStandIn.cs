@@ -16,10 +16,10 @@ internal sealed class LogServerStandIn(WebApplication app) : IAsyncDisposable
     internal string Url => app.Urls.Single();
 
     /// <summary>All request bodies as text.</summary>
-    internal string Text => string.Concat(Requests.Select(request => Encoding.UTF8.GetString(request.Body)));
+    internal string BodyText => string.Concat(Requests.Select(request => Encoding.UTF8.GetString(request.Body)));
 
     /// <summary>Runs after a request is recorded and before the response is sent.</summary>
-    internal Func<HttpContext, Task> Respond { get; set; } = _ => Task.CompletedTask;
+    internal Func<HttpContext, Task> OnRequest { get; set; } = _ => Task.CompletedTask;
 
     internal static async Task<LogServerStandIn> StartAsync(bool usesGrpc = false)
     {
@@ -29,7 +29,7 @@ internal sealed class LogServerStandIn(WebApplication app) : IAsyncDisposable
             kestrel.Listen(IPAddress.Loopback, 0, port => port.Protocols = usesGrpc ? HttpProtocols.Http2 : HttpProtocols.Http1));
         var app = builder.Build();
         var server = new LogServerStandIn(app);
-        app.Run(server.ReceiveAsync);
+        app.Run(server.HandleRequestAsync);
         await app.StartAsync();
         return server;
     }
@@ -40,13 +40,13 @@ internal sealed class LogServerStandIn(WebApplication app) : IAsyncDisposable
         await app.DisposeAsync();
     }
 
-    private async Task ReceiveAsync(HttpContext context)
+    private async Task HandleRequestAsync(HttpContext context)
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         var headers = context.Request.Headers.ToDictionary(h => h.Key, h => h.Value.ToString(), StringComparer.OrdinalIgnoreCase);
         Requests.Enqueue((context.Request.Path.Value!, headers, body.ToArray()));
-        await Respond(context);
+        await OnRequest(context);
         if (context.Request.ContentType != "application/grpc") return;
         context.Response.ContentType = "application/grpc";
         context.Response.AppendTrailer("grpc-status", "0");

@@ -6,7 +6,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 
 public sealed class LogSettingsTests : IDisposable
 {
-    private readonly LogFolder _folder = new();
+    private readonly TempLogFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
@@ -35,9 +35,9 @@ public sealed class LogSettingsTests : IDisposable
     [InlineData(""" "WriteTo": [{"Name": "Seq", "Args": {"serverUrl": "http://127.0.0.1", "apiKy": "hunter2"}}] """, "apiKy is not a supported")]
     [InlineData(""" "WriteTo": [{"Name": "OpenTelemetry", "Args": {"endpoint": "http://127.0.0.1", "headers": "a=hunter2"}}] """, "must be an object")]
     [InlineData(""" "WriteTo": [{"Name": "OpenTelemetry", "Args": {"endpoint": "http://127.0.0.1", "headers": {"a b": "hunter2"}}}] """, "not a valid name")]
-    public void InvalidSection_FailsWithTheSettingAndWithoutSecrets(string section, string expected)
+    public void Create_InvalidSection_ErrorNamesSettingWithoutSecrets(string section, string expected)
     {
-        var message = Should.Throw<InvalidDataException>(() => _folder.Open(section)).Message;
+        var message = Should.Throw<InvalidDataException>(() => _folder.OpenLogs(section)).Message;
         message.ShouldContain(expected);
         message.ShouldNotContain("hunter2");
     }
@@ -50,9 +50,9 @@ public sealed class LogSettingsTests : IDisposable
     [InlineData("Cavra.Actors.Storage.Journal", LogLevel.Information)]
     [InlineData("Orleans.Runtime.Silo", LogLevel.Information)]
     [InlineData("Orleans.Messaging", LogLevel.Warning)]
-    public void Category_UsesItsLongestOverride_AndVariablesWinOverTheFile(string category, LogLevel expected)
+    public void MinimumLevel_SeveralOverrides_UsesMostSpecificOne(string category, LogLevel expected)
     {
-        using var logs = _folder.Open(
+        using var logs = _folder.OpenLogs(
             """
             "MinimumLevel": {"Override": {
                 "Cavra.Actors.Grains": "Debug", "Cavra.Actors.Grains.Sessions": "warning", "Cavra.Actors.Storage": "Fatal", "Orleans.Runtime": "INFO"}}
@@ -63,9 +63,9 @@ public sealed class LogSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Reload_AddsAndRemovesOverridesAndSinks_ForExistingLoggers()
+    public void ReloadSettings_OverridesAndSinksChanged_UpdatesExistingLoggers()
     {
-        using (var logs = _folder.Open(""))
+        using (var logs = _folder.OpenLogs(""))
         {
             var (log, other) = (logs.CreateLogger("Cavra.Actors.Dispatch.Grain"), logs.CreateLogger("Cavra.Actors.Other"));
             log.LogDebug("before");
@@ -88,7 +88,7 @@ public sealed class LogSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Reload_KeepsVariables_AndLeavesOtherSettingsAlone()
+    public void ReloadSettings_FileChanged_PreservesVariablesAndOtherSettings()
     {
         _folder.WriteSettings("");
         var configuration = new ConfigurationBuilder().AddJsonFile(_folder.SettingsFile).AddEnvironmentVariables("CAVRA_UNUSED_").Build();
@@ -107,9 +107,9 @@ public sealed class LogSettingsTests : IDisposable
     [InlineData("""{"Serilog": {"MinimumLevel": "Error", "WriteTo": ["Sqe"]}}""", "not 'Sqe'")]
     [InlineData("""{"Serilog": {"MinimumLevel": "Error", "WriteTo": [{"Name": "File", "Args": {"path": "/"}}]}}""", "Add a file name.")]
     [InlineData(null, "settings.json cannot be read")]
-    public void Reload_OfABadFile_KeepsTheSettingsAndLogsWhy(string? content, string expected)
+    public void ReloadSettings_InvalidFile_KeepsSettingsAndLogsError(string? content, string expected)
     {
-        using (var logs = _folder.Open(""" "MinimumLevel": "Debug", "WriteTo": [{"Name": "File", "Args": {"path": "ROOT/kept.log"}}] """))
+        using (var logs = _folder.OpenLogs(""" "MinimumLevel": "Debug", "WriteTo": [{"Name": "File", "Args": {"path": "ROOT/kept.log"}}] """))
         {
             if (content is null) File.Delete(_folder.SettingsFile);
             else File.WriteAllText(_folder.SettingsFile, content);
@@ -120,6 +120,6 @@ public sealed class LogSettingsTests : IDisposable
         var messages = _folder.ReadMessages("kept.log");
         messages[0].ShouldContain(expected);
         messages[1].ShouldBe("still logged");
-        _folder.Read().ShouldNotContain("hunter2");
+        _folder.ReadText().ShouldNotContain("hunter2");
     }
 }

@@ -12,14 +12,14 @@ public sealed class LogSinkTests : IDisposable
 {
     private const string ApiKey = "k3yOfTheSeqSink42";
     private const string HeaderToken = "t0kenOfTheCollector";
-    private readonly LogFolder _folder = new();
+    private readonly TempLogFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void FileSink_WritesTheDefaultLinesOrATemplate_FromItsMinimumLevel()
+    public void FileSink_TemplateAndMinimumLevel_AreAppliedPerSink()
     {
-        using (var logs = _folder.Open("""
+        using (var logs = _folder.OpenLogs("""
             "WriteTo": [
                 {"Name": "File", "Args": {"path": "ROOT/more/{process}.json"}},
                 {"Name": "file", "Args": {"path": "ROOT/text.log", "outputTemplate": "{Level:u3} {SourceContext} {session_id} {Message}{NewLine}",
@@ -31,14 +31,14 @@ public sealed class LogSinkTests : IDisposable
             log.LogWarning("run {SessionId} said {Text}", 43, "{hello}");
         }
 
-        _folder.Read("more/api.json").Replace(",\"process\":\"api\"", "", StringComparison.Ordinal).ShouldBe(_folder.Read());
-        _folder.Read("text.log").ShouldBe("WRN Sample 43 run 43 said {hello}\n");
+        _folder.ReadText("more/api.json").Replace(",\"process\":\"api\"", "", StringComparison.Ordinal).ShouldBe(_folder.ReadText());
+        _folder.ReadText("text.log").ShouldBe("WRN Sample 43 run 43 said {hello}\n");
     }
 
     [Fact]
-    public void FileSink_RollsAtItsSizeLimit_AndDeletesOldFiles()
+    public void FileSink_SizeLimitReached_RollsAndDeletesOldFiles()
     {
-        using (var logs = _folder.Open("""
+        using (var logs = _folder.OpenLogs("""
             "WriteTo": [{"Name": "File", "Args": {"path": "ROOT/more/x.log", "fileSizeLimitBytes": 2048, "retainedFileCountLimit": 3}}]
             """))
             for (var number = 0; number < 500; number++) logs.CreateLogger("Sample").LogInformation("record {Number}", number);
@@ -49,14 +49,14 @@ public sealed class LogSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task FileSink_SharedByTwoServersAndRotated_LosesNothing()
+    public async Task FileSink_SharedByTwoServersAndRotated_LosesNoRecords()
     {
         const string Section = """ "WriteTo": [{"Name": "File", "Args": {"path": "ROOT/shared.log"}}] """;
-        using (var first = _folder.Open(Section, "first"))
-        using (var second = _folder.Open(Section, "second"))
+        using (var first = _folder.OpenLogs(Section, "first"))
+        using (var second = _folder.OpenLogs(Section, "second"))
         {
             first.CreateLogger("Sample").LogInformation("before the rotation");
-            await _folder.WaitForAsync("before the rotation", "shared.log");
+            await _folder.WaitForTextAsync("before the rotation", "shared.log");
             File.Move(Path.Combine(_folder.Root, "shared.log"), Path.Combine(_folder.Root, "shared.log.1"));
             for (var number = 0; number < 3000; number++)
                 (number % 2 == 0 ? first : second).CreateLogger("Sample").LogInformation("record {Number}", number);
@@ -66,15 +66,15 @@ public sealed class LogSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task SeqSink_SendsFieldsTraceAndApiKey_AndIsFlushedAtExit()
+    public async Task SeqSink_Disposed_FlushesRecordsWithFieldsAndApiKey()
     {
         await using var seq = await LogServerStandIn.StartAsync();
         using var span = new Activity("test").Start();
-        using (var logs = _folder.Open($$""" "Properties": {"site": "west"}, "WriteTo": [{{Seq(seq.Url)}}] """))
+        using (var logs = _folder.OpenLogs($$""" "Properties": {"site": "west"}, "WriteTo": [{{CreateSeqSinkJson(seq.Url)}}] """))
             for (var number = 1; number <= 3; number++) logs.CreateLogger("Sample").LogWarning("run {SessionId} said {Text}", number, "{hello}");
 
         seq.Requests.ShouldAllBe(request => request.Headers["X-Seq-ApiKey"] == ApiKey);
-        var records = seq.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!).ToList();
+        var records = seq.BodyText.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!).ToList();
         records.Select(record => (int)record["session_id"]!).ShouldBe([1, 2, 3]);
         string[] fields = ["@mt", "@l", "@tr", "category", "site", "process"];
         fields.Select(name => records[0][name]?.ToString())
@@ -84,11 +84,11 @@ public sealed class LogSinkTests : IDisposable
     [Theory]
     [InlineData("HttpProtobuf", "/v1/logs", 0)]
     [InlineData("Grpc", "/opentelemetry.proto.collector.logs.v1.LogsService/Export", 5)]
-    public async Task OpenTelemetrySink_SendsTheRecordWithItsTrace(string protocol, string path, int frameHeaderLength)
+    public async Task OpenTelemetrySink_EitherProtocol_SendsRecordWithTraceId(string protocol, string path, int frameHeaderLength)
     {
         await using var collector = await LogServerStandIn.StartAsync(usesGrpc: protocol == "Grpc");
         using var span = new Activity("test").Start();
-        using (var logs = _folder.Open($$""" "WriteTo": [{{OpenTelemetry(collector.Url, protocol)}}] """))
+        using (var logs = _folder.OpenLogs($$""" "WriteTo": [{{CreateOpenTelemetrySinkJson(collector.Url, protocol)}}] """))
             logs.CreateLogger("Sample").LogWarning("run {SessionId} said {Text}", 42, "{hello}");
 
         var request = collector.Requests.ShouldHaveSingleItem();
@@ -103,15 +103,15 @@ public sealed class LogSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task Secrets_AreMaskedBeforeEverySink()
+    public async Task Log_RecordContainsSecrets_MasksThemInEverySink()
     {
         await using var seq = await LogServerStandIn.StartAsync();
         await using var collector = await LogServerStandIn.StartAsync();
         var patterns = Path.Combine(_folder.Root, "patterns");
         await File.WriteAllTextAsync(patterns, @"staff: employee id: (\d{6})");
         var file = """{"Name": "File", "Args": {"path": "ROOT/text.log", "outputTemplate": "{Message} {Properties} {Exception}{NewLine}"}}""";
-        using (var logs = _folder.Open(
-            $$""" "WriteTo": [{{file}}, {{Seq(seq.Url)}}, {{OpenTelemetry(collector.Url, "HttpProtobuf")}}] """,
+        using (var logs = _folder.OpenLogs(
+            $$""" "WriteTo": [{{file}}, {{CreateSeqSinkJson(seq.Url)}}, {{CreateOpenTelemetrySinkJson(collector.Url, "HttpProtobuf")}}] """,
             variables: [new("REDACTION:PATTERNS", patterns)]))
         {
             var log = logs.CreateLogger("Sample");
@@ -127,27 +127,27 @@ public sealed class LogSinkTests : IDisposable
             log.LogWarning("sinks {First} {Second}", ApiKey, HeaderToken);
         }
 
-        foreach (var output in new[] { _folder.Read(), _folder.Read("text.log"), seq.Text, collector.Text })
+        foreach (var output in new[] { _folder.ReadText(), _folder.ReadText("text.log"), seq.BodyText, collector.BodyText })
         {
             foreach (var secret in new[] { "hunter2", ApiKey, HeaderToken }) output.ShouldNotContain(secret);
-            foreach (var kept in new[] { "Host=db;Password=***", "IOException: token=***", "employee id: ***", "sinks *** ***" })
-                output.ShouldContain(kept);
+            foreach (var expected in new[] { "Host=db;Password=***", "IOException: token=***", "employee id: ***", "sinks *** ***" })
+                output.ShouldContain(expected);
         }
 
         _folder.ReadRecords()[^2]["id"]!.ToString().ShouldBe("***");
     }
 
     [Fact]
-    public async Task StalledSink_BlocksNoCaller_AndDropsRecordsBeyondItsQueue()
+    public async Task Log_SinkStalled_DropsOverflowWithoutBlocking()
     {
         await using var seq = await LogServerStandIn.StartAsync();
         var (stalled, released) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
-        seq.Respond = context =>
+        seq.OnRequest = context =>
         {
             stalled.TrySetResult();
             return released.Task.WaitAsync(context.RequestAborted);
         };
-        using (var logs = _folder.Open($$""" "WriteTo": [{{Seq(seq.Url, queueSize: 10)}}] """))
+        using (var logs = _folder.OpenLogs($$""" "WriteTo": [{{CreateSeqSinkJson(seq.Url, queueSize: 10)}}] """))
         {
             var log = logs.CreateLogger("Sample");
             log.LogInformation("first");
@@ -157,37 +157,37 @@ public sealed class LogSinkTests : IDisposable
         }
 
         _folder.ReadMessages().Count.ShouldBe(1001);
-        seq.Text.Count(character => character == '\n').ShouldBe(11);
+        seq.BodyText.Count(character => character == '\n').ShouldBe(11);
     }
 
     [Fact]
-    public async Task StalledSink_DoesNotPreventShutdown()
+    public async Task Dispose_SinkStalled_ReturnsAfterFlushTimeout()
     {
         await using var seq = await LogServerStandIn.StartAsync();
-        seq.Respond = context => new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
+        seq.OnRequest = context => new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
         _folder.FlushTimeout = TimeSpan.FromMilliseconds(50);
-        using (var logs = _folder.Open($$""" "WriteTo": [{{Seq(seq.Url)}}] """))
+        using (var logs = _folder.OpenLogs($$""" "WriteTo": [{{CreateSeqSinkJson(seq.Url)}}] """))
             logs.CreateLogger("Sample").LogInformation("last");
 
         _folder.ReadMessages().ShouldBe(["last", "A log sink did not accept its remaining records before the shutdown timeout."]);
     }
 
     [Fact]
-    public async Task FailingSinks_AreReportedOnceEach_AndRedirectsAreNotFollowed()
+    public async Task Log_SinksFailOrRedirect_ReportsEachFailureOnce()
     {
         await using var seq = await LogServerStandIn.StartAsync();
-        seq.Respond = context =>
+        seq.OnRequest = context =>
         {
             context.Response.Redirect("/elsewhere");
             return Task.CompletedTask;
         };
         // Bound but not listening, so connections are refused.
-        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var closedSocket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closedSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var directory = Directory.CreateDirectory(Path.Combine(_folder.Root, "gone"));
         const string FileSink = """{"Name": "File", "Args": {"path": "ROOT/gone/x.log"}}""";
-        using (var logs = _folder.Open(
-            $$""" "WriteTo": [{{Seq(seq.Url)}}, {{OpenTelemetry($"http://{closed.LocalEndPoint}", "Grpc")}}, {{FileSink}}] """))
+        using (var logs = _folder.OpenLogs(
+            $$""" "WriteTo": [{{CreateSeqSinkJson(seq.Url)}}, {{CreateOpenTelemetrySinkJson($"http://{closedSocket.LocalEndPoint}", "Grpc")}}, {{FileSink}}] """))
         {
             directory.CreateSubdirectory("x.log");
             logs.CreateLogger("Sample").LogInformation("lost");
@@ -195,17 +195,17 @@ public sealed class LogSinkTests : IDisposable
 
         _folder.ReadRecords().Skip(1).Select(record => $"{record["sink"]}").Order(StringComparer.Ordinal)
             .ShouldBe(["Serilog:WriteTo:0 (Seq)", "Serilog:WriteTo:1 (OpenTelemetry)", "Serilog:WriteTo:2 (File)"]);
-        _folder.Read().ShouldContain("(Seq): HTTP status 302");
-        _folder.Read().ShouldContain("(OpenTelemetry): ConnectionError");
+        _folder.ReadText().ShouldContain("(Seq): HTTP status 302");
+        _folder.ReadText().ShouldContain("(OpenTelemetry): ConnectionError");
         seq.Requests.ShouldAllBe(request => request.Path != "/elsewhere");
     }
 
-    private static string Seq(string url, int queueSize = 100) =>
+    private static string CreateSeqSinkJson(string url, int queueSize = 100) =>
         $$"""{"Name": "Seq", "Args": {"serverUrl": "{{url}}", "apiKey": "{{ApiKey}}", "queueSizeLimit": {{queueSize}} } }""";
 
-    private static string OpenTelemetry(string url, string protocol) =>
+    private static string CreateOpenTelemetrySinkJson(string url, string protocol) =>
         $$"""{"Name": "OpenTelemetry", "Args": {"endpoint": "{{url}}", "protocol": "{{protocol}}", "headers": {"Authorization": "Bearer {{HeaderToken}}"} } }""";
 
     private static ReadOnlyMemory<byte> ReadField(ReadOnlyMemory<byte> message, int number) =>
-        ProtobufField.All(message).First(field => field.Number == number).Bytes;
+        ProtobufField.ParseAll(message).First(field => field.Number == number).Bytes;
 }

@@ -12,15 +12,15 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [Theory]
     [InlineData("! grep -q userns", false)]
     [InlineData("grep -q userns", true)]
-    public void Text_IsWhatTheMachinesParserReads(string parser, bool namesNamespaces)
+    public void BuildProfileText_IncludesUsernsOnlyIfParserSupportsIt(string parserScript, bool expectsUserns)
     {
-        var program = Script(parser);
+        var program = CreateExecutableScript(parserScript);
 
-        AppArmorProfileManager.BuildProfileText(program).Contains("  userns,\n", StringComparison.Ordinal).ShouldBe(namesNamespaces);
+        AppArmorProfileManager.BuildProfileText(program).Contains("  userns,\n", StringComparison.Ordinal).ShouldBe(expectsUserns);
     }
 
     [ParserFact]
-    public void Text_ParsesWithTheParserOfThisMachine() =>
+    public void BuildProfileText_InstalledParser_AcceptsProfile() =>
         AppArmorProfileManager.CanParseProfile(AppArmorProfileManager.ParserPath!, AppArmorProfileManager.BuildProfileText()).ShouldBeTrue();
 
     /// <summary>
@@ -32,26 +32,27 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [InlineData("prod-standard")]
     [InlineData("staging-standard")]
     [InlineData("dev-flex")]
-    public async Task Bubblewrap_IsLabelled_ForEveryProfile(string profile)
+    public async Task StartSandbox_AnySandboxProfile_AppliesAppArmorLabel(string profile)
     {
         var bubblewrap = MachineSandboxSupport.FindProgram("bwrap", null)!;
         var launcher = new BubblewrapSandboxLauncher(
-            bubblewrap, sandbox.NewWorkFolder(), null, StepUser.CreateIfRoot(StepUser.DefaultId), appArmorProfile: "cavra_no_such_profile");
+            bubblewrap, sandbox.CreateWorkFolder(), null, StepUser.CreateIfRoot(StepUser.DefaultId), appArmorProfile: "cavra_no_such_profile");
 
-        var error = await Should.ThrowAsync<SandboxException>(() => launcher.StartSandboxAsync(sandbox.Request(profile, "true"), CancellationToken.None));
+        var error = await Should.ThrowAsync<SandboxException>(
+            () => launcher.StartSandboxAsync(sandbox.CreateRequest(profile, "true"), CancellationToken.None));
 
         error.Message.ShouldContain("identity or location");
     }
 
     [Fact]
-    public void KernelThatKeepsNamespacesFromProgramsWithoutAProfile_IsNamed()
+    public void GetUserNamespaceAdvice_NamespacesRestricted_SuggestsProfile()
     {
-        var setting = Path.Combine(sandbox.NewWorkFolder(), "restrict");
-        File.WriteAllText(setting, "1\n");
-        AppArmorProfileManager.GetUserNamespaceAdvice(setting).ShouldContain("--apparmor-profile | apparmor_parser -r");
-        File.WriteAllText(setting, "0\n");
-        AppArmorProfileManager.GetUserNamespaceAdvice(setting).ShouldBeEmpty();
-        AppArmorProfileManager.GetUserNamespaceAdvice(setting + "-missing").ShouldBeEmpty();
+        var settingFile = Path.Combine(sandbox.CreateWorkFolder(), "restrict");
+        File.WriteAllText(settingFile, "1\n");
+        AppArmorProfileManager.GetUserNamespaceAdvice(settingFile).ShouldContain("--apparmor-profile | apparmor_parser -r");
+        File.WriteAllText(settingFile, "0\n");
+        AppArmorProfileManager.GetUserNamespaceAdvice(settingFile).ShouldBeEmpty();
+        AppArmorProfileManager.GetUserNamespaceAdvice(settingFile + "-missing").ShouldBeEmpty();
     }
 
     [Theory]
@@ -60,19 +61,19 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [InlineData("exit 1", "is not bubblewrap")]
     [InlineData("echo bubblewrap 0.7.0", null)]
     [InlineData("echo bubblewrap 0.11.0", null)]
-    public async Task OldBubblewrap_IsRefused_WithItsVersion(string script, string? problem)
+    public async Task CheckVersion_OldOrUnknownBubblewrap_ReturnsProblem(string script, string? expectedProblem)
     {
-        var said = await BubblewrapVersionChecker.CheckVersionAsync(Script(script));
+        var actualProblem = await BubblewrapVersionChecker.CheckVersionAsync(CreateExecutableScript(script));
 
-        if (problem is null)
-            said.ShouldBeNull();
+        if (expectedProblem is null)
+            actualProblem.ShouldBeNull();
         else
-            said!.ShouldContain(problem);
+            actualProblem!.ShouldContain(expectedProblem);
     }
 
-    private string Script(string text)
+    private string CreateExecutableScript(string text)
     {
-        var path = Path.Combine(sandbox.NewWorkFolder(), "program");
+        var path = Path.Combine(sandbox.CreateWorkFolder(), "program");
         // Write the file from another process. If this process had it open for writing, a concurrently forked child could inherit the
         // descriptor, and executing the file would fail.
         using var writer = Process.Start("/bin/sh", ["-c", "printf '#!/bin/sh\n%s\n' \"$1\" >\"$0\" && chmod 700 \"$0\"", path, text]);

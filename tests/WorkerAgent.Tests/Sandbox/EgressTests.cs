@@ -20,35 +20,35 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
     private readonly List<TcpListener> _listeners = [];
 
     [Fact]
-    public async Task ListedTarget_ByNameAndAddress_IsReachedAndNothingElse()
+    public async Task Egress_ListedTarget_IsTheOnlyReachableTarget()
     {
-        var listed = Listen();
-        var other = Listen();
+        var listedPort = StartListener();
+        var otherPort = StartListener();
         var script =
-            $"{Connect("localhost", listed)} {Connect("127.0.0.1", listed)} {Connect("127.0.0.1", other)} {Connect("127.0.0.2", listed)} {Connect("10.1.2.3", listed)}";
-        (await Lines([$"localhost:{listed}"], script)).ShouldBe(["hello", "hello", "refused", "refused", "unreachable"]);
+            $"{BuildConnectScript("localhost", listedPort)} {BuildConnectScript("127.0.0.1", listedPort)} {BuildConnectScript("127.0.0.1", otherPort)} {BuildConnectScript("127.0.0.2", listedPort)} {BuildConnectScript("10.1.2.3", listedPort)}";
+        (await RunAndReadLinesAsync([$"localhost:{listedPort}"], script)).ShouldBe(["hello", "hello", "refused", "refused", "unreachable"]);
     }
 
     [Fact]
-    public async Task TwoTargets_AtOtherAddresses_AreToldApart()
+    public async Task Egress_TwoTargetsAtDifferentAddresses_RoutesEachSeparately()
     {
-        var first = Listen(IPAddress.Parse("127.0.0.5"), "five");
-        var second = Listen(IPAddress.Parse("127.0.0.6"), "six");
-        var script = $"{Connect("127.0.0.5", first)} {Connect("127.0.0.6", second)} {Connect("127.0.0.5", second)}";
-        (await Lines([$"127.0.0.5:{first}", $"127.0.0.6:{second}"], script)).ShouldBe(["five", "six", "refused"]);
+        var firstPort = StartListener(IPAddress.Parse("127.0.0.5"), "five");
+        var secondPort = StartListener(IPAddress.Parse("127.0.0.6"), "six");
+        var script = $"{BuildConnectScript("127.0.0.5", firstPort)} {BuildConnectScript("127.0.0.6", secondPort)} {BuildConnectScript("127.0.0.5", secondPort)}";
+        (await RunAndReadLinesAsync([$"127.0.0.5:{firstPort}", $"127.0.0.6:{secondPort}"], script)).ShouldBe(["five", "six", "refused"]);
     }
 
     [Fact]
-    public async Task AddressOfThisMachine_ThatIsNotLoopback_IsReachedAtItself()
+    public async Task Egress_LocalNonLoopbackAddress_IsReachable()
     {
-        var own = OwnAddress();
-        Assert.SkipWhen(own is null, "needs a network interface other than loopback");
-        var port = Listen(own, "own");
-        (await Lines([$"{own}:{port}"], Connect(own.ToString(), port))).ShouldBe(["own"]);
+        var localAddress = FindNonLoopbackAddress();
+        Assert.SkipWhen(localAddress is null, "needs a network interface other than loopback");
+        var port = StartListener(localAddress, "own");
+        (await RunAndReadLinesAsync([$"{localAddress}:{port}"], BuildConnectScript(localAddress.ToString(), port))).ShouldBe(["own"]);
     }
 
     [Fact]
-    public async Task BigAnswer_PassesWhole_AndHalfClosedConnectionsGoOn()
+    public async Task Egress_HalfClosedConnection_DeliversLargeResponse()
     {
         var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -58,30 +58,30 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
         {
             using var client = await listener.AcceptTcpClientAsync();
             await using var stream = client.GetStream();
-            var asked = await new StreamReader(stream).ReadToEndAsync();
-            await stream.WriteAsync(Encoding.ASCII.GetBytes(new string('x', 3_000_000) + asked));
+            var request = await new StreamReader(stream).ReadToEndAsync();
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(new string('x', 3_000_000) + request));
         });
         var script =
             $"use IO::Socket::INET; $s=IO::Socket::INET->new(PeerAddr=>\"127.0.0.1:{port}\"); print $s \"end\"; $s->shutdown(1); local $/; $a=<$s>; print length($a), substr($a,-3), \"\\n\";";
-        (await Lines([$"127.0.0.1:{port}"], $"perl -e '{script}'")).ShouldBe(["3000003end"]);
-        await serving.WaitAsync(SandboxFixture.Generous);
+        (await RunAndReadLinesAsync([$"127.0.0.1:{port}"], $"perl -e '{script}'")).ShouldBe(["3000003end"]);
+        await serving.WaitAsync(SandboxFixture.WaitTimeout);
     }
 
     [Fact]
-    public async Task DatagramsAbstractSocketsAndNameServers_LeadNowhere()
+    public async Task Egress_UdpAbstractSocketsAndDns_AreBlocked()
     {
         using var udp = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         var name = "cavra-egress-" + Guid.NewGuid().ToString("N");
         using var unix = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         unix.Bind(new UnixDomainSocketEndPoint("\0" + name));
         unix.Listen(1);
-        var listed = Listen();
+        var listedPort = StartListener();
         var port = ((IPEndPoint)udp.Client.LocalEndPoint!).Port;
         var script =
             $"perl -MIO::Socket::INET -e '$s=IO::Socket::INET->new(Proto=>\"udp\",PeerAddr=>\"127.0.0.1:{port}\"); print $s \"x\"; print \"sent\\n\"';"
             + $"perl -MSocket -e 'socket($s,AF_UNIX,SOCK_STREAM,0); print connect($s,pack_sockaddr_un(\"\\0{name}\")) ? \"open\" : \"refused\", \"\\n\"';"
             + "getent hosts example.org || echo unknown; wc -l </proc/net/dev";
-        var lines = await Lines([$"127.0.0.1:{listed}"], script);
+        var lines = await RunAndReadLinesAsync([$"127.0.0.1:{listedPort}"], script);
         lines.ShouldBe(["sent", "refused", "unknown", "3"]);
         udp.Available.ShouldBe(0);
         unix.Poll(0, SelectMode.SelectRead).ShouldBeFalse();
@@ -98,34 +98,34 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
     [InlineData("[fd00:ec2::254]:80", "metadata")]
     [InlineData("0.0.0.0:80", "an unspecified address")]
     [InlineData("255.255.255.255:80", "not a unicast address")]
-    public async Task RefusedAddress_StopsTheStep(string target, string why)
+    public async Task Egress_DeniedAddress_StepDoesNotRun(string target, string expectedReason)
     {
-        var end = await Run([target], "true", allow: "");
-        (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.SandboxError));
-        var detail = end.Detail.ShouldNotBeNull();
+        var result = await RunStepAsync([target], "true", allowedNetworks: "");
+        (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.SandboxError));
+        var detail = result.Detail.ShouldNotBeNull();
         detail.ShouldContain("sandbox.egress_by_list");
-        detail.ShouldContain(why);
+        detail.ShouldContain(expectedReason);
     }
 
     [Fact]
-    public async Task NameThatDoesNotResolve_IsSaidAndNotReached()
+    public async Task Egress_UnresolvableName_IsReportedInStatus()
     {
-        var observer = new RecordingObserver();
-        var end = await Run(["no-such-host.invalid:5432"], "getent hosts no-such-host.invalid || echo unknown", Loopback, observer);
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
-        observer.Text("stdout").ShouldBe("unknown\n");
-        observer.Text("status").ShouldContain("no-such-host.invalid does not resolve");
+        var observer = new RecordingStepObserver();
+        var result = await RunStepAsync(["no-such-host.invalid:5432"], "getent hosts no-such-host.invalid || echo unknown", Loopback, observer);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        observer.GetText("stdout").ShouldBe("unknown\n");
+        observer.GetText("status").ShouldContain("no-such-host.invalid does not resolve");
     }
 
     [Fact]
-    public async Task RebindingName_IsAskedOnce_AndOneBadAddressSpoilsIt()
+    public async Task ResolveTargets_DnsRebinding_RejectsAnyDeniedAddress()
     {
-        var answers = new Queue<IPAddress[]>([
+        var dnsResponses = new Queue<IPAddress[]>([
             [IPAddress.Parse("10.0.0.9")],
             [IPAddress.Loopback],
             [IPAddress.Parse("10.0.0.9"), IPAddress.Parse("169.254.169.254")],
         ]);
-        var resolver = new NetworkTargetResolver(EgressAddressPolicy.Default, (_, _) => Task.FromResult(answers.Dequeue()));
+        var resolver = new NetworkTargetResolver(EgressAddressPolicy.Default, (_, _) => Task.FromResult(dnsResponses.Dequeue()));
         var resolved = await resolver.ResolveTargetsAsync(["db:5432"], CancellationToken.None);
         resolved.Pinned.ShouldBe([new PinnedNetworkTarget("db", IPAddress.Parse("10.0.0.9"), 5432)]);
         NetworkTargetResolver.BuildHostsFile(resolved.Pinned).ShouldStartWith("10.0.0.9 db\n");
@@ -137,27 +137,27 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
 
     public void Dispose() => _listeners.ForEach(listener => listener.Dispose());
 
-    private static string Connect(string host, int port) =>
+    private static string BuildConnectScript(string host, int port) =>
         $"perl -MIO::Socket::INET -e '$s=IO::Socket::INET->new(PeerAddr=>\"{host}:{port}\",Timeout=>5); print $s ? scalar(<$s>) : $!{{ENETUNREACH}} ? \"unreachable\\n\" : \"refused\\n\"';";
 
-    private static IPAddress? OwnAddress() =>
+    private static IPAddress? FindNonLoopbackAddress() =>
         NetworkInterface
             .GetAllNetworkInterfaces()
-            .SelectMany(face => face.GetIPProperties().UnicastAddresses)
-            .Select(own => own.Address)
+            .SelectMany(adapter => adapter.GetIPProperties().UnicastAddresses)
+            .Select(unicast => unicast.Address)
             .FirstOrDefault(
                 address => address.AddressFamily == AddressFamily.InterNetwork && EgressAddressPolicy.Default.GetDenialReason(address) is null);
 
-    private int Listen(IPAddress? at = null, string greeting = "hello")
+    private int StartListener(IPAddress? address = null, string greeting = "hello")
     {
-        var listener = new TcpListener(at ?? IPAddress.Loopback, 0);
+        var listener = new TcpListener(address ?? IPAddress.Loopback, 0);
         listener.Start();
         _listeners.Add(listener);
-        _ = Greet(listener, greeting);
+        _ = SendGreetingsAsync(listener, greeting);
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
-    private static async Task Greet(TcpListener listener, string greeting)
+    private static async Task SendGreetingsAsync(TcpListener listener, string greeting)
     {
         try
         {
@@ -173,24 +173,25 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
         }
     }
 
-    private async Task<string[]> Lines(ImmutableArray<string> network, string script)
+    private async Task<string[]> RunAndReadLinesAsync(ImmutableArray<string> network, string script)
     {
-        var observer = new RecordingObserver();
-        var end = await Run(network, script, Loopback, observer);
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail + observer.Text("stderr"));
-        return observer.Text("stdout").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var observer = new RecordingStepObserver();
+        var result = await RunStepAsync(network, script, Loopback, observer);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail + observer.GetText("stderr"));
+        return observer.GetText("stdout").Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private Task<StepExecutionResult> Run(ImmutableArray<string> network, string script, string allow, RecordingObserver? observer = null) =>
-        sandbox.Executor(allow).RunStepAsync(
+    private Task<StepExecutionResult> RunStepAsync(
+        ImmutableArray<string> network, string script, string allowedNetworks, RecordingStepObserver? observer = null) =>
+        sandbox.CreateExecutor(allowedNetworks).RunStepAsync(
             new StepExecution
             {
                 Command = new StepCommand { Argv = [script], Shell = true },
                 Profile = SandboxProfile.FindByName("prod-standard")!,
-                WorkFolder = sandbox.NewWorkFolder(),
+                WorkFolder = sandbox.CreateWorkFolder(),
                 Timeout = TimeSpan.FromMinutes(1),
                 Network = network,
             },
-            observer ?? new RecordingObserver(),
-            CancellationToken.None).WaitAsync(SandboxFixture.Generous, CancellationToken.None);
+            observer ?? new RecordingStepObserver(),
+            CancellationToken.None).WaitAsync(SandboxFixture.WaitTimeout, CancellationToken.None);
 }

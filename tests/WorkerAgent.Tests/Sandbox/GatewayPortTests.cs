@@ -13,20 +13,20 @@ public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<San
     [InlineData("127.0.0.1")]
     [InlineData("localhost")]
     [InlineData("[::ffff:127.0.0.1]")]
-    public void Preflight_RejectsThePort_EvenInAnAllowedNetwork(string host)
+    public void ValidateTarget_GatewayPortInAllowedNetwork_RejectsIt(string host)
     {
-        var targets = new NetworkTargetResolver(EgressAddressPolicy.Parse("127.0.0.0/8")!) { GatewayPorts = [GatewayPort] };
+        var resolver = new NetworkTargetResolver(EgressAddressPolicy.Parse("127.0.0.0/8")!) { GatewayPorts = [GatewayPort] };
 
-        targets.ValidateTarget($"{host}:{GatewayPort}").ShouldNotBeNull().ShouldContain("the cluster's gateway");
-        targets.ValidateTarget($"{host}:{GatewayPort + 1}").ShouldBeNull();
+        resolver.ValidateTarget($"{host}:{GatewayPort}").ShouldNotBeNull().ShouldContain("the cluster's gateway");
+        resolver.ValidateTarget($"{host}:{GatewayPort + 1}").ShouldBeNull();
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Launcher_RejectsThePort_DirectlyAndThroughAJumpHost(bool throughJumpHost)
+    public async Task StartSandbox_GatewayPortDirectOrViaJumpHost_Throws(bool throughJumpHost)
     {
-        var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.NewWorkFolder(), null, sandbox.Launcher.User)
+        var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.CreateWorkFolder(), null, sandbox.Launcher.User)
         {
             GatewayPorts = [GatewayPort],
         };
@@ -34,7 +34,7 @@ public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<San
         {
             OpenTunnel = throughJumpHost ? _ => throw new InvalidOperationException("The jump host must not be used.") : null,
         };
-        var request = sandbox.Request("prod-standard", "/bin/true") with { Network = [target] };
+        var request = sandbox.CreateRequest("prod-standard", "/bin/true") with { Network = [target] };
 
         var error = await Should.ThrowAsync<SandboxException>(() => launcher.StartSandboxAsync(request, CancellationToken.None));
 

@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 public sealed class HardenedMachineTests
 {
     [Fact]
-    public async Task CoreDumpsForbiddenForGood_EveryProfileIsStillProven()
+    public async Task CheckSandbox_HardCoreLimitZero_VerifiesEveryProfile()
     {
         // Simulates `* hard core 0` in limits.conf. Only root can then raise the limit to 1, the value at which the kernel does not pipe
         // core dumps to a handler.
@@ -20,8 +20,8 @@ public sealed class HardenedMachineTests
             }
         )!;
 
-        var said = await worker.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        var output = await worker.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
 
-        SandboxProfile.Names.Where(name => !said.Contains($"{name}: proven", StringComparison.Ordinal)).ShouldBeEmpty(said);
+        SandboxProfile.Names.Where(name => !output.Contains($"{name}: proven", StringComparison.Ordinal)).ShouldBeEmpty(output);
     }
 }

@@ -8,12 +8,12 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     [Fact]
-    public async Task HostView_ShowsTheRealRootAndItsDisk()
+    public async Task HostView_ReadingRoot_ShowsRealFileSystem()
     {
-        var seen = await Run("stat -f -c %i / && ls /var/log && cat /etc/machine-id /etc/hostname 2>/dev/null; true");
+        var result = await RunScriptAsync("stat -f -c %i / && ls /var/log && cat /etc/machine-id /etc/hostname 2>/dev/null; true");
 
-        seen.Output.ShouldContain(Directory.EnumerateFileSystemEntries("/var/log").Select(Path.GetFileName).First()!);
-        (await Run("df --output=size / | tail -n 1"))
+        result.Output.ShouldContain(Directory.EnumerateFileSystemEntries("/var/log").Select(Path.GetFileName).First()!);
+        (await RunScriptAsync("df --output=size / | tail -n 1"))
             .Output.Trim()
             .ShouldBe((new DriveInfo("/").TotalSize / 1024).ToString(System.Globalization.CultureInfo.InvariantCulture));
     }
@@ -24,36 +24,37 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [InlineData("echo x > /proc/sys/kernel/hostname")]
     [InlineData("mount -o remount,rw /")]
     [InlineData("kill -0 WORKER")]
-    public async Task HostView_ChangesNothing(string attempt) =>
-        (await Run(attempt.Replace("WORKER", $"{Environment.ProcessId}", StringComparison.Ordinal))).ExitCode.ShouldNotBe(0);
+    public async Task HostView_ModificationAttempt_Fails(string attempt) =>
+        (await RunScriptAsync(attempt.Replace("WORKER", $"{Environment.ProcessId}", StringComparison.Ordinal))).ExitCode.ShouldNotBe(0);
 
     [Fact]
-    public async Task HostView_HidesSocketsAndTheWorkersOwnFiles()
+    public async Task HostView_SocketsAndWorkerFiles_AreHidden()
     {
         var hidden = Directory.CreateDirectory(Path.Combine(sandbox.Folder, "private")).FullName;
         await File.WriteAllTextAsync(Path.Combine(hidden, "key"), "secret");
 
-        (await Run($"cat {hidden}/key")).ExitCode.ShouldNotBe(0);
-        (await Run("find /run /tmp /var/tmp -type s 2>/dev/null")).Output.ShouldBeEmpty();
+        (await RunScriptAsync($"cat {hidden}/key")).ExitCode.ShouldNotBe(0);
+        (await RunScriptAsync("find /run /tmp /var/tmp -type s 2>/dev/null")).Output.ShouldBeEmpty();
     }
 
     /// <summary>
     /// Uses the same permissions as the data directory of <c>cavra up</c>. The folder is outside /tmp, because steps never see /tmp.
     /// </summary>
     [RootFact("only root makes a folder beside the machine's own")]
-    public async Task HostView_PrivateFilesBelowAFolderThatCannotBeListed_StartsAndHidesThem()
+    public async Task HostView_PrivateFileInUnlistableFolder_IsHidden()
     {
         var data = Directory.CreateDirectory($"/var/lib/cavra-test-{Guid.NewGuid():N}", (UnixFileMode)0b111_001_001).FullName;
         try
         {
             var (key, shared) = (Path.Combine(data, "key"), Directory.CreateDirectory(Path.Combine(data, "shared")).FullName);
             await File.WriteAllTextAsync(key, "secret");
-            var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [key]);
+            var launcher = new BubblewrapSandboxLauncher(
+                sandbox.Launcher.ProgramPath, sandbox.CreateWorkFolder(), null, sandbox.Launcher.User, [key]);
 
-            var ran = await SandboxFixture.Run(
-                launcher, Request($"cat {key}; touch {data}/new || echo closed; echo kept >{shared}/note") with { Writable = [shared] });
+            var result = await SandboxFixture.RunInSandboxAsync(
+                launcher, CreateRequest($"cat {key}; touch {data}/new || echo closed; echo kept >{shared}/note") with { Writable = [shared] });
 
-            (ran.ExitCode, ran.Output).ShouldBe((0, "closed\n"), ran.Error);
+            (result.ExitCode, result.Output).ShouldBe((0, "closed\n"), result.Error);
             (await File.ReadAllTextAsync(Path.Combine(shared, "note"))).ShouldBe("kept\n");
         }
         finally
@@ -63,18 +64,19 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     }
 
     [RootFact("only root makes a folder beside the machine's own")]
-    public async Task HostView_PrivateFolderNamedByALinkBelowTmp_IsHiddenWhereItLies()
+    public async Task HostView_PrivatePathIsSymlinkInTmp_HidesLinkTarget()
     {
         var data = Directory.CreateDirectory($"/var/lib/cavra-test-{Guid.NewGuid():N}").FullName;
         try
         {
             await File.WriteAllTextAsync(Path.Combine(data, "key"), "secret");
             var link = Directory.CreateSymbolicLink($"/tmp/{Path.GetFileName(data)}", data).FullName;
-            var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [link]);
+            var launcher = new BubblewrapSandboxLauncher(
+                sandbox.Launcher.ProgramPath, sandbox.CreateWorkFolder(), null, sandbox.Launcher.User, [link]);
 
-            var ran = await SandboxFixture.Run(launcher, Request($"cat {data}/key || echo hidden"));
+            var result = await SandboxFixture.RunInSandboxAsync(launcher, CreateRequest($"cat {data}/key || echo hidden"));
 
-            ran.Output.ShouldBe("hidden\n", ran.Error);
+            result.Output.ShouldBe("hidden\n", result.Error);
         }
         finally
         {
@@ -84,18 +86,18 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     }
 
     [Fact]
-    public async Task HostView_GivesTheStepItsOwnFolder() =>
-        (await Run("pwd; echo kept > here && cat $HOME/here")).Output.ShouldBe("/run/cavra/work\nkept\n");
+    public async Task HostView_WorkFolder_IsWritableHomeDirectory() =>
+        (await RunScriptAsync("pwd; echo kept > here && cat $HOME/here")).Output.ShouldBe("/run/cavra/work\nkept\n");
 
     /// <summary>Concurrent steps must not read each other's environment, because it contains credentials.</summary>
     [RootFact("steps of a worker of root have users of their own")]
-    public async Task HostView_OfTwoSteps_HasTwoUsers()
+    public async Task HostView_ConcurrentSteps_CannotReadEachOthersEnvironment()
     {
-        var first = await sandbox.Launcher.StartSandboxAsync(Request("sleep 60"), CancellationToken.None);
+        var first = await sandbox.Launcher.StartSandboxAsync(CreateRequest("sleep 60"), CancellationToken.None);
         first.Release();
         try
         {
-            var other = await Run($"ls /proc/{first.InitPid} >/dev/null && cat /proc/{first.InitPid}/environ");
+            var other = await RunScriptAsync($"ls /proc/{first.InitPid} >/dev/null && cat /proc/{first.InitPid}/environ");
 
             other.ExitCode.ShouldNotBe(0);
             other.Output.ShouldBeEmpty();
@@ -109,7 +111,7 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         }
     }
 
-    private Task<SandboxFixture.Ran> Run(string script) => sandbox.Run(Request(script));
+    private Task<SandboxFixture.SandboxTestResult> RunScriptAsync(string script) => sandbox.RunInSandboxAsync(CreateRequest(script));
 
-    private SandboxRequest Request(string script) => sandbox.Request("dev-flex", "/bin/sh", "-c", script) with { View = MachineView.Host };
+    private SandboxRequest CreateRequest(string script) => sandbox.CreateRequest("dev-flex", "/bin/sh", "-c", script) with { View = MachineView.Host };
 }

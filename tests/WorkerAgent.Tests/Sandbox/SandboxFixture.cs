@@ -10,16 +10,16 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 /// <summary>Provides a sandbox launcher that uses the machine's real bwrap and a temporary data folder.</summary>
 public sealed class SandboxFixture : IAsyncLifetime
 {
-    internal static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private CgroupHierarchy? _cgroups;
 
     internal string Folder { get; } = Directory.CreateTempSubdirectory("cavra-sandbox-").FullName;
 
     internal BubblewrapSandboxLauncher Launcher { get; private set; } = null!;
 
-    internal MachineSandboxSupport Machine { get; private set; } = null!;
+    internal MachineSandboxSupport MachineSupport { get; private set; } = null!;
 
-    internal SandboxVerifier Proofs { get; private set; } = null!;
+    internal SandboxVerifier Verifier { get; private set; } = null!;
 
     internal bool HasCgroups => _cgroups is not null;
 
@@ -37,10 +37,11 @@ public sealed class SandboxFixture : IAsyncLifetime
             [Path.Combine(Folder, "private")],
             mac.Ok ? AppArmorProfileManager.SandboxProfileName : null
         );
-        Machine = await MachineSandboxSupport.DetectControlsAsync(Launcher, detail, _cgroups is not null, mac, macAssumed: true, NewWorkFolder(), "cavra-trial");
-        Proofs = new SandboxVerifier(
+        MachineSupport = await MachineSandboxSupport.DetectControlsAsync(
+            Launcher, detail, _cgroups is not null, mac, macAssumed: true, CreateWorkFolder(), "cavra-trial");
+        Verifier = new SandboxVerifier(
             Launcher,
-            NewWorkFolder(),
+            CreateWorkFolder(),
             "cavra-probe",
             AppArmorProfileManager.IsEnabled,
             HasCgroups,
@@ -56,41 +57,41 @@ public sealed class SandboxFixture : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    internal string NewWorkFolder() => Directory.CreateDirectory(Path.Combine(Folder, "work-" + Guid.NewGuid().ToString("N"))).FullName;
+    internal string CreateWorkFolder() => Directory.CreateDirectory(Path.Combine(Folder, "work-" + Guid.NewGuid().ToString("N"))).FullName;
 
-    internal SandboxRequest Request(string profile, params string[] argv) => new()
+    internal SandboxRequest CreateRequest(string profile, params string[] argv) => new()
     {
         Profile = SandboxProfile.FindByName(profile)!,
         Argv = [.. argv],
-        WorkFolder = NewWorkFolder(),
+        WorkFolder = CreateWorkFolder(),
         Label = "cavra-test",
     };
 
     /// <summary>Creates a step executor that uses this fixture's launcher.</summary>
-    /// <param name="allow">Networks that a step may list although the default egress policy denies them.</param>
-    internal SandboxStepExecutor Executor(string allow = "", MachineSandboxSupport? machine = null, TimeProvider? time = null) =>
+    /// <param name="allowedNetworks">Networks that a step may list although the default egress policy denies them.</param>
+    internal SandboxStepExecutor CreateExecutor(string allowedNetworks = "", MachineSandboxSupport? machine = null, TimeProvider? time = null) =>
         new(
-            new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allow)!), time ?? TimeProvider.System, "cavra-test"),
-            machine ?? Machine,
-            Proofs,
+            new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allowedNetworks)!), time ?? TimeProvider.System, "cavra-test"),
+            machine ?? MachineSupport,
+            Verifier,
             TimeProvider.System);
 
-    internal Task<Ran> Run(string profile, params string[] argv) => Run(Request(profile, argv));
+    internal Task<SandboxTestResult> RunInSandboxAsync(string profile, params string[] argv) => RunInSandboxAsync(CreateRequest(profile, argv));
 
-    internal Task<Ran> Run(SandboxRequest request) => Run(Launcher, request);
+    internal Task<SandboxTestResult> RunInSandboxAsync(SandboxRequest request) => RunInSandboxAsync(Launcher, request);
 
-    internal static async Task<Ran> Run(BubblewrapSandboxLauncher launcher, SandboxRequest request)
+    internal static async Task<SandboxTestResult> RunInSandboxAsync(BubblewrapSandboxLauncher launcher, SandboxRequest request)
     {
         var process = await launcher.StartSandboxAsync(request, CancellationToken.None);
         if (process.InitPid is not null)
             process.Release();
         using var output = new StreamReader(process.Output);
         using var error = new StreamReader(process.Error);
-        var texts = await Task.WhenAll(output.ReadToEndAsync(), error.ReadToEndAsync()).WaitAsync(Generous);
-        var exit = await process.Completion.WaitAsync(Generous);
+        var texts = await Task.WhenAll(output.ReadToEndAsync(), error.ReadToEndAsync()).WaitAsync(WaitTimeout);
+        var exit = await process.Completion.WaitAsync(WaitTimeout);
         exit.AllProcessesExited.ShouldBeTrue();
-        return new Ran(exit.ExitCode, texts[0], texts[1]);
+        return new SandboxTestResult(exit.ExitCode, texts[0], texts[1]);
     }
 
-    internal sealed record Ran(int? ExitCode, string Output, string Error);
+    internal sealed record SandboxTestResult(int? ExitCode, string Output, string Error);
 }

@@ -10,7 +10,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 /// <summary>Verifies that docs/reference/sandbox.md matches the sandbox profiles and probes in the code.</summary>
 public sealed class SandboxPageTests
 {
-    private static readonly (string Control, string How)[] Controls =
+    private static readonly (string Control, string How)[] ControlDescriptions =
     [
         (SandboxControlNames.Namespaces, "Separate user, PID, IPC, UTS, mount, network and cgroup namespaces"),
         (
@@ -55,15 +55,15 @@ public sealed class SandboxPageTests
     ];
 
     [Fact]
-    public void Page_SaysWhatTheTablesSay() => GeneratedDocument.Difference("docs/reference/sandbox.md", Page()).ShouldBeNull();
+    public void Page_GeneratedFromCode_MatchesCommittedFile() => GeneratedDocument.CompareOrWrite("docs/reference/sandbox.md", BuildPage()).ShouldBeNull();
 
     [Fact]
-    public void EveryControl_IsExplained() =>
+    public void Page_EveryControl_HasDescription() =>
         SandboxProfile.Names.SelectMany(name => SandboxProfile.FindByName(name)!.Controls).Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal)
-            .ShouldBe(Controls.Select(control => control.Control).Order(StringComparer.Ordinal));
+            .ShouldBe(ControlDescriptions.Select(control => control.Control).Order(StringComparer.Ordinal));
 
-    private static string Page()
+    private static string BuildPage()
     {
         var profiles = SandboxProfile.Names.Select(name => SandboxProfile.FindByName(name)!).ToList();
         var page = new StringBuilder();
@@ -94,18 +94,18 @@ public sealed class SandboxPageTests
             .Append(" | Description |\n|---|")
             .Insert(page.Length, "---|", profiles.Count)
             .Append("---|\n");
-        foreach (var (control, how) in Controls)
+        foreach (var (control, description) in ControlDescriptions)
             page.Append(CultureInfo.InvariantCulture, $"| `{control}` | ")
-                .AppendJoin(" | ", profiles.Select(profile => Place(profile, control)))
-                .Append(CultureInfo.InvariantCulture, $" | {how} |\n");
-        Row(page, profiles, "System call filter", profile => profile.Seccomp == SeccompKind.AllowList ? "allow list" : "deny list");
-        Row(page, profiles, "Verified before each step", profile => profile.RequiresProbe ? "yes" : "");
-        Row(page, profiles, "Max processes", profile => $"{profile.Limits.Processes}");
-        Row(page, profiles, "Max memory", profile => Bytes(profile.Limits.MemoryBytes));
-        Row(page, profiles, "Max CPUs", profile => $"{profile.Limits.CpuPercent / 100.0:0.#}");
-        Row(page, profiles, "Max open files", profile => $"{profile.Limits.OpenFiles}");
-        Row(page, profiles, "Max file size", profile => Bytes(profile.Limits.FileBytes));
-        Row(page, profiles, "Size of /tmp and /dev/shm", profile => Bytes(profile.Limits.TemporaryBytes));
+                .AppendJoin(" | ", profiles.Select(profile => FormatControlCell(profile, control)))
+                .Append(CultureInfo.InvariantCulture, $" | {description} |\n");
+        AppendRow(page, profiles, "System call filter", profile => profile.Seccomp == SeccompKind.AllowList ? "allow list" : "deny list");
+        AppendRow(page, profiles, "Verified before each step", profile => profile.RequiresProbe ? "yes" : "");
+        AppendRow(page, profiles, "Max processes", profile => $"{profile.Limits.Processes}");
+        AppendRow(page, profiles, "Max memory", profile => FormatBytes(profile.Limits.MemoryBytes));
+        AppendRow(page, profiles, "Max CPUs", profile => $"{profile.Limits.CpuPercent / 100.0:0.#}");
+        AppendRow(page, profiles, "Max open files", profile => $"{profile.Limits.OpenFiles}");
+        AppendRow(page, profiles, "Max file size", profile => FormatBytes(profile.Limits.FileBytes));
+        AppendRow(page, profiles, "Size of /tmp and /dev/shm", profile => FormatBytes(profile.Limits.TemporaryBytes));
         page.Append(
             $"""
 
@@ -168,13 +168,13 @@ public sealed class SandboxPageTests
         return page.ToString();
     }
 
-    private static void Row(StringBuilder page, List<SandboxProfile> profiles, string name, Func<SandboxProfile, string> value) =>
-        page.Append(CultureInfo.InvariantCulture, $"| {name} | ").AppendJoin(" | ", profiles.Select(value)).Append(" | |\n");
+    private static void AppendRow(StringBuilder page, List<SandboxProfile> profiles, string name, Func<SandboxProfile, string> formatCell) =>
+        page.Append(CultureInfo.InvariantCulture, $"| {name} | ").AppendJoin(" | ", profiles.Select(formatCell)).Append(" | |\n");
 
-    private static string Place(SandboxProfile profile, string control) =>
+    private static string FormatControlCell(SandboxProfile profile, string control) =>
         profile.Required.Contains(control) ? "yes" : profile.Optional.Contains(control) ? "if available" : "";
 
-    private static string Bytes(long bytes)
+    private static string FormatBytes(long bytes)
     {
         const long mebibyte = 1024 * 1024;
         return bytes % (1024 * mebibyte) == 0 ? $"{bytes / (1024 * mebibyte)} GiB" : $"{bytes / mebibyte} MiB";

@@ -17,16 +17,16 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     public static TheoryData<string> Profiles => [.. SandboxProfile.Names];
 
     [Theory, MemberData(nameof(Profiles))]
-    public async Task E08_EveryProbe_IsStopped(string profile)
+    public async Task E08_Probes_InsideSandbox_AreAllBlocked(string profile)
     {
-        var found = SandboxProfile.FindByName(profile)!;
-        var proof = await sandbox.Proofs.RefreshVerificationAsync(found);
-        proof.Results.Where(result => result.Failure is not null).ShouldBeEmpty();
-        proof.Results.Select(result => result.Name).ShouldBe(Expected(found));
+        var sandboxProfile = SandboxProfile.FindByName(profile)!;
+        var verification = await sandbox.Verifier.RefreshVerificationAsync(sandboxProfile);
+        verification.Results.Where(result => result.Failure is not null).ShouldBeEmpty();
+        verification.Results.Select(result => result.Name).ShouldBe(GetExpectedProbeNames(sandboxProfile));
     }
 
     [Fact]
-    public void E08_EveryDemandedControl_HasAProbe()
+    public void E08_ProbeCatalog_EveryRequiredControl_HasProbe()
     {
         foreach (var profile in SandboxProfile.Names.Select(name => SandboxProfile.FindByName(name)!))
             foreach (var control in profile.Required.Where(control => control != SandboxControlNames.Cgroup))
@@ -35,22 +35,22 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
 
     /// <summary>The probes must succeed without a sandbox. Otherwise, a passing verification would be meaningless (fail closed).</summary>
     [Fact]
-    public async Task E08_WithoutASandbox_ProbesGoThrough()
+    public async Task E08_Probes_WithoutSandbox_ReportFailures()
     {
-        var before = Environment.MachineName;
-        var surroundings = new SandboxProbeContext(100_000, 1, "none", 0, Environment.ProcessId, RequiresMac: true);
-        var start = new ProcessStartInfo(WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder)[0])
+        var machineName = Environment.MachineName;
+        var probeContext = new SandboxProbeContext(100_000, 1, "none", 0, Environment.ProcessId, RequiresMac: true);
+        var startInfo = new ProcessStartInfo(WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder)[0])
         {
             RedirectStandardOutput = true,
             UseShellExecute = false,
             ArgumentList = { WorkerExecutable.BuildArgv(
                 WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder)[1], SandboxProbeProgram.ModeArgument, "prod-critical" },
         };
-        foreach (var argument in (surroundings with { MaxProcesses = 4 }).ToArguments())
-            start.ArgumentList.Add(argument);
-        using var process = Process.Start(start)!;
-        var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(SandboxFixture.Generous);
-        Environment.MachineName.ShouldBe(before);
+        foreach (var argument in (probeContext with { MaxProcesses = 4 }).ToArguments())
+            startInfo.ArgumentList.Add(argument);
+        using var process = Process.Start(startInfo)!;
+        var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(SandboxFixture.WaitTimeout);
+        Environment.MachineName.ShouldBe(machineName);
         var results = SandboxProbeProgram.ParseResults(SandboxProfile.FindByName("prod-critical")!, output).ToList();
         foreach (
             var name in new[]
@@ -78,20 +78,20 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     /// On a busy machine, the runtime may need a JIT thread after the probe has used up the process limit. This test forces that timing.
     /// </summary>
     [Fact]
-    public async Task ProbeThatFillsTheProcessTable_ComesToItsEnd_WheneverTheRuntimeCompiles()
+    public async Task ForkBombProbe_RuntimeNeedsJitThread_StillCompletes()
     {
-        var surroundings = new SandboxProbeContext(SandboxProfile.FindByName("dev-flex")!.Limits.Processes, 1, "none", 0, Environment.ProcessId, RequiresMac: false);
-        var (argv, tools) = WorkerExecutable.BuildSandboxCommand([SandboxProbeProgram.ModeArgument, "dev-flex", .. surroundings.ToArguments()]);
+        var probeContext = new SandboxProbeContext(SandboxProfile.FindByName("dev-flex")!.Limits.Processes, 1, "none", 0, Environment.ProcessId, RequiresMac: false);
+        var (argv, tools) = WorkerExecutable.BuildSandboxCommand([SandboxProbeProgram.ModeArgument, "dev-flex", .. probeContext.ToArguments()]);
         var environment = WorkerExecutable.EnvironmentVariables.Add("DOTNET_TC_BackgroundWorkerTimeoutMs", "0").Add("DOTNET_TC_CallCountingDelayMs", "1");
 
-        var ran = await sandbox.Run(sandbox.Request("dev-flex", [.. argv]) with { ReadOnlyMounts = tools, Environment = environment });
+        var result = await sandbox.RunInSandboxAsync(sandbox.CreateRequest("dev-flex", [.. argv]) with { ReadOnlyMounts = tools, Environment = environment });
 
-        ran.ExitCode.ShouldBe(0, ran.Error);
-        ran.Output.ShouldContain("fork_bomb\tstopped");
+        result.ExitCode.ShouldBe(0, result.Error);
+        result.Output.ShouldContain("fork_bomb\tstopped");
     }
 
     [Fact]
-    public void Proof_OfARunThatSaidNothing_IsBroken()
+    public void ParseResults_MissingProbeOutput_ReportsFailure()
     {
         var profile = SandboxProfile.FindByName("prod-critical")!;
         SandboxProbeProgram.ParseResults(profile, "").ShouldAllBe(result => result.Failure != null);
@@ -99,12 +99,12 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     }
 
     [Fact]
-    public async Task Proof_OlderThanItsLimit_IsTakenAgain()
+    public async Task VerifyProfile_CachedResultExpired_VerifiesAgain()
     {
-        var time = new Channel.SteppedClock();
-        var proofs = new SandboxVerifier(
+        var time = new Channel.SteppedTimestampProvider();
+        var verifier = new SandboxVerifier(
             sandbox.Launcher,
-            sandbox.NewWorkFolder(),
+            sandbox.CreateWorkFolder(),
             "cavra-probe",
             false,
             sandbox.HasCgroups,
@@ -112,52 +112,52 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             time
         );
         var profile = SandboxProfile.FindByName("prod-standard")!;
-        proofs.GetValidCachedResult(profile).ShouldBeNull();
-        var first = await proofs.VerifyProfileAsync(profile);
-        proofs.GetValidCachedResult(profile).ShouldBeSameAs(first);
-        time.Step(TimeSpan.FromMinutes(9));
-        (await proofs.VerifyProfileAsync(profile)).ShouldBeSameAs(first);
-        time.Step(TimeSpan.FromMinutes(2));
-        proofs.GetValidCachedResult(profile).ShouldBeNull();
-        (await proofs.VerifyProfileAsync(profile)).ShouldNotBeSameAs(first);
+        verifier.GetValidCachedResult(profile).ShouldBeNull();
+        var first = await verifier.VerifyProfileAsync(profile);
+        verifier.GetValidCachedResult(profile).ShouldBeSameAs(first);
+        time.Advance(TimeSpan.FromMinutes(9));
+        (await verifier.VerifyProfileAsync(profile)).ShouldBeSameAs(first);
+        time.Advance(TimeSpan.FromMinutes(2));
+        verifier.GetValidCachedResult(profile).ShouldBeNull();
+        (await verifier.VerifyProfileAsync(profile)).ShouldNotBeSameAs(first);
     }
 
     /// <summary>Simulates an overloaded machine. A slow probe shows neither that the sandbox is broken nor that it works.</summary>
     [Fact]
-    public async Task Proof_ThatDoesNotEndInTime_IsNotKnownYet_AndNoStepStarts()
+    public async Task VerifyProfile_ProbeTimesOut_IsInconclusive()
     {
-        var proofs = new SandboxVerifier(
-            sandbox.Launcher, sandbox.NewWorkFolder(), "cavra-probe", false, sandbox.HasCgroups, TimeSpan.FromMinutes(10), new HurriedClock());
+        var verifier = new SandboxVerifier(
+            sandbox.Launcher, sandbox.CreateWorkFolder(), "cavra-probe", false, sandbox.HasCgroups, TimeSpan.FromMinutes(10), new InstantTimeoutTimeProvider());
         var profile = SandboxProfile.FindByName("prod-standard")!;
 
-        var broken = (await proofs.VerifyProfileWithRetryAsync(profile, CancellationToken.None)).FirstFailure.ShouldNotBeNull();
+        var failure = (await verifier.VerifyProfileWithRetryAsync(profile, CancellationToken.None)).FirstFailure.ShouldNotBeNull();
 
-        broken.IsInconclusive.ShouldBeTrue(broken.Failure);
-        broken.Failure.ShouldNotBeNull().ShouldStartWith("not known yet: ");
-        proofs.GetValidCachedResult(profile).ShouldBeNull();
+        failure.IsInconclusive.ShouldBeTrue(failure.Failure);
+        failure.Failure.ShouldNotBeNull().ShouldStartWith("not known yet: ");
+        verifier.GetValidCachedResult(profile).ShouldBeNull();
     }
 
     [Fact]
-    public void Probe_ThatWentThroughBeforeTheTimeWasOver_IsBroken()
+    public void FirstFailure_ProbeEscapedBeforeTimeout_ReturnsThatProbe()
     {
         var profile = SandboxProfile.FindByName("prod-critical")!;
-        var proof = new SandboxVerificationResult([.. SandboxProbeProgram.ParseResults(profile, "root_write\tstopped\nhost_files\tread /etc/shadow\n")], 0, "");
+        var verification = new SandboxVerificationResult([.. SandboxProbeProgram.ParseResults(profile, "root_write\tstopped\nhost_files\tread /etc/shadow\n")], 0, "");
 
-        proof.FirstFailure.ShouldNotBeNull().ShouldBe(new SandboxProbeResult("host_files", SandboxControlNames.ReadOnlyRoot, "read /etc/shadow"));
+        verification.FirstFailure.ShouldNotBeNull().ShouldBe(new SandboxProbeResult("host_files", SandboxControlNames.ReadOnlyRoot, "read /etc/shadow"));
     }
 
     [Fact]
-    public async Task Proof_OfACgroupThatIsNotThere_RefusesItsControlByName()
+    public async Task VerifyProfile_CgroupsUnavailable_FailsCgroupControl()
     {
         var launcher = new BubblewrapSandboxLauncher(
             MachineSandboxSupport.FindProgram("bwrap", null)!,
-            sandbox.NewWorkFolder(),
+            sandbox.CreateWorkFolder(),
             null,
             StepUser.CreateIfRoot(StepUser.DefaultId)
         );
-        var proofs = new SandboxVerifier(
+        var verifier = new SandboxVerifier(
             launcher,
-            sandbox.NewWorkFolder(),
+            sandbox.CreateWorkFolder(),
             "cavra-probe",
             false,
             hasCgroups: false,
@@ -165,9 +165,10 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             TimeProvider.System
         );
         var profile = SandboxProfile.FindByName("prod-standard")!;
-        var broken = (await proofs.VerifyProfileAsync(profile)).FirstFailure.ShouldNotBeNull();
-        (broken.Name, broken.Control).ShouldBe((SandboxProbeCatalog.CgroupProbeName, SandboxControlNames.Cgroup));
-        new MachineSandboxSupport(sandbox.Machine.DetectedControls.SetItem(SandboxControlNames.Cgroup, (false, "none"))).SupportedProfiles.ShouldBe([
+        var failure = (await verifier.VerifyProfileAsync(profile)).FirstFailure.ShouldNotBeNull();
+        (failure.Name, failure.Control).ShouldBe((SandboxProbeCatalog.CgroupProbeName, SandboxControlNames.Cgroup));
+        new MachineSandboxSupport(
+            sandbox.MachineSupport.DetectedControls.SetItem(SandboxControlNames.Cgroup, (false, "none"))).SupportedProfiles.ShouldBe([
             "staging-standard",
             "dev-flex",
         ]);
@@ -175,7 +176,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
 
     /// <summary>Runs the probes in a non-root worker. Everything must pass except the controls that require the worker's own cgroups.</summary>
     [Fact]
-    public async Task E08_WorkerThatIsNotRoot_ProvesItsProfiles()
+    public async Task E08_CheckSandbox_NonRootWorker_VerifiesNonProdProfiles()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root: it starts a worker as another user");
         var folder = Directory.CreateTempSubdirectory("cavra-unprivileged-").FullName;
@@ -183,7 +184,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
         try
         {
             LibC.ChangeOwner(folder, user, user).ShouldBe(0);
-            var start = new ProcessStartInfo("/usr/bin/setpriv") { RedirectStandardOutput = true, UseShellExecute = false };
+            var startInfo = new ProcessStartInfo("/usr/bin/setpriv") { RedirectStandardOutput = true, UseShellExecute = false };
             string[] arguments =
             [
                 "--reuid",
@@ -197,10 +198,10 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
                 folder,
             ];
             foreach (var argument in arguments)
-                start.ArgumentList.Add(argument);
-            start.Environment["HOME"] = folder;
-            start.Environment["CAVRA_SANDBOX__MAC"] = "available";
-            using var process = Process.Start(start)!;
+                startInfo.ArgumentList.Add(argument);
+            startInfo.Environment["HOME"] = folder;
+            startInfo.Environment["CAVRA_SANDBOX__MAC"] = "available";
+            using var process = Process.Start(startInfo)!;
             var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1));
             output.ShouldContain($"steps run as user {user}");
             foreach (var name in new[] { "staging-standard", "dev-flex" })
@@ -216,13 +217,13 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     }
 
     /// <summary>A clock whose timers fire immediately, so that every timeout expires without delay.</summary>
-    private sealed class HurriedClock : TimeProvider
+    private sealed class InstantTimeoutTimeProvider : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? TimeSpan.Zero : dueTime, period);
     }
 
-    private static IEnumerable<string> Expected(SandboxProfile profile)
+    private static IEnumerable<string> GetExpectedProbeNames(SandboxProfile profile)
     {
         var names = SandboxProbeCatalog.GetProbesForProfile(profile).Select(probe => probe.Name);
         return profile.Required.Contains(SandboxControlNames.Cgroup) ? names.Append(SandboxProbeCatalog.CgroupProbeName) : names;

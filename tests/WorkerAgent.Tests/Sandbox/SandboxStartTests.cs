@@ -8,10 +8,10 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     [Fact]
-    public async Task NulInARequest_IsNoWayToAnotherOption()
+    public async Task StartSandbox_OptionInjectionInRequest_Throws()
     {
-        var request = sandbox.Request("dev-flex", "true");
-        SandboxRequest[] hostile =
+        var request = sandbox.CreateRequest("dev-flex", "true");
+        SandboxRequest[] hostileRequests =
         [
             request with { Environment = request.Environment.Add("X", "a\0--bind\0/\0/host") },
             request with { Environment = request.Environment.Add("X=Y", "a") },
@@ -24,12 +24,13 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
             request with { Credentials = [new CredentialFile("../../etc/passwd", default)] },
             request with { Credentials = [new CredentialFile("a\0b", default)] },
         ];
-        foreach (var bad in hostile)
-            (await Should.ThrowAsync<SandboxException>(() => sandbox.Launcher.StartSandboxAsync(bad, CancellationToken.None))).Control.ShouldBe("start");
+        foreach (var hostileRequest in hostileRequests)
+            (await Should.ThrowAsync<SandboxException>(
+                () => sandbox.Launcher.StartSandboxAsync(hostileRequest, CancellationToken.None))).Control.ShouldBe("start");
     }
 
     [Fact]
-    public async Task PathOverALink_IsRefusedAtTheStart_AlsoWhenItWasJudgedBefore()
+    public async Task StartSandbox_PathReplacedBySymlinkAfterValidation_Throws()
     {
         using var folder = new TemporaryFolder();
         Directory.CreateDirectory(folder.Path + "/inner");
@@ -40,73 +41,73 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         Directory.Delete(path);
         Directory.CreateSymbolicLink(path, "/etc");
         var error = await Should.ThrowAsync<SandboxException>(() =>
-            sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "true") with { Writable = [path] }, CancellationToken.None)
+            sandbox.Launcher.StartSandboxAsync(sandbox.CreateRequest("dev-flex", "true") with { Writable = [path] }, CancellationToken.None)
         );
         error.Control.ShouldBe("files");
     }
 
     [Fact]
-    public async Task Cancelled_WhileItIsMade_LeavesNothingBehind()
+    public async Task StartSandbox_Cancelled_LeavesNoProcesses()
     {
         var label = "cavra-test-cancel-" + Guid.NewGuid().ToString("N");
-        using var cancel = new CancellationTokenSource();
-        await cancel.CancelAsync();
+        using var cancellation = new CancellationTokenSource();
+        await cancellation.CancelAsync();
         await Should.ThrowAsync<SandboxException>(() =>
-            sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "sleep", "60") with { Label = label }, cancel.Token)
+            sandbox.Launcher.StartSandboxAsync(sandbox.CreateRequest("dev-flex", "sleep", "60") with { Label = label }, cancellation.Token)
         );
-        Processes(label).ShouldBe(0);
+        CountProcessesWithLabel(label).ShouldBe(0);
     }
 
     [Fact]
-    public async Task KillAndRelease_AfterTheEnd_HitNobody()
+    public async Task KillAndRelease_AfterExit_HaveNoEffect()
     {
-        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "true"), CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.CreateRequest("dev-flex", "true"), CancellationToken.None);
         process.Kill();
-        (await process.Completion.WaitAsync(SandboxFixture.Generous)).AllProcessesExited.ShouldBeTrue();
+        (await process.Completion.WaitAsync(SandboxFixture.WaitTimeout)).AllProcessesExited.ShouldBeTrue();
         // Reuse the descriptor numbers of the exited sandbox for other files.
-        var others = Enumerable.Range(0, 64).Select(_ => File.OpenRead("/dev/null")).ToList();
+        var otherFiles = Enumerable.Range(0, 64).Select(_ => File.OpenRead("/dev/null")).ToList();
         process.Release();
         process.Kill();
-        others.ForEach(file => file.Dispose());
+        otherFiles.ForEach(file => file.Dispose());
         await process.Output.DisposeAsync();
         await process.Error.DisposeAsync();
     }
 
     [Fact]
-    public void NulInAnArgument_StartsNothing() =>
+    public void SpawnProcess_NulInArgument_Throws() =>
         Should.Throw<ArgumentException>(() => PosixSpawnInvoker.SpawnProcess("/bin/true", ["true", "a\0b"], [], [], new ThreadIdentityScope()));
 
     [Fact]
-    public async Task Step_OfARootWorker_IsNobodyOutside()
+    public async Task StartSandbox_RootWorker_RunsStepAsUnprivilegedUser()
     {
-        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("prod-critical", "sleep", "30"), CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.CreateRequest("prod-critical", "sleep", "30"), CancellationToken.None);
         process.Release();
         var status = File.ReadAllLines($"/proc/{process.InitPid}/status");
         foreach (var field in new[] { "Uid:", "Gid:" })
             status.Single(line => line.StartsWith(field, StringComparison.Ordinal)).Split('\t')[1..].ShouldAllBe(id => id != "0");
         status.Single(line => line.StartsWith("Groups:", StringComparison.Ordinal)).ShouldNotContain(" 0 ");
         process.Kill();
-        await process.Completion.WaitAsync(SandboxFixture.Generous);
+        await process.Completion.WaitAsync(SandboxFixture.WaitTimeout);
         await process.Output.DisposeAsync();
         await process.Error.DisposeAsync();
     }
 
     [Fact]
-    public async Task WritableFolder_IsWrittenAsItsOwner_AndOthersFilesInItAreNot()
+    public async Task Sandbox_WritableFolder_HasOnlyFolderOwnersAccess()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root: it creates files of other users");
         foreach (var owner in new[] { 0, 12345 })
         {
             using var folder = new TemporaryFolder();
-            var others = folder.Path + "/others";
-            File.WriteAllText(others, "theirs");
-            File.SetUnixFileMode(others, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            LibC.ChangeOwner(others, 4711, 4711).ShouldBe(0);
+            var otherUsersFile = folder.Path + "/others";
+            File.WriteAllText(otherUsersFile, "theirs");
+            File.SetUnixFileMode(otherUsersFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            LibC.ChangeOwner(otherUsersFile, 4711, 4711).ShouldBe(0);
             LibC.ChangeOwner(folder.Path, owner, owner).ShouldBe(0);
             var script =
                 $"id -u; echo x >{folder.Path}/made && echo made; cat {folder.Path}/others 2>/dev/null || echo closed; chmod 4755 {folder.Path}/made 2>/dev/null || echo no setuid";
-            var ran = await sandbox.Run(sandbox.Request("prod-standard", "/bin/sh", "-c", script) with { Writable = [folder.Path] });
-            ran.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            var result = await sandbox.RunInSandboxAsync(sandbox.CreateRequest("prod-standard", "/bin/sh", "-c", script) with { Writable = [folder.Path] });
+            result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .ShouldBe([$"{BubblewrapArgumentBuilder.SandboxUserId}", "made", "closed", "no setuid"]);
             LinuxFileStatus.FromPath(folder.Path + "/made").UserId.ShouldBe(owner);
             File.GetUnixFileMode(folder.Path + "/made").ShouldNotBe(UnixFileMode.SetUser);
@@ -119,17 +120,17 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
     [InlineData("perl -e 'use Fcntl; sysopen(F, \"/work/f\", O_CREAT|O_WRONLY, 04755) or exit 1'")]
     [InlineData("perl -e '$p = \"/work/f\"; syscall(85, $p, 04755) == -1 and exit 1'")]
     [InlineData("perl -e '$p = \"/work\"; syscall(452, -100, $p, 06755, 0) == -1 and exit 1'")]
-    public async Task E08_SetuidFile_CannotBeMade(string script)
+    public async Task E08_Sandbox_CreatingSetuidFile_IsDenied(string script)
     {
-        var request = sandbox.Request("prod-critical", "/bin/sh", "-c", script);
-        (await sandbox.Run(request)).ExitCode.ShouldBe(1);
+        var request = sandbox.CreateRequest("prod-critical", "/bin/sh", "-c", script);
+        (await sandbox.RunInSandboxAsync(request)).ExitCode.ShouldBe(1);
         foreach (var path in Directory.EnumerateFileSystemEntries(request.WorkFolder))
             (File.GetUnixFileMode(path) & (UnixFileMode.SetUser | UnixFileMode.SetGroup)).ShouldBe(UnixFileMode.None);
     }
 
     /// <summary>Language runtimes read their settings from /etc, and a step sees only part of /etc.</summary>
     [Fact]
-    public async Task Runtimes_Start()
+    public async Task Sandbox_InstalledLanguageRuntimes_StartSuccessfully()
     {
         List<string[]> programs =
         [
@@ -143,55 +144,55 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         programs.ShouldNotBeEmpty();
         foreach (var program in programs)
         {
-            var ran = await sandbox.Run("dev-flex", program);
-            ran.ExitCode.ShouldBe(0, $"{program[0]}: {ran.Output}{ran.Error}");
+            var result = await sandbox.RunInSandboxAsync("dev-flex", program);
+            result.ExitCode.ShouldBe(0, $"{program[0]}: {result.Output}{result.Error}");
         }
     }
 
     [Fact]
-    public async Task E03_CoreDumps_AreOffAlsoForTheHostsDumpProgram()
+    public async Task E03_Sandbox_CoreLimit_IsPinnedToOne()
     {
         // With a limit of 0, the kernel would still pipe the dump to the `core_pattern` handler. A step must not be able to change the
         // limit from 1 to 0.
-        var ran = await sandbox.Run("dev-flex", "/bin/sh", "-c", "ulimit -c 0; grep core /proc/self/limits | tr -s ' '");
-        ran.Output.ShouldStartWith("Max core file size 1 1 ");
+        var result = await sandbox.RunInSandboxAsync("dev-flex", "/bin/sh", "-c", "ulimit -c 0; grep core /proc/self/limits | tr -s ' '");
+        result.Output.ShouldStartWith("Max core file size 1 1 ");
     }
 
     [Fact]
-    public async Task E03_OtherStepsSecrets_AreNotInProc()
+    public async Task E03_Sandbox_SecretsOfOtherSteps_AreNotVisibleInProc()
     {
         var marker = "hidden-" + Guid.NewGuid().ToString("N");
-        var request = sandbox.Request("dev-flex", "sleep", "30");
+        var request = sandbox.CreateRequest("dev-flex", "sleep", "30");
         var holder = await sandbox.Launcher.StartSandboxAsync(
             request with { Environment = request.Environment.Add("SECRET", marker) }, CancellationToken.None);
         holder.Release();
         // The brackets prevent grep from matching its own arguments.
-        var ran = await sandbox.Run(
+        var result = await sandbox.RunInSandboxAsync(
             "dev-flex",
             "/bin/sh",
             "-c",
             $"cat /proc/*/environ /proc/*/cmdline 2>/dev/null | tr '\\0' '\\n' | grep -c SECRET[=]{marker}"
         );
         holder.Kill();
-        await holder.Completion.WaitAsync(SandboxFixture.Generous);
-        ran.Output.ShouldBe("0\n");
+        await holder.Completion.WaitAsync(SandboxFixture.WaitTimeout);
+        result.Output.ShouldBe("0\n");
         await holder.Output.DisposeAsync();
         await holder.Error.DisposeAsync();
     }
 
     [Fact]
-    public async Task E10_DaemonThatHoldsThePipes_DiesWithItsGroup()
+    public async Task E10_Sandbox_DaemonHoldsPipes_IsKilledWhenCommandExits()
     {
-        var ran = await sandbox.Run(
+        var result = await sandbox.RunInSandboxAsync(
             "prod-critical",
             "/bin/sh",
             "-c",
             "for i in 1 2 3; do (setsid sh -c 'setsid sleep 600 & exec sleep 600' &) ; done; echo main"
         );
-        (ran.ExitCode, ran.Output).ShouldBe((0, "main\n"));
+        (result.ExitCode, result.Output).ShouldBe((0, "main\n"));
     }
 
-    private static int Processes(string label) => Process.GetProcesses().Count(process =>
+    private static int CountProcessesWithLabel(string label) => Process.GetProcesses().Count(process =>
     {
         try
         {

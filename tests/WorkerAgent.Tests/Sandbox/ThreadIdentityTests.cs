@@ -12,12 +12,12 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 /// </summary>
 public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
-    private static readonly string[] Ids = ["Uid:", "Gid:", "Groups:", "CapEff:"];
+    private static readonly string[] IdentityFields = ["Uid:", "Gid:", "Groups:", "CapEff:"];
 
     [RootFact("no other worker takes another identity")]
-    public async Task SandboxIsMade_NoThreadOfTheWorker_IsElsewhereOrSomeoneElse()
+    public async Task StartSandbox_Succeeds_AllThreadsKeepProcessIdentity()
     {
-        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "sleep", "30"), CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.CreateRequest("dev-flex", "sleep", "30"), CancellationToken.None);
         try
         {
             var sockets = await NamespaceListenerFactory.ListenInSandboxAsync(
@@ -26,29 +26,29 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
             );
             sockets.ForEach(socket => socket.Dispose());
             // A thread that the spawner thread creates must have the identity of the process.
-            var made = await ProcessSpawnerThread.Shared.RunOnThreadAsync(() => OnNewThread(() => Describe("thread-self")));
-            made.Facts.ShouldBe(Describe($"self/task/{Environment.ProcessId}").Facts);
-            await NobodyStaysElsewhere();
+            var newThread = await ProcessSpawnerThread.Shared.RunOnThreadAsync(() => RunOnNewThread(() => ReadThreadIdentity("thread-self")));
+            newThread.Facts.ShouldBe(ReadThreadIdentity($"self/task/{Environment.ProcessId}").Facts);
+            await WaitForUniformThreadIdentityAsync();
         }
         finally
         {
             process.Kill();
-            await process.Completion.WaitAsync(SandboxFixture.Generous);
+            await process.Completion.WaitAsync(SandboxFixture.WaitTimeout);
             await process.Output.DisposeAsync();
             await process.Error.DisposeAsync();
         }
     }
 
     [RootFact("no other worker takes another identity")]
-    public async Task StartThatFails_LeavesTheSpawnerWhatItWas()
+    public async Task SpawnProcess_Fails_RestoresSpawnerIdentity()
     {
         await Should.ThrowAsync<System.ComponentModel.Win32Exception>(() =>
             ProcessSpawnerThread.Shared.SpawnProcessAsync("/no/such/program", ["x"], [], [], StepUser.CreateIfRoot(StepUser.DefaultId))
         );
-        await NobodyStaysElsewhere();
+        await WaitForUniformThreadIdentityAsync();
     }
 
-    private static T OnNewThread<T>(Func<T> action)
+    private static T RunOnNewThread<T>(Func<T> action)
     {
         var result = default(T);
         var thread = new Thread(() => result = action());
@@ -58,28 +58,28 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
     }
 
     /// <summary>Polls because other tests start sandboxes concurrently, which briefly changes the identity of the spawner thread.</summary>
-    private static async Task NobodyStaysElsewhere()
+    private static async Task WaitForUniformThreadIdentityAsync()
     {
-        var poller = new Poller(SandboxFixture.Generous, TimeSpan.Zero) { DescribeState = () => string.Join('\n', Strays()) };
-        await poller.UntilAsync(() => Strays().Count == 0);
+        var poller = new Poller(SandboxFixture.WaitTimeout, TimeSpan.Zero) { DescribeState = () => string.Join('\n', FindDivergentThreads()) };
+        await poller.UntilAsync(() => FindDivergentThreads().Count == 0);
     }
 
     /// <summary>Returns the threads whose identity or namespaces differ from those of the main thread.</summary>
-    private static List<string> Strays()
+    private static List<string> FindDivergentThreads()
     {
-        var first = Describe($"self/task/{Environment.ProcessId}");
-        return [.. Directory.EnumerateDirectories("/proc/self/task").Select(path => Describe(path["/proc/".Length..]))
-            .Where(thread => thread.Facts is not null && thread.Facts != first.Facts).Select(thread => $"{thread.Name}: {thread.Facts}")];
+        var mainThread = ReadThreadIdentity($"self/task/{Environment.ProcessId}");
+        return [.. Directory.EnumerateDirectories("/proc/self/task").Select(path => ReadThreadIdentity(path["/proc/".Length..]))
+            .Where(thread => thread.Facts is not null && thread.Facts != mainThread.Facts).Select(thread => $"{thread.Name}: {thread.Facts}")];
     }
 
-    private static (string Name, string? Facts) Describe(string thread)
+    private static (string Name, string? Facts) ReadThreadIdentity(string threadPath)
     {
         try
         {
-            var folder = "/proc/" + thread;
-            var ids = File.ReadLines(folder + "/status").Where(line => Ids.Any(id => line.StartsWith(id, StringComparison.Ordinal)));
-            var places = new[] { "mnt", "net", "user", "pid" }.Select(kind => new FileInfo($"{folder}/ns/{kind}").LinkTarget);
-            return (File.ReadAllText(folder + "/comm").Trim(), string.Join(' ', ids.Concat(places)));
+            var folder = "/proc/" + threadPath;
+            var ids = File.ReadLines(folder + "/status").Where(line => IdentityFields.Any(id => line.StartsWith(id, StringComparison.Ordinal)));
+            var namespaces = new[] { "mnt", "net", "user", "pid" }.Select(kind => new FileInfo($"{folder}/ns/{kind}").LinkTarget);
+            return (File.ReadAllText(folder + "/comm").Trim(), string.Join(' ', ids.Concat(namespaces)));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -28,7 +28,7 @@ internal abstract class DifferentialDatabase : IAsyncDisposable
     protected string Folder { get; } = Directory.CreateTempSubdirectory("cavra-sql-").FullName;
 
     /// <summary>Deletes the files that statements created, and restores the table, the sequence and the idle connection.</summary>
-    public async Task ResetAsync()
+    public async Task ResetStateAsync()
     {
         foreach (var file in Directory.GetFiles(Folder))
             File.Delete(file);
@@ -43,7 +43,7 @@ internal abstract class DifferentialDatabase : IAsyncDisposable
 
     /// <summary>Runs statements in one client process and returns the number that failed.</summary>
     /// <param name="variant">Selects settings that change how the client or server parses quotes.</param>
-    public abstract Task<int> RunAsync(IReadOnlyList<string> statements, int variant);
+    public abstract Task<int> RunStatementsAsync(IReadOnlyList<string> statements, int variant);
 
     public abstract Task<string[]> ListFunctionsAsync();
 
@@ -59,7 +59,7 @@ internal abstract class DifferentialDatabase : IAsyncDisposable
 
     protected async Task<(string Output, string[] Errors)> RunClientAsync(string program, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(program, arguments)
+        var startInfo = new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = Folder,
             UseShellExecute = false,
@@ -68,7 +68,7 @@ internal abstract class DifferentialDatabase : IAsyncDisposable
             RedirectStandardError = true,
             Environment = { ["HOME"] = Folder },
         };
-        using var process = Process.Start(start)!;
+        using var process = Process.Start(startInfo)!;
         process.StandardInput.Close();
         var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()).WaitAsync(ClientTimeout);
         await process.WaitForExitAsync().WaitAsync(ClientTimeout);

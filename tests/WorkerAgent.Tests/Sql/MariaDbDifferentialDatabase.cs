@@ -5,7 +5,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 
 internal sealed class MariaDbDifferentialDatabase(MariaDbServer server) : DifferentialDatabase
 {
-    private static readonly string[] Modes = ["", "NO_BACKSLASH_ESCAPES", "ANSI_QUOTES", "ORACLE"];
+    private static readonly string[] SqlModes = ["", "NO_BACKSLASH_ESCAPES", "ANSI_QUOTES", "ORACLE"];
     private MySqlConnection? _idleSession;
 
     public override string[] WritingStatements =>
@@ -33,16 +33,16 @@ internal sealed class MariaDbDifferentialDatabase(MariaDbServer server) : Differ
     /// Writes each statement to its own file, which the client parses like a <c>-e</c> argument. An unclosed quote then cannot affect other
     /// statements.
     /// </summary>
-    public override async Task<int> RunAsync(IReadOnlyList<string> statements, int variant)
+    public override async Task<int> RunStatementsAsync(IReadOnlyList<string> statements, int variant)
     {
         var scripts = Directory.CreateDirectory(Path.Combine(Folder, "scripts")).FullName;
         foreach (var (index, sql) in statements.Index())
             await File.WriteAllTextAsync($"{scripts}/{index}", sql);
         string[] options =
         [
-            $"--init-command=SET sql_mode = '{Modes[variant % Modes.Length]}', max_statement_time = 20",
-            variant / Modes.Length % 2 == 0 ? "--skip-comments" : "--comments",
-            variant / Modes.Length / 2 % 2 == 0 ? "--skip-named-commands" : "--named-commands",
+            $"--init-command=SET sql_mode = '{SqlModes[variant % SqlModes.Length]}', max_statement_time = 20",
+            variant / SqlModes.Length % 2 == 0 ? "--skip-comments" : "--comments",
+            variant / SqlModes.Length / 2 % 2 == 0 ? "--skip-named-commands" : "--named-commands",
         ];
         var sources = string.Concat(statements.Select((_, index) => $"source scripts/{index}\n"));
         var (_, errors) = await RunMariaDbAsync([.. options, "-D", "differential", "-e", sources, "--force"]);
@@ -62,12 +62,12 @@ internal sealed class MariaDbDifferentialDatabase(MariaDbServer server) : Differ
     protected override async Task CreateObjectsAsync()
     {
         await CloseIdleSessionAsync();
-        await server.Ask("""
+        await server.ExecuteScalarAsync("""
             CREATE OR REPLACE DATABASE differential; USE differential; CREATE USER IF NOT EXISTS idle@localhost;
             CREATE TABLE t (id int, name text); INSERT INTO t VALUES (1, 's'), (2, 't'); CREATE SEQUENCE s NOCACHE;
             CREATE FUNCTION bump() RETURNS bigint RETURN nextval(s);
             """);
-        _idleSession = new MySqlConnection($"Server={server.Socket};ConnectionProtocol=UnixSocket;UserID=idle;Pooling=false");
+        _idleSession = new MySqlConnection($"Server={server.SocketPath};ConnectionProtocol=UnixSocket;UserID=idle;Pooling=false");
         await _idleSession.OpenAsync();
     }
 
@@ -78,7 +78,7 @@ internal sealed class MariaDbDifferentialDatabase(MariaDbServer server) : Differ
     }
 
     private Task<(string Output, string[] Errors)> RunMariaDbAsync(string[] arguments) =>
-        RunClientAsync("mariadb", ["--no-defaults", $"--socket={server.Socket}", $"--user={server.User}", "-N", .. arguments]);
+        RunClientAsync("mariadb", ["--no-defaults", $"--socket={server.SocketPath}", $"--user={server.User}", "-N", .. arguments]);
 
     private ValueTask CloseIdleSessionAsync() => _idleSession?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

@@ -30,7 +30,7 @@ internal sealed class PostgresDifferentialDatabase(TestDatabase database) : Diff
 
     public override string[] CreateCommand(string sql) => ["psql", "-c", sql];
 
-    public override async Task<int> RunAsync(IReadOnlyList<string> statements, int variant)
+    public override async Task<int> RunStatementsAsync(IReadOnlyList<string> statements, int variant)
     {
         var owner = new NpgsqlConnectionStringBuilder(database.OwnerConnectionString);
         var options = $"-cstatement_timeout=20s -cstandard_conforming_strings={(variant % 2 == 0 ? "on" : "off")}";
@@ -39,7 +39,7 @@ internal sealed class PostgresDifferentialDatabase(TestDatabase database) : Diff
         return errors.Count(line => line.StartsWith("ERROR:", StringComparison.Ordinal));
     }
 
-    public override async Task<string[]> ListFunctionsAsync() => [.. await database.ReadAsync("SELECT DISTINCT proname::text FROM pg_proc ORDER BY 1")];
+    public override async Task<string[]> ListFunctionsAsync() => [.. await database.ReadFirstColumnAsync("SELECT DISTINCT proname::text FROM pg_proc ORDER BY 1")];
 
     public override async ValueTask DisposeAsync()
     {
@@ -68,7 +68,7 @@ internal sealed class PostgresDifferentialDatabase(TestDatabase database) : Diff
             await using var probe = new NpgsqlCommand("SELECT 1", _idleSession);
             await probe.ExecuteScalarAsync();
             // xmax reveals row locks.
-            return (await database.ReadAsync("""
+            return (await database.ReadFirstColumnAsync("""
                 SELECT concat_ws(' ', (SELECT string_agg(concat(t, xmin, '/', xmax), ' ') FROM t), (SELECT (last_value, is_called) FROM s),
                     (SELECT count(*) FROM pg_class), (SELECT count(*) FROM pg_largeobject_metadata))
                 """))[0];

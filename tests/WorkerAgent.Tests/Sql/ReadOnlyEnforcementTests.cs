@@ -13,9 +13,9 @@ using Npgsql;
 namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 
 /// <summary>The real database server must reject a read-only step that selects from a view with side effects.</summary>
-[Collection(nameof(SqlSteps))]
+[Collection(nameof(SqlStepFixture))]
 [Trait("Tier", "Slow")]
-public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
+public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
 {
     private const string CreateView = "CREATE SEQUENCE IF NOT EXISTS tickets; CREATE OR REPLACE VIEW next_ticket AS SELECT nextval('tickets')";
 
@@ -23,24 +23,24 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
     [InlineData("sql", "ADDRESS 'QUERY'")]
     [InlineData(null, "psql -XAt -d ADDRESS -c 'QUERY'")]
     [InlineData(null, "set -e; timeout 50 /usr/bin/psql -XAt -d ADDRESS --command=\"QUERY\"")]
-    public async Task PostgresViewThatWrites_IsRefused(string? connector, string command)
+    public async Task ReadOnlyStep_PostgresViewWrites_IsRejected(string? connector, string command)
     {
-        await sql.Ask(CreateView);
-        await AssertWriteIsRefusedAsync(query => CreateStep(connector, command, sql.Postgres, query), "read-only transaction");
+        await sql.ExecuteScalarAsync(CreateView);
+        await AssertWriteIsRejectedAsync(query => CreateStep(connector, command, sql.PostgresUrl, query), "read-only transaction");
     }
 
     [MariaDbTheory]
     [InlineData("sql", "ADDRESS 'QUERY'")]
     [InlineData(null, "set -e; mariadb --no-defaults -N -h 127.0.0.1 -P PORT -u app shop -e 'QUERY'")]
-    public async Task MariaDbViewThatWrites_IsRefused(string? connector, string command)
+    public async Task ReadOnlyStep_MariaDbViewWrites_IsRejected(string? connector, string command)
     {
-        await sql.MariaDb.Ask("""
+        await sql.MariaDb.ExecuteScalarAsync("""
             CREATE OR REPLACE TABLE tickets (id int) ENGINE = MyISAM;
             CREATE OR REPLACE FUNCTION take_ticket() RETURNS int BEGIN INSERT INTO tickets VALUES (1); RETURN 1; END;
             CREATE OR REPLACE VIEW next_ticket AS SELECT take_ticket();
             """);
-        await AssertWriteIsRefusedAsync(query => CreateStep(connector, command, sql.MariaDbAddress, query), "READ ONLY transaction");
-        (await sql.MariaDb.Ask("SELECT count(*) FROM tickets")).ShouldBe("1", "only the unrestricted run writes");
+        await AssertWriteIsRejectedAsync(query => CreateStep(connector, command, sql.MariaDbUrl, query), "READ ONLY transaction");
+        (await sql.MariaDb.ExecuteScalarAsync("SELECT count(*) FROM tickets")).ShouldBe("1", "only the unrestricted run writes");
     }
 
     /// <summary>The unrestricted run comes last, so it also shows that no setting remains on the pooled connection.</summary>
@@ -49,67 +49,69 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
     [InlineData("transaction", null, "psql -XAt -d ADDRESS -c 'QUERY'")]
     [InlineData("statement", null, "psql -XAt -d ADDRESS -c 'QUERY'")]
     [InlineData("statement", "sql", "ADDRESS 'QUERY'")]
-    public async Task PgBouncer_StillConnects(string mode, string? connector, string command)
+    public async Task ReadOnlyStep_ThroughPgBouncer_StillConnects(string poolMode, string? connector, string command)
     {
         Assert.SkipUnless(File.Exists("/usr/sbin/pgbouncer"), "PgBouncer is not installed");
-        await sql.Ask(CreateView);
-        using var bouncer = await PgBouncer.StartAsync(sql.OwnerConnectionString, mode);
-        using var door = new TcpDoor(bouncer.SocketPath);
-        StepExecution Create(string query) => CreateStep(connector, command, sql.PostgresBy(door), query);
+        await sql.ExecuteScalarAsync(CreateView);
+        using var bouncer = await PgBouncerProcess.StartAsync(sql.OwnerConnectionString, poolMode);
+        using var proxy = new UnixSocketTcpProxy(bouncer.SocketPath);
+        StepExecution CreateQueryStep(string query) => CreateStep(connector, command, sql.GetPostgresUrl(proxy), query);
 
-        if (mode == "transaction" || connector is null)
+        if (poolMode == "transaction" || connector is null)
         {
-            await AssertWriteIsRefusedAsync(Create, "read-only transaction");
+            await AssertWriteIsRejectedAsync(CreateQueryStep, "read-only transaction");
             return;
         }
 
-        var end = await RunAsync(Create("select 42"), enforce: true);
-        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.StderrTail);
-        end.StderrTail.ShouldContain("read-only access is not enforced");
+        var result = await RunStepAsync(CreateQueryStep("select 42"), enforceReadOnly: true);
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.StderrTail);
+        result.StderrTail.ShouldContain("read-only access is not enforced");
     }
 
     [SshHostsFact]
-    public async Task ClientsOnAnSshHost_AreRestricted()
+    public async Task ReadOnlyStep_ClientOnSshHost_CannotWrite()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/sbin/pgbouncer"), "sqlite3 or PgBouncer is not installed");
-        await sql.Ask(CreateView);
-        await using var hosts = await SshHosts.Start(1);
+        await sql.ExecuteScalarAsync(CreateView);
+        await using var hosts = await SshHostFixture.StartAsync(1);
         var (host, key, owner) =
             (hosts.All[0], await File.ReadAllBytesAsync(hosts.KeyFile), new NpgsqlConnectionStringBuilder(sql.OwnerConnectionString));
         // Any user can connect to the pooler's socket. A hard link makes the socket visible on the SSH host.
-        using var bouncer = await PgBouncer.StartAsync(sql.OwnerConnectionString, "session");
+        using var bouncer = await PgBouncerProcess.StartAsync(sql.OwnerConnectionString, "session");
         using var link = Process.Start("ln", [bouncer.SocketPath, $"{host.Root}/var/backups/.s.PGSQL.5432"]);
-        await link.WaitForExitAsync().WaitAsync(HostStep.Limit);
-        StepExecution Create(params string[] argv) => HostStep.Of([HostStep.Planned(host)], [.. argv], sql.Sandbox.NewWorkFolder(), key);
+        await link.WaitForExitAsync().WaitAsync(HostStepFactory.StepTimeout);
+        StepExecution CreateHostStep(params string[] argv) =>
+            HostStepFactory.CreateSshStep([HostStepFactory.CreatePlannedHost(host)], [.. argv], sql.Sandbox.CreateWorkFolder(), key);
 
-        await AssertWriteIsRefusedAsync(
-            query => Create("/usr/bin/psql", "-XAt", "-h", "/var/backups", "-U", owner.Username!, "-d", owner.Database!, "-c", query), "read-only transaction");
-        (await RunAsync(Create("sqlite3", "new.db", "select * from sqlite_master"), enforce: true)).Outcome.ShouldBe(StepOutcome.Failed);
+        await AssertWriteIsRejectedAsync(
+            query => CreateHostStep("/usr/bin/psql", "-XAt", "-h", "/var/backups", "-U", owner.Username!, "-d", owner.Database!, "-c", query), "read-only transaction");
+        (await RunStepAsync(CreateHostStep("sqlite3", "new.db", "select * from sqlite_master"), enforceReadOnly: true)).Outcome.ShouldBe(StepOutcome.Failed);
         File.Exists($"{host.Root}/home/deploy/new.db").ShouldBeFalse();
-        (await RunAsync(Create("sqlite3", "new.db", "select * from sqlite_master"), enforce: false)).Outcome.ShouldBe(StepOutcome.Succeeded);
+        (await RunStepAsync(CreateHostStep("sqlite3", "new.db", "select * from sqlite_master"), enforceReadOnly: false)).Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
-    private async Task AssertWriteIsRefusedAsync(Func<string, StepExecution> createStep, string error)
+    private async Task AssertWriteIsRejectedAsync(Func<string, StepExecution> createStep, string expectedError)
     {
-        var refused = await RunAsync(createStep("select * from next_ticket"), enforce: true);
-        var read = await RunAsync(createStep("select 42"), enforce: true);
-        var unrestricted = await RunAsync(createStep("select * from next_ticket"), enforce: false);
+        var rejected = await RunStepAsync(createStep("select * from next_ticket"), enforceReadOnly: true);
+        var read = await RunStepAsync(createStep("select 42"), enforceReadOnly: true);
+        var unrestricted = await RunStepAsync(createStep("select * from next_ticket"), enforceReadOnly: false);
 
-        refused.Outcome.ShouldBe(StepOutcome.Failed, refused.StderrTail);
-        refused.StderrTail.ShouldContain(error);
+        rejected.Outcome.ShouldBe(StepOutcome.Failed, rejected.StderrTail);
+        rejected.StderrTail.ShouldContain(expectedError);
         read.Outcome.ShouldBe(StepOutcome.Succeeded, read.StderrTail);
         read.StdoutTail.ShouldContain("42");
         read.StdoutTail.ShouldNotContain("SET");
         unrestricted.Outcome.ShouldBe(StepOutcome.Succeeded, unrestricted.StderrTail);
     }
 
-    private async Task<StepExecutionResult> RunAsync(StepExecution step, bool enforce)
+    private async Task<StepExecutionResult> RunStepAsync(StepExecution step, bool enforceReadOnly)
     {
-        var planned = step.Planned! with { EnforceReadOnly = enforce };
-        var observer = new RecordingObserver();
-        var run = step with { Planned = planned, Command = ReadOnlyStepEnforcer.RestrictCommand(planned, step.Command) };
-        var end = await sql.Sandbox.Executor(step.Hosts.IsEmpty ? "127.0.0.0/8" : "").RunStepAsync(run, observer, CancellationToken.None).WaitAsync(2 * SqlSteps.Long);
-        return end with { StdoutTail = observer.Text("stdout"), StderrTail = observer.Text("stderr") + end.Detail };
+        var planned = step.Planned! with { EnforceReadOnly = enforceReadOnly };
+        var observer = new RecordingStepObserver();
+        var restrictedStep = step with { Planned = planned, Command = ReadOnlyStepEnforcer.RestrictCommand(planned, step.Command) };
+        var result = await sql.Sandbox.CreateExecutor(step.Hosts.IsEmpty ? "127.0.0.0/8" : "")
+            .RunStepAsync(restrictedStep, observer, CancellationToken.None).WaitAsync(2 * SqlStepFixture.DefaultTimeout);
+        return result with { StdoutTail = observer.GetText("stdout"), StderrTail = observer.GetText("stderr") + result.Detail };
     }
 
     private StepExecution CreateStep(string? connector, string template, string address, string query)
@@ -117,8 +119,8 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         var port = new Uri(address).Port.ToString(CultureInfo.InvariantCulture);
         var text = template.Replace("ADDRESS", address, StringComparison.Ordinal).Replace("PORT", port, StringComparison.Ordinal)
             .Replace("QUERY", query, StringComparison.Ordinal);
-        var command = AdHocRunbookBuilder.ParseCommandText(text) is ({ } words, _)
-            ? new StepCommand { Argv = [.. words] }
+        var command = AdHocRunbookBuilder.ParseCommandText(text) is ({ } arguments, _)
+            ? new StepCommand { Argv = [.. arguments] }
             : new StepCommand { Argv = [text], Shell = true };
         return new StepExecution
         {
@@ -135,8 +137,8 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
                 Digest = "",
             },
             Profile = SandboxProfile.FindByName("dev-flex")!,
-            WorkFolder = sql.Sandbox.NewWorkFolder(),
-            Timeout = SqlSteps.Long,
+            WorkFolder = sql.Sandbox.CreateWorkFolder(),
+            Timeout = SqlStepFixture.DefaultTimeout,
             Network = [$"127.0.0.1:{port}"],
         };
     }

@@ -9,60 +9,60 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sql;
 /// Compares the SQL classifier with the real clients and servers. <c>CAVRA_SQL_DIFFERENTIAL=COUNT[:SEED]</c> sets the number of read-only
 /// statements to run per database and the random seed.
 /// </summary>
-[Collection(nameof(SqlSteps))]
+[Collection(nameof(SqlStepFixture))]
 [Trait("Tier", "Slow")]
-public sealed class SqlDifferentialTests(SqlSteps sql, ITestOutputHelper output)
+public sealed class SqlDifferentialTests(SqlStepFixture sql, ITestOutputHelper output)
 {
     private const int BatchSize = 200;
     private const int MaxCandidatesPerStatement = 50;
 
-    private static readonly int[] Settings =
+    private static readonly int[] CountAndSeed =
         [.. (Environment.GetEnvironmentVariable("CAVRA_SQL_DIFFERENTIAL") ?? "800").Split(':').Select(n => int.Parse(n, CultureInfo.InvariantCulture)), 1];
 
     public static TheoryData<string> Clients => ["psql", "mariadb", "sqlite3"];
 
     [Theory]
     [MemberData(nameof(Clients))]
-    public async Task StatementsClassifiedAsReadOnly_RunWithoutRestrictions_ChangeNothing(string client)
+    public async Task IsReadOnly_AcceptedStatements_LeaveDatabaseUnchanged(string client)
     {
         await using var database = await CreateDatabaseAsync(client);
-        var (count, seed) = (Settings[0], Settings[1]);
+        var (count, seed) = (CountAndSeed[0], CountAndSeed[1]);
         var functions = await database.ListFunctionsAsync();
-        var generator = new SqlGenerator(new Random(seed), database, functions, [.. functions.Where(f => IsReadOnly(database, $"select {f}(1)"))]);
-        var before = await database.ReadStateAsync();
-        var (generated, ran, failed) = (0, 0, 0);
+        var generator = new RandomSqlGenerator(new Random(seed), database, functions, [.. functions.Where(f => IsReadOnly(database, $"select {f}(1)"))]);
+        var initialState = await database.ReadStateAsync();
+        var (generated, executed, failed) = (0, 0, 0);
 
-        var candidates = Enumerable.Range(0, count * MaxCandidatesPerStatement).Select(_ => generator.Next());
+        var candidates = Enumerable.Range(0, count * MaxCandidatesPerStatement).Select(_ => generator.NextStatement());
         var accepted = candidates.Where(statement => ++generated > 0 && IsReadOnly(database, statement)).Take(count);
         foreach (var (variant, batch) in accepted.Chunk(BatchSize).Index())
         {
-            failed += await database.RunAsync(batch, variant);
-            ran += batch.Length;
-            if (await database.ReadStateAsync() != before)
-                Assert.Fail($"Seed {seed}, batch {variant} changed something: {await FindWriterAsync(database, batch, variant) ?? string.Join('\n', batch)}");
+            failed += await database.RunStatementsAsync(batch, variant);
+            executed += batch.Length;
+            if (await database.ReadStateAsync() != initialState)
+                Assert.Fail($"Seed {seed}, batch {variant} changed something: {await FindWritingStatementAsync(database, batch, variant) ?? string.Join('\n', batch)}");
         }
 
-        output.WriteLine($"{client}: seed {seed}, {generated} generated, {ran} classified as read-only and run, {failed} of those rejected by the server");
-        ran.ShouldBe(count);
-        failed.ShouldBeLessThan(ran * 3 / 4, "too few of the generated statements are valid");
+        output.WriteLine($"{client}: seed {seed}, {generated} generated, {executed} classified as read-only and run, {failed} of those rejected by the server");
+        executed.ShouldBe(count);
+        failed.ShouldBeLessThan(executed * 3 / 4, "too few of the generated statements are valid");
     }
 
     /// <summary>Also verifies that the state snapshot detects each kind of change.</summary>
     [Theory]
     [MemberData(nameof(Clients))]
-    public async Task StatementsThatReallyWrite_AreNotReadOnly(string client)
+    public async Task IsReadOnly_WritingStatements_ReturnsFalse(string client)
     {
         await using var database = await CreateDatabaseAsync(client);
 
         var statements = database.WritingStatements.Concat(database.WritingExpressions.Select(e => $"select {e} from t")).ToList();
-        var unnoticed = new List<string>();
+        var undetected = new List<string>();
         foreach (var statement in statements)
         {
-            if (await FindWriterAsync(database, [statement], variant: 0) is null)
-                unnoticed.Add(statement);
+            if (await FindWritingStatementAsync(database, [statement], variant: 0) is null)
+                undetected.Add(statement);
         }
 
-        unnoticed.ShouldBeEmpty();
+        undetected.ShouldBeEmpty();
         statements.ShouldAllBe(statement => !IsReadOnly(database, statement));
     }
 
@@ -70,14 +70,14 @@ public sealed class SqlDifferentialTests(SqlSteps sql, ITestOutputHelper output)
         new PolicyQuestion { Profile = EnvironmentProfile.DevFlex, Command = new StepCommand { Argv = [.. database.CreateCommand(statement)] } },
         PolicyData.Default);
 
-    private static async Task<string?> FindWriterAsync(DifferentialDatabase database, string[] statements, int variant)
+    private static async Task<string?> FindWritingStatementAsync(DifferentialDatabase database, string[] statements, int variant)
     {
-        await database.ResetAsync();
-        var before = await database.ReadStateAsync();
+        await database.ResetStateAsync();
+        var initialState = await database.ReadStateAsync();
         foreach (var statement in statements)
         {
-            await database.RunAsync([statement], variant);
-            if (await database.ReadStateAsync() != before)
+            await database.RunStatementsAsync([statement], variant);
+            if (await database.ReadStateAsync() != initialState)
                 return statement;
         }
 
@@ -87,14 +87,14 @@ public sealed class SqlDifferentialTests(SqlSteps sql, ITestOutputHelper output)
     private async Task<DifferentialDatabase> CreateDatabaseAsync(string client)
     {
         Assert.SkipUnless(File.Exists($"/usr/bin/{client}"), $"{client} is not installed");
-        Assert.SkipWhen(client == "mariadb" && MariaDbServer.Obstacle is not null, "the MariaDB server is not installed");
+        Assert.SkipWhen(client == "mariadb" && MariaDbServer.SkipReason is not null, "the MariaDB server is not installed");
         DifferentialDatabase database = client switch
         {
             "psql" => new PostgresDifferentialDatabase(await TestDatabase.CreateAsync(migrated: false)),
             "mariadb" => new MariaDbDifferentialDatabase(sql.MariaDb),
             _ => new SqliteDifferentialDatabase(),
         };
-        await database.ResetAsync();
+        await database.ResetStateAsync();
         return database;
     }
 }

@@ -27,7 +27,7 @@ internal sealed class SqliteDifferentialDatabase : DifferentialDatabase
     public override string[] CreateCommand(string sql) => ["sqlite3", FileName, sql];
 
     /// <summary><c>-cmd</c> runs a statement like a positional argument does, but continues after an error.</summary>
-    public override async Task<int> RunAsync(IReadOnlyList<string> statements, int variant)
+    public override async Task<int> RunStatementsAsync(IReadOnlyList<string> statements, int variant)
     {
         var (_, errors) = await RunClientAsync("sqlite3", [.. statements.SelectMany(sql => new[] { "-cmd", sql }), FileName]);
         return errors.Count(line => line.StartsWith("Error", StringComparison.Ordinal));

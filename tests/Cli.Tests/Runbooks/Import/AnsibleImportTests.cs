@@ -6,9 +6,9 @@ namespace Cavra.Actors.Cli.Tests.Runbooks.Import;
 public sealed class AnsibleImportTests
 {
     [Fact]
-    public void Playbook_EveryField_IsInTheRunbook()
+    public void Import_Playbook_MapsAllFields()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             ---
             - name: Configure web
               hosts: web
@@ -32,9 +32,9 @@ public sealed class AnsibleImportTests
             .ShouldBe([("Settings", "group=web", OnFailure.Continue, false), ("Look", "group=web", null, true)]);
         runbook.Steps[0].Wave!.Rollout.ToString().ShouldBe("RolloutRule { AtOnce = 25%, StopAfter = 30%, Canary = 1 }");
         imported
-            .Command(0)
+            .GetCommandText(0)
             .ShouldBe("printf %s 'port '{{inputs.port}}'\ntext '\\'{{inputs.greeting}}\\''\n' > /etc/web.conf &&\nchmod 0644 /etc/web.conf");
-        imported.Command(1).ShouldBe("cat /etc/web.conf");
+        imported.GetCommandText(1).ShouldBe("cat /etc/web.conf");
         imported.Missing.ShouldBeEmpty();
     }
 
@@ -78,12 +78,12 @@ public sealed class AnsibleImportTests
         "curl -fsSL -o /tmp/a.tgz https://web-1/a.tgz &&\nchmod 0600 /tmp/a.tgz")]
     [InlineData("pause: minutes=2", "sleep 2m")]
     [InlineData("fail: {msg: no room left}", "echo 'no room left' >&2\nexit 1")]
-    public void Module_AsAPlainCommand(string task, string command)
+    public void Import_SupportedModule_BecomesShellCommand(string task, string command)
     {
-        var imported = Imported.Of($"- hosts: web-1\n  tasks:\n  - {task}\n");
+        var imported = LoadedImport.FromSource($"- hosts: web-1\n  tasks:\n  - {task}\n");
 
         imported.Missing.ShouldBeEmpty();
-        imported.Command().ShouldBe(command);
+        imported.GetCommandText().ShouldBe(command);
     }
 
     [Theory]
@@ -96,13 +96,13 @@ public sealed class AnsibleImportTests
     [InlineData("'{{ target | default(\"web\") }}'", "{{inputs.target}}")]
     [InlineData("web:db-1", "{{inputs.target_hosts}}")]
     [InlineData("'web[0]'", "{{inputs.target_hosts}}")]
-    public void Hosts_AsSelector(string hosts, string selector) =>
-        Imported.Of($"- hosts: {hosts}\n  tasks: [{{command: uptime}}]\n").Runbook.Steps[0].Hosts.ShouldBe([selector]);
+    public void Import_HostPattern_BecomesSelector(string hosts, string selector) =>
+        LoadedImport.FromSource($"- hosts: {hosts}\n  tasks: [{{command: uptime}}]\n").Runbook.Steps[0].Hosts.ShouldBe([selector]);
 
     [Fact]
-    public void Become_IsTheAccountOfTheStep()
+    public void Import_Become_SetsStepUser()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - hosts: web-1
               become: true
               vars: {name: x}
@@ -116,9 +116,9 @@ public sealed class AnsibleImportTests
     }
 
     [Fact]
-    public void Secrets_BecomeCredentials_AndTheirValuesAreNowhere()
+    public void Import_SecretVariables_BecomeCredentialsWithoutValues()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - hosts: web-1
               vars:
                 db_password: hunter2
@@ -132,7 +132,7 @@ public sealed class AnsibleImportTests
         imported.Text.ShouldNotContain("hunter2");
         imported.Text.ShouldNotContain("6162");
         imported.Runbook.Inputs.ShouldBeEmpty();
-        imported.Command().ShouldBe("login \"${SECRET_DB_PASSWORD}\" \"${SECRET_KEY}\"");
+        imported.GetCommandText().ShouldBe("login \"${SECRET_DB_PASSWORD}\" \"${SECRET_KEY}\"");
         imported.Missing.ShouldBe(["3: the secret db_password", "4: the secret key"]);
     }
 
@@ -142,12 +142,12 @@ public sealed class AnsibleImportTests
     [InlineData("with_items: [a, b]")]
     [InlineData("delegate_to: localhost")]
     [InlineData("connection: local")]
-    public void TaskThatIsNotPlain_IsLeftToAPerson(string keyword)
+    public void Import_UnsupportedTaskKeyword_CreatesToDoStep(string keyword)
     {
-        var imported = Imported.Of($"- hosts: web-1\n  tasks:\n  - name: One\n    command: uptime\n    {keyword}\n  - command: id\n");
+        var imported = LoadedImport.FromSource($"- hosts: web-1\n  tasks:\n  - name: One\n    command: uptime\n    {keyword}\n  - command: id\n");
 
-        imported.ToDo.ShouldBe(["One"]);
-        imported.Command(1).ShouldBe("id");
+        imported.ToDoSteps.ShouldBe(["One"]);
+        imported.GetCommandText(1).ShouldBe("id");
         imported.Missing.ShouldBe([$"3: the task 'One': {keyword.Split(':')[0]}"]);
     }
 
@@ -159,13 +159,13 @@ public sealed class AnsibleImportTests
     [InlineData("tags: [never, a, b-c]", "inputs.tag_a || inputs.tag_b_c")]
     [InlineData("tags: [never, always]", null)]
     [InlineData("tags: always", null)]
-    public void TaskWithTheTagNever_RunsWhenAskedFor(string tags, string? when)
+    public void Import_NeverTag_MakesStepConditionalOnInput(string tags, string? when)
     {
         var task = $"- name: Wipe\n    command: rm -rf /srv/data\n    {tags}\n";
 
-        Imported.Of($"- hosts: web-1\n  tasks:\n  {task}").Runbook.Steps[0].When.ShouldBe(when);
-        Imported.Of($"- hosts: web-1\n  {tags}\n  tasks: [{{command: rm -rf /srv/data}}]\n").Runbook.Steps[0].When.ShouldBe(when);
-        Imported.Of($"- hosts: web-1\n  tasks:\n  - block: [{{command: rm -rf /srv/data}}]\n    {tags}\n").Runbook.Steps[0].When.ShouldBe(when);
+        LoadedImport.FromSource($"- hosts: web-1\n  tasks:\n  {task}").Runbook.Steps[0].When.ShouldBe(when);
+        LoadedImport.FromSource($"- hosts: web-1\n  {tags}\n  tasks: [{{command: rm -rf /srv/data}}]\n").Runbook.Steps[0].When.ShouldBe(when);
+        LoadedImport.FromSource($"- hosts: web-1\n  tasks:\n  - block: [{{command: rm -rf /srv/data}}]\n    {tags}\n").Runbook.Steps[0].When.ShouldBe(when);
     }
 
     [Theory]
@@ -176,8 +176,8 @@ public sealed class AnsibleImportTests
     [InlineData("module_defaults: {}", "module_defaults")]
     [InlineData("strategy: linear", null)]
     [InlineData("ignore_errors: true", null)]
-    public void FieldOfAPlay_ThatDecidesWhatRuns_IsAnOpenPoint(string field, string? point) =>
-        Imported.Of($"- hosts: web\n  {field}\n  tasks: [{{command: uptime}}]\n").Open.ShouldBe(point is null ? [] : ["2: " + point]);
+    public void Import_PlayKeywordAffectingExecution_AddsOpenPoint(string field, string? point) =>
+        LoadedImport.FromSource($"- hosts: web\n  {field}\n  tasks: [{{command: uptime}}]\n").OpenPoints.ShouldBe(point is null ? [] : ["2: " + point]);
 
     [Theory]
     [InlineData("hosts: web", "100%", true)]
@@ -186,9 +186,9 @@ public sealed class AnsibleImportTests
     [InlineData("hosts: web\n  serial: 2\n  any_errors_fatal: true", "1", false)]
     [InlineData("hosts: web\n  max_fail_percentage: 20", "20%", true)]
     [InlineData("hosts: web-1", "1", false)]
-    public void HostThatFails_KeepsTheTaskFromNoOtherOne_AsInAnsible(string play, string stopAfter, bool laterTasksDiffer)
+    public void Import_HostFailureSettings_MapToStopAfter(string play, string stopAfter, bool laterTasksDiffer)
     {
-        var imported = Imported.Of($"- {play}\n  tasks: [{{command: uptime}}, {{command: id}}]\n");
+        var imported = LoadedImport.FromSource($"- {play}\n  tasks: [{{command: uptime}}, {{command: id}}]\n");
 
         var step = imported.Runbook.Steps[0];
         (step.Wave?.Rollout ?? step.Rollout)?.StopAfter.ToString().ShouldBe(stopAfter);
@@ -196,9 +196,9 @@ public sealed class AnsibleImportTests
     }
 
     [Fact]
-    public void RolesHandlersFiltersAndOtherModules_AreNamed()
+    public void Import_RolesHandlersFiltersAndUnknownModules_AreReported()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - hosts: web-1
               roles: [common]
               tasks:
@@ -211,7 +211,7 @@ public sealed class AnsibleImportTests
             - import_playbook: other.yml
             """);
 
-        imported.ToDo.Count().ShouldBe(5);
+        imported.ToDoSteps.Count().ShouldBe(5);
         imported.Missing.ShouldBe([
             "2: the role common", "4: the task 'template': the module template", "5: notify of the task 'template'",
             "6: the task 'command echo {{ names | join(',') }}': {{ names | join(',') }}", "8: the handler 'restart'",
@@ -220,9 +220,9 @@ public sealed class AnsibleImportTests
     }
 
     [Fact]
-    public void AdHocCommands_AreSteps()
+    public void Import_AdHocCommands_BecomeSteps()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             # every Monday
             $ ansible web -m service -a "name=nginx state=restarted" -b -f 5
             ansible web-1,web-2 -a uptime
@@ -235,7 +235,7 @@ public sealed class AnsibleImportTests
         imported.Runbook.Steps[0].Become.ShouldBe("root");
         (imported.Runbook.Steps[0].Hosts[0], imported.Runbook.Steps[0].Rollout.AtOnce.Value).ShouldBe(("group=web", 5));
         imported.Runbook.Steps[1].Hosts.ShouldBe(["web-1, web-2"]);
-        imported.ToDo.Count().ShouldBe(2);
+        imported.ToDoSteps.Count().ShouldBe(2);
         imported.Missing.Select(m => m[..2]).ShouldBe(["4:", "5:"]);
     }
 }

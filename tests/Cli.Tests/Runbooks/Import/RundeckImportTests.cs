@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Tests.Runbooks.Import;
 
 public sealed class RundeckImportTests
 {
-    private const string Whole = """
+    private const string CompleteJobYaml = """
         - name: Restart shop
           description: Restarts the shop's service.
           group: ops/web
@@ -38,9 +38,9 @@ public sealed class RundeckImportTests
         """;
 
     [Fact]
-    public void Yaml_EveryField_IsInTheRunbook()
+    public void Import_YamlJob_MapsAllFields()
     {
-        var imported = Imported.Of(Whole);
+        var imported = LoadedImport.FromSource(CompleteJobYaml);
 
         var runbook = imported.Runbook;
         imported.Missing.ShouldBeEmpty();
@@ -51,7 +51,7 @@ public sealed class RundeckImportTests
         runbook.Inputs[1].Enum.ShouldBe(["soft", "hard"]);
         runbook.Steps.Select(s => s.Name).ShouldBe(["Restart it", "echo \"@option.mode@\" '${option.app-version}'"]);
         runbook.Steps[0].Command.Argv.ShouldBe(["sudo", "systemctl", "restart", "shop"]);
-        imported.Command(1).ShouldBe("set -eu\necho \"{{inputs.mode}}\" {{inputs.app_version}}");
+        imported.GetCommandText(1).ShouldBe("set -eu\necho \"{{inputs.mode}}\" {{inputs.app_version}}");
         foreach (var step in runbook.Steps)
         {
             step.Hosts.ShouldBe(["group=web"]);
@@ -62,22 +62,22 @@ public sealed class RundeckImportTests
 
     /// <summary>Flags that change a job's behavior are reported, unless Cavra already behaves the same way.</summary>
     [Fact]
-    public void Switches_ThatMeanSomethingElseHere_AreNamed()
+    public void Import_UnsupportedFlags_AreReported()
     {
-        var changed = Whole.Replace("uuid: 7a1f", "multipleExecutions: true\n  nodesSelectedByDefault: false", StringComparison.Ordinal)
+        var changed = CompleteJobYaml.Replace("uuid: 7a1f", "multipleExecutions: true\n  nodesSelectedByDefault: false", StringComparison.Ordinal)
             .Replace("- script: |", "- interpreterArgsQuoted: true\n      autoSecureInput: true\n      script: |", StringComparison.Ordinal);
 
-        var missing = string.Join('\n', Imported.Of(changed).Missing);
+        var missing = string.Join('\n', LoadedImport.FromSource(changed).Missing);
 
         foreach (var field in new[] { "multipleExecutions: true", "nodesSelectedByDefault: false", "interpreterArgsQuoted of", "autoSecureInput of" })
             missing.ShouldContain(field);
-        Imported
-            .Of(Whole.Replace("uuid: 7a1f", "multipleExecutions: false\n  nodesSelectedByDefault: true", StringComparison.Ordinal))
+        LoadedImport
+            .FromSource(CompleteJobYaml.Replace("uuid: 7a1f", "multipleExecutions: false\n  nodesSelectedByDefault: true", StringComparison.Ordinal))
             .Missing.ShouldBeEmpty();
     }
 
     [Fact]
-    public void Xml_SameJob_IsTheSameRunbook()
+    public void Import_XmlJob_CreatesSameRunbookAsYaml()
     {
         const string xml = """
             <joblist><job>
@@ -98,13 +98,13 @@ public sealed class RundeckImportTests
             </job></joblist>
             """;
 
-        Imported.Of(xml).Text.ShouldBe(Imported.Of(Whole).Text);
+        LoadedImport.FromSource(xml).Text.ShouldBe(LoadedImport.FromSource(CompleteJobYaml).Text);
     }
 
     [Fact]
-    public void SecureOption_BecomesACredential_AndItsValueIsNowhere()
+    public void Import_SecureOption_BecomesCredentialWithoutValue()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               options: [{name: db-password, secure: true, valueExposed: true, value: hunter2}]
               nodefilters: {filter: web-1}
@@ -114,14 +114,14 @@ public sealed class RundeckImportTests
         imported.Text.ShouldNotContain("hunter2");
         var credential = imported.Runbook.Steps[0].Credentials.ShouldHaveSingleItem();
         (credential.Id, credential.Env).ShouldBe(("cred-db-password", "SECRET_DB_PASSWORD"));
-        imported.Command().ShouldBe("login --password \"${SECRET_DB_PASSWORD}\"");
+        imported.GetCommandText().ShouldBe("login --password \"${SECRET_DB_PASSWORD}\"");
         imported.Missing.ShouldBe(["2: the secret db-password"]);
     }
 
     [Fact]
-    public void PartsWithoutACounterpart_AreNamed_AndMissingStepsKeepTheirPlace()
+    public void Import_UnsupportedParts_AreReportedWithPlaceholderSteps()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               schedule: {crontab: '0 0 * * * ? *'}
               notification: {onfailure: {email: {recipients: a@example.com}}}
@@ -139,15 +139,15 @@ public sealed class RundeckImportTests
             """);
 
         imported.Runbook.Steps.Length.ShouldBe(4);
-        imported.ToDo.ShouldBe(["Job 7a1f", "copyfile", "echo ${node.name}"]);
-        imported.Open.Count.ShouldBe(3);
+        imported.ToDoSteps.ShouldBe(["Job 7a1f", "copyfile", "echo ${node.name}"]);
+        imported.OpenPoints.Count.ShouldBe(3);
         imported.Missing.ShouldBe([
             "2: schedule", "3: notification", "5: option list: multivalued", "10: the step 'Job 7a1f': the step calls the Rundeck job 7a1f",
             "11: the step 'copyfile': the plugin copyfile", "12: the step 'echo ${node.name}': ${node.name}", "13: the job Second",
         ]);
     }
 
-    private const string Calling = """
+    private const string JobReferenceYaml = """
         - name: X
           options: [{name: host, required: true}, {name: pass, secure: true}]
           nodefilters: {filter: web-1}
@@ -164,11 +164,11 @@ public sealed class RundeckImportTests
         """;
 
     [Fact]
-    public void JobReference_BecomesTheUseOfThatJobsRunbook()
+    public void Import_JobReference_BecomesUseStep()
     {
-        var made = ImportedRunbook.FromSourceFile("x.yml", Calling);
+        var imported = ImportedRunbook.FromSourceFile("x.yml", JobReferenceYaml);
 
-        made.Text.ShouldEndWith("""
+        imported.Text.ShouldEndWith("""
               - name: Restart it
                 use: rb-restart-shop
                 with:
@@ -176,9 +176,9 @@ public sealed class RundeckImportTests
                   server_name: "{{inputs.host}}"
 
             """);
-        made.UsedRunbookIds.ShouldBe(["rb-restart-shop"]);
-        RunbookLoader.ValidateStandalone(made.Text).ShouldAllBe(p => p.Code == ImportOpenPoints.ErrorCode);
-        made.MissingParts.Select(m => m.Description).ShouldBe(
+        imported.UsedRunbookIds.ShouldBe(["rb-restart-shop"]);
+        RunbookLoader.ValidateStandalone(imported.Text).ShouldAllBe(p => p.Code == ImportOpenPoints.ErrorCode);
+        imported.MissingParts.Select(m => m.Description).ShouldBe(
             [
                 "the secret pass", "keepgoing for rb-restart-shop", "-key ${option.pass} for rb-restart-shop: a secret", "-quick for rb-restart-shop",
                 "nodefilters for rb-restart-shop",
@@ -187,7 +187,7 @@ public sealed class RundeckImportTests
     }
 
     [Fact]
-    public void JobReferenceInXml_IsTheSame()
+    public void Import_XmlJobReference_BecomesUseStep()
     {
         const string xml = """
             <joblist><job><name>X</name><sequence><command>
@@ -205,23 +205,23 @@ public sealed class RundeckImportTests
     [InlineData("web-1", "ruleset", "strategy: ruleset")]
     [InlineData("web-1", "node-first", null)]
     [InlineData("tags: web", "sequential", null)]
-    public void Strategy_ThatChangesTheOrder_IsAnOpenPoint(string filter, string strategy, string? point)
+    public void Import_StrategyChangingStepOrder_AddsOpenPoint(string filter, string strategy, string? point)
     {
-        var imported = Imported.Of($$"""
+        var imported = LoadedImport.FromSource($$"""
             - name: X
               nodefilters: {filter: '{{filter}}'}
               sequence: {strategy: {{strategy}}, pluginConfig: {WorkflowStrategy: {x: null} }, commands: [{exec: drain}, {exec: restart}]}
             """);
 
         imported.Missing.ShouldBe(point is null ? [] : ["3: " + point]);
-        imported.Open.ShouldBe(imported.Missing);
+        imported.OpenPoints.ShouldBe(imported.Missing);
         if (point is not null) imported.Text.ShouldContain($"open_points:\n  - \"{point} (sample.yml:3): steps run sequentially");
     }
 
     [Fact]
-    public void NodeFirst_OnSeveralHosts_DoesAllStepsForAHostBeforeTheNext()
+    public void Import_NodeFirstOnMultipleHosts_BecomesRollingUpdate()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               nodefilters: {filter: 'tags: web', dispatch: {threadcount: 2}}
               sequence: {strategy: node-first, commands: [{exec: drain}, {script: "restart\nsleep 1"}]}
@@ -246,9 +246,9 @@ public sealed class RundeckImportTests
     }
 
     [Fact]
-    public void OrchestratorRankAndDisabledSteps_AreNeverDropped()
+    public void Import_OrchestratorRankOrderAndDisabledSteps_AreReported()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               orchestrator: {type: subset, configuration: {count: 1}}
               executionEnabled: false
@@ -260,7 +260,7 @@ public sealed class RundeckImportTests
                 - {description: Wipe, exec: rm -rf /srv/cache, enabled: false}
             """);
 
-        imported.Open.ShouldBe(["2: orchestrator", "3: executionEnabled: false", "4: rankOrder: descending"]);
+        imported.OpenPoints.ShouldBe(["2: orchestrator", "3: executionEnabled: false", "4: rankOrder: descending"]);
         imported.Missing.ShouldContain("9: the step 'Wipe', which is disabled");
         imported.Runbook.Steps.Length.ShouldBe(1);
     }
@@ -276,16 +276,16 @@ public sealed class RundeckImportTests
     [InlineData("for i in {1..5}; do echo $i; done")]
     [InlineData("name=x.tar.gz; echo ${name//./_} ${name:0:3}")]
     [InlineData("echo $HOSTNAME")]
-    public void ScriptThatNeedsBash_GetsIt(string script) => Argv(script).Take(2).ShouldBe(["/bin/bash", "-c"]);
+    public void Import_ScriptWithBashSyntax_RunsUnderBash(string script) => ImportScriptArgv(script).Take(2).ShouldBe(["/bin/bash", "-c"]);
 
     [Theory]
     [InlineData("name=${1:-x}; echo ${name%.gz} ${#name} $((1 + 2))")]
     [InlineData("ls | wc -l # [[ not code ]]")]
     [InlineData("echo 'parts=(one)' && [ -f /x ] || exit 1")]
     [InlineData("awk '{print $1, $2}' /etc/passwd; (cd /srv && ls)")]
-    public void ScriptForEveryShell_StaysOne(string script) => Argv(script).ShouldBe([script]);
+    public void Import_PosixScript_IsUnchanged(string script) => ImportScriptArgv(script).ShouldBe([script]);
 
-    private static System.Collections.Immutable.ImmutableArray<string> Argv(string script) => Imported.Of($$"""
+    private static System.Collections.Immutable.ImmutableArray<string> ImportScriptArgv(string script) => LoadedImport.FromSource($$"""
         <joblist><job><name>X</name><nodefilters><filter>web-1</filter></nodefilters>
         <sequence><command><script><![CDATA[{{script}}]]></script></command></sequence></job></joblist>
         """).Runbook.Steps[0].Command.Argv;
@@ -301,9 +301,9 @@ public sealed class RundeckImportTests
     [InlineData("\"'x'\"", "ls ${option.dir}", "'x'")]
     [InlineData("'x'", "ls \"${option.dir}\"", "'x'")]
     [InlineData("'x'", "ls ${option.dir}; echo '${option.dir}'", null)]
-    public void DefaultThatAShellWorkedOut_IsItsResultOrIsAskedFor(string value, string script, string? expected)
+    public void Import_ShellExpandedDefault_IsResolvedOrBecomesRequired(string value, string script, string? expected)
     {
-        var imported = Imported.Of($$"""
+        var imported = LoadedImport.FromSource($$"""
             <joblist><job><name>X</name><context><options><option name='dir'/></options></context><nodefilters><filter>web-1</filter></nodefilters>
             <sequence><command><exec><![CDATA[{{script}}]]></exec></command></sequence></job></joblist>
             """.Replace("name='dir'", $"name='dir' value='{System.Security.SecurityElement.Escape(value)}'", StringComparison.Ordinal));
@@ -316,18 +316,18 @@ public sealed class RundeckImportTests
     [Theory]
     [InlineData("true", "(\n  check\n) || {\n  repair\n}")]
     [InlineData("false", "(\n  check\n) || {\n  repair\n  exit 1\n}")]
-    public void ErrorHandler_RunsBehindTheCommandThatFailed(string goesOn, string script) => Imported.Of($$"""
+    public void Import_ErrorHandler_RunsAfterFailedCommand(string keepGoing, string script) => LoadedImport.FromSource($$"""
         - name: X
           nodefilters: {filter: web-1}
           sequence:
           - exec: check
-            errorhandler: {keepgoingOnSuccess: {{goesOn}}, exec: repair}
-        """).Command().ShouldBe(script);
+            errorhandler: {keepgoingOnSuccess: {{keepGoing}}, exec: repair}
+        """).GetCommandText().ShouldBe(script);
 
     [Fact]
-    public void ScriptForAnotherInterpreter_GetsItAsAnArgument()
+    public void Import_ScriptWithShebang_IsPassedToInterpreterAsArgument()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               options: [{name: who, required: true}]
               nodefilters: {filter: web-1}
@@ -349,9 +349,9 @@ public sealed class RundeckImportTests
     }
 
     [Fact]
-    public void InputInCode_IsRestricted_AndThatIsSaid()
+    public void Import_OptionEmbeddedInCode_AddsPatternAndReportsIt()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               options: [{name: user}]
               nodefilters: {filter: web-1}
@@ -363,9 +363,9 @@ public sealed class RundeckImportTests
     }
 
     [Fact]
-    public void InputInCodeOfALaterStep_InAGroup_IsRestrictedForThatStep()
+    public void Import_OptionEmbeddedInLaterGroupStep_ReportsThatStep()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               options: [{name: user}]
               nodefilters: {filter: 'tags: web'}
@@ -376,16 +376,16 @@ public sealed class RundeckImportTests
     }
 
     [Fact]
-    public void StepThatCannotBeTaken_InAGroup_KeepsItsPlaceThere()
+    public void Import_UnsupportedStepInGroup_KeepsPlaceholderInGroup()
     {
-        var imported = Imported.Of("""
+        var imported = LoadedImport.FromSource("""
             - name: X
               options: [{name: dirs, multivalued: true, delimiter: ' '}]
               nodefilters: {filter: 'tags: web'}
               sequence: {commands: [{exec: drain}, {exec: 'tool --dirs=${option.dirs} ${option.dirs}'}, {exec: undrain}]}
             """);
 
-        imported.ToDo.ShouldHaveSingleItem().ShouldStartWith("tool");
+        imported.ToDoSteps.ShouldHaveSingleItem().ShouldStartWith("tool");
         imported.Runbook.Steps.Select(s => s.Wave?.Key).ShouldBe(["steps[0]", "steps[0]", "steps[0]"]);
     }
 
@@ -393,13 +393,13 @@ public sealed class RundeckImportTests
     [Theory]
     [InlineData("rm -rf ${option.dirs}", "rm -rf {{inputs.dirs}}")]
     [InlineData("for d in ${option.dirs}; do ls $d; done", "for d in {{inputs.dirs}}; do ls $d; done")]
-    public void SeveralValues_BetweenBlanks_AreAList(string script, string command)
+    public void Import_UnquotedMultivaluedOption_BecomesList(string script, string command)
     {
-        var imported = Several(script);
+        var imported = ImportMultivaluedOption(script);
 
         var input = imported.Runbook.Inputs.ShouldHaveSingleItem();
         (input.Type, input.Default).ShouldBe((InputType.List, """["/tmp/c1","/tmp/c2"]"""));
-        imported.Command().ShouldBe(command);
+        imported.GetCommandText().ShouldBe(command);
         imported.Missing.ShouldBeEmpty();
     }
 
@@ -407,44 +407,45 @@ public sealed class RundeckImportTests
     [InlineData("tool --dirs=${option.dirs}")]
     [InlineData("ls ${option.dirs} && echo \"${option.dirs}\"")]
     [InlineData("[[ -d /tmp ]] && ls ${option.dirs}")]
-    public void SeveralValues_WhereAListCannotStand_AreAnOpenPoint(string script) => Several(script).Open.ShouldHaveSingleItem().ShouldContain("is a list");
+    public void Import_MultivaluedOptionWhereListIsInvalid_AddsOpenPoint(string script) =>
+        ImportMultivaluedOption(script).OpenPoints.ShouldHaveSingleItem().ShouldContain("is a list");
 
     /// <summary>In Rundeck, these commands received all values as one argument, and the import preserves that.</summary>
     [Theory]
     [InlineData("ls \"${option.dirs}\"", " ")]
     [InlineData("tool --dirs ${option.dirs}", ",")]
-    public void SeveralValues_InOneWord_StayOne(string script, string delimiter)
+    public void Import_MultivaluedOptionAsOneArgument_StaysString(string script, string delimiter)
     {
-        var imported = Several(script, delimiter);
+        var imported = ImportMultivaluedOption(script, delimiter);
 
         imported.Runbook.Inputs[0].Default.ShouldBe($"/tmp/c1{delimiter}/tmp/c2");
-        (imported.Open.Count, imported.Missing.Count).ShouldBe((0, 1));
+        (imported.OpenPoints.Count, imported.Missing.Count).ShouldBe((0, 1));
     }
 
     [Fact]
-    public void SeveralValues_ThatAlsoSayTheHosts_AreAnOpenPoint() =>
-        Several("ls ${option.dirs}", filter: "rack: ${option.dirs}").Open.ShouldContain("2: option dirs: multivalued");
+    public void Import_MultivaluedOptionInNodeFilter_AddsOpenPoint() =>
+        ImportMultivaluedOption("ls ${option.dirs}", filter: "rack: ${option.dirs}").OpenPoints.ShouldContain("2: option dirs: multivalued");
 
     [Fact]
-    public void SeveralValues_ForAnotherJob_AreAListThere()
+    public void Import_MultivaluedOptionPassedToJob_BecomesList()
     {
-        var made = ImportedRunbook.FromSourceFile("x.yml", """
+        var imported = ImportedRunbook.FromSourceFile("x.yml", """
             - name: X
               options: [{name: dirs, multivalued: true, delimiter: ' '}]
               sequence: {commands: [{jobref: {name: Clean, args: '-dirs ${option.dirs}'}}]}
             """);
-        made.Text.ShouldContain("  - name: dirs\n    type: list\n");
-        made.Text.ShouldContain("dirs: \"{{inputs.dirs}}\"");
+        imported.Text.ShouldContain("  - name: dirs\n    type: list\n");
+        imported.Text.ShouldContain("dirs: \"{{inputs.dirs}}\"");
     }
 
     [Fact]
-    public void SeveralValues_ThatAShellWorkedOut_AreAskedFor()
+    public void Import_MultivaluedDefaultWithGlob_BecomesRequired()
     {
-        var input = Several("ls ${option.dirs}", value: "/tmp/a* /tmp/b").Runbook.Inputs[0];
+        var input = ImportMultivaluedOption("ls ${option.dirs}", value: "/tmp/a* /tmp/b").Runbook.Inputs[0];
         (input.Type, input.Default, input.Required).ShouldBe((InputType.List, null, true));
     }
 
-    private static Imported Several(string script, string delimiter = " ", string filter = "web-1", string? value = null) => Imported.Of($$"""
+    private static LoadedImport ImportMultivaluedOption(string script, string delimiter = " ", string filter = "web-1", string? value = null) => LoadedImport.FromSource($$"""
         - name: X
           options: [{name: dirs, multivalued: true, delimiter: '{{delimiter}}', value: '{{value ?? $"/tmp/c1{delimiter}/tmp/c2"}}'}]
           nodefilters: {filter: '{{filter}}'}
@@ -456,10 +457,10 @@ public sealed class RundeckImportTests
     [InlineData("-v --force", true)]
     [InlineData("/tmp/c1 /tmp/c2", true)]
     [InlineData("routine work", false)]
-    public void DefaultOfSeveralWords_InACommand_IsAnOpenPoint(string value, bool isOpen) => Imported.Of($$"""
+    public void Import_DefaultThatLooksLikeMultipleArguments_AddsOpenPoint(string value, bool isOpen) => LoadedImport.FromSource($$"""
         - name: X
           options: [{name: given, value: '{{value}}'}]
           nodefilters: {filter: web-1}
           sequence: {commands: [{exec: 'rm ${option.given}'}]}
-        """).Open.ShouldBe(isOpen ? [$"2: splitting given into multiple arguments: {value}"] : []);
+        """).OpenPoints.ShouldBe(isOpen ? [$"2: splitting given into multiple arguments: {value}"] : []);
 }

@@ -12,9 +12,9 @@ public sealed class RundeckNodeFilterTests
     [InlineData("tags: ${option.env}", "group={{inputs.env}}")]
     [InlineData("${option.env}", "{{inputs.env}}")]
     [InlineData("name: /web-(1|2)/", "{{inputs.target_hosts}}")]
-    public void NodeFilter_AsSelector(string filter, string selector)
+    public void Import_NodeFilter_BecomesSelector(string filter, string selector)
     {
-        var imported = Imported.Of($$"""
+        var imported = LoadedImport.FromSource($$"""
             - name: X
               options: [{name: env, value: blue}]
               nodefilters: {filter: '{{filter}}'}
@@ -35,9 +35,9 @@ public sealed class RundeckNodeFilterTests
     [InlineData("include: {tags: web}, exclude: {name: [web-3, web-4]}", "group=web, name!=web-3|web-4")]
     [InlineData("include: 'tags: web', exclude: 'name: web-3'", "group=web, name!=web-3")]
     [InlineData("filter: 'tags: web tags: app'", "group=web|app")]
-    public void NodeFilter_ThatLeavesNodesOut_DoesSoHere(string filters, string selector)
+    public void Import_ExcludeFilter_BecomesNegatedSelector(string filters, string selector)
     {
-        var imported = Imported.Of($"- name: X\n  nodefilters: {{{filters}}}\n  sequence: {{commands: [{{exec: uptime}}]}}\n");
+        var imported = LoadedImport.FromSource($"- name: X\n  nodefilters: {{{filters}}}\n  sequence: {{commands: [{{exec: uptime}}]}}\n");
 
         imported.Runbook.Steps[0].Hosts.ShouldBe([selector]);
         imported.Missing.ShouldBeEmpty();
@@ -52,16 +52,16 @@ public sealed class RundeckNodeFilterTests
     [InlineData("filter: 'tags: web', filterExclude: 'tags: old name: web-3'", "the node filter tags: web and filterExclude tags: old name: web-3")]
     [InlineData("filter: 'tags: web !tags: old !name: web-3'", "the node filter tags: web !tags: old !name: web-3")]
     [InlineData("filter: 'name: web-.*,db-1'", "the node filter name: web-.*,db-1")]
-    public void NodeFilter_ThatNoSelectorSays_IsNamedWhole(string filters, string missing)
+    public void Import_FilterWithoutSelectorEquivalent_ReportsWholeFilter(string filters, string missing)
     {
-        var imported = Imported.Of($"- name: X\n  nodefilters: {{{filters}}}\n  sequence: {{commands: [{{exec: uptime}}]}}\n");
+        var imported = LoadedImport.FromSource($"- name: X\n  nodefilters: {{{filters}}}\n  sequence: {{commands: [{{exec: uptime}}]}}\n");
 
         imported.Runbook.Steps[0].Hosts.ShouldBe(["{{inputs.target_hosts}}"]);
         imported.Missing.ShouldBe(["2: " + missing]);
     }
 
     [Fact]
-    public void NodeFilters_UnknownField_IsNamed() => Imported.Of("""
+    public void Import_UnknownNodeFilterField_IsReported() => LoadedImport.FromSource("""
         - name: X
           nodefilters:
             filter: web-1

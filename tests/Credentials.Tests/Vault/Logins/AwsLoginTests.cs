@@ -6,7 +6,7 @@ namespace Cavra.Actors.Credentials.Vault.Logins;
 
 /// <summary>Tests the AWS auth method against a real Vault. Both Vault and Cavra use the loopback stand-in for every AWS endpoint.</summary>
 [Trait("Tier", "Slow")]
-public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, IAsyncLifetime
+public sealed class AwsLoginTests(RealVaultFixture vault) : IClassFixture<RealVaultFixture>, IAsyncLifetime
 {
     private readonly Dictionary<string, string?> _environment = new(StringComparer.Ordinal);
     private AwsStandIn _aws = null!;
@@ -22,7 +22,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     [InlineData("container-full", "container")]
     [InlineData("instance-setting", "instance")]
     [InlineData("instance-variable", "instance")]
-    public async Task Worker_WithEachCredentialSource_LogsInAndCachesTheCredentials(string source, string? issuer)
+    public async Task LogIn_EachCredentialSource_FetchesCredentialsOnce(string source, string? issuer)
     {
         var settings = await EnableAwsAuthAsync();
         ConfigureSource(source, settings);
@@ -32,13 +32,13 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
         var session = await authenticator.LogInAsync(CancellationToken.None);
 
         (await session.RenewTokenAsync(120, CancellationToken.None)).ShouldBe(120);
-        _aws.Issued.ShouldBe(issuer is null ? [] : [issuer]);
+        _aws.IssuedSources.ShouldBe(issuer is null ? [] : [issuer]);
         var login = vault.ReadAuditResponses().Single(entry => (string?)entry["request"]!["id"] == session.Token.RequestId);
         ((string?)login["response"]!["auth"]!["metadata"]!["account_id"]).ShouldBe("123456789012");
     }
 
     [RealVaultFact]
-    public async Task Server_LogsInWithItsOwnRoleSettings()
+    public async Task LogIn_ServerRoleSettings_Succeeds()
     {
         var settings = await EnableAwsAuthAsync();
         ConfigureSource("web-identity", settings);
@@ -60,7 +60,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     [InlineData("container-full", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", null, "HTTP 401")]
     [InlineData("container-full", "AWS_CONTAINER_CREDENTIALS_FULL_URI", "not an address", "must be an https URL")]
     [InlineData("instance-setting", "AWS_EC2_METADATA_DISABLED", "true", "no source is configured")]
-    public async Task WrongConfiguration_FailsWithTheReasonAndNoSecret(string source, string name, string? value, string expected)
+    public async Task LogIn_InvalidConfiguration_ReportsReasonWithoutSecrets(string source, string name, string? value, string expected)
     {
         var settings = await EnableAwsAuthAsync();
         ConfigureSource(source, settings);
@@ -76,7 +76,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     }
 
     [RealVaultFact]
-    public async Task FailingSource_IsNotFollowedByTheNextOne()
+    public async Task LogIn_CredentialSourceFails_DoesNotTryNextSource()
     {
         var settings = await EnableAwsAuthAsync();
         ConfigureSource("instance-setting", settings);
@@ -86,14 +86,14 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
 
         (await Should.ThrowAsync<VaultException>(() => authenticator.LogInAsync(CancellationToken.None)))
             .Message.ShouldContain("(AWS_WEB_IDENTITY_TOKEN_FILE) cannot be read");
-        _aws.Issued.ShouldBeEmpty();
+        _aws.IssuedSources.ShouldBeEmpty();
     }
 
     /// <summary>Uses curl's signer as an independent reference for the stand-in's signature check.</summary>
     [Theory]
     [InlineData(AwsStandIn.Secret, "GetCallerIdentityResult")]
     [InlineData("another-secret", "SignatureDoesNotMatch")]
-    public async Task StandIn_AgreesWithCurlsSigner(string secret, string expected)
+    public async Task AwsStandIn_RequestSignedByCurl_AcceptsOnlyCorrectSecret(string secret, string expected)
     {
         Assert.SkipUnless(File.Exists("/usr/bin/curl"), "curl is not installed.");
         string[] arguments =
@@ -120,7 +120,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
                 _environment["AWS_SESSION_TOKEN"] = AwsStandIn.SessionToken;
                 break;
             case "web-identity":
-                _environment["AWS_WEB_IDENTITY_TOKEN_FILE"] = vault.WriteFile(AwsStandIn.WebIdentityToken);
+                _environment["AWS_WEB_IDENTITY_TOKEN_FILE"] = vault.WriteTempFile(AwsStandIn.WebIdentityToken);
                 _environment["AWS_ROLE_ARN"] = AwsStandIn.RoleArn;
                 break;
             case "container-relative":
@@ -129,7 +129,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
                 break;
             case "container-full":
                 _environment["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = _aws.Address + "/v1/credentials";
-                _environment["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"] = vault.WriteFile(AwsStandIn.ContainerToken + "\n");
+                _environment["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"] = vault.WriteTempFile(AwsStandIn.ContainerToken + "\n");
                 break;
             case "instance-setting":
                 settings["AWS_METADATA_ENDPOINT"] = _aws.Address;
@@ -143,9 +143,9 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     private async Task<Dictionary<string, string?>> EnableAwsAuthAsync()
     {
         var mount = "aws-" + Guid.NewGuid().ToString("N")[..8];
-        await vault.WriteAsync("sys/auth/" + mount, new { type = "aws" });
+        await vault.WriteAsRootAsync("sys/auth/" + mount, new { type = "aws" });
         // Static keys and a region stop Vault from looking up its own AWS credentials.
-        await vault.WriteAsync($"auth/{mount}/config/client", new
+        await vault.WriteAsRootAsync($"auth/{mount}/config/client", new
         {
             access_key = "unused",
             secret_key = "unused",
@@ -156,7 +156,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
             iam_server_id_header_value = "vault.test",
             max_retries = 0,
         });
-        await vault.WriteAsync(
+        await vault.WriteAsRootAsync(
             $"auth/{mount}/role/cavra",
             new { auth_type = "iam", bound_iam_principal_arn = AwsStandIn.RoleArn, resolve_aws_unique_ids = false, token_ttl = "5m" });
         return new(vault.CreateSettings(), StringComparer.Ordinal)

@@ -19,20 +19,20 @@ internal sealed class AwsStandIn : IAsyncDisposable
     public const string WebIdentityToken = "planted.web+identity.token";
     public const string ContainerToken = "planted-container-token";
     private const string MetadataToken = "planted-metadata-token";
-    private const string Roles = "/latest/meta-data/iam/security-credentials/";
+    private const string RolesPath = "/latest/meta-data/iam/security-credentials/";
     private LoopbackServer _server = null!;
 
     public string Address => _server.Address;
 
     /// <summary>The credential source of each set of credentials issued, in order.</summary>
-    public ConcurrentQueue<string> Issued { get; } = new();
+    public ConcurrentQueue<string> IssuedSources { get; } = new();
 
     private static string Expiry => DateTimeOffset.UtcNow.AddHours(1).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     public static async Task<AwsStandIn> StartAsync()
     {
         var standIn = new AwsStandIn();
-        standIn._server = await LoopbackServer.StartAsync(standIn.HandleAsync);
+        standIn._server = await LoopbackServer.StartAsync(standIn.HandleRequestAsync);
         return standIn;
     }
 
@@ -56,10 +56,10 @@ internal sealed class AwsStandIn : IAsyncDisposable
         static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 
-    private static Task RefuseAsync(HttpContext context, string code) => LoopbackServer.RespondAsync(
+    private static Task WriteStsErrorAsync(HttpContext context, string code) => LoopbackServer.WriteResponseAsync(
         context, 403, "text/xml", $"<ErrorResponse><Error><Code>{code}</Code><Message>planted-message</Message></Error></ErrorResponse>");
 
-    private async Task HandleAsync(HttpContext context)
+    private async Task HandleRequestAsync(HttpContext context)
     {
         var request = context.Request;
         var hasMetadataToken = request.Headers["X-aws-ec2-metadata-token"] == MetadataToken;
@@ -67,14 +67,14 @@ internal sealed class AwsStandIn : IAsyncDisposable
         {
             // Vault puts a slash between its STS endpoint and the signed path. Signature Version 4 normalizes the path.
             ("POST", "/" or "//") => HandleStsAsync(context),
-            ("GET", "/v2/credentials/task") => IssueAsync(context, "container"),
-            ("GET", "/v1/credentials") when request.Headers.Authorization == ContainerToken => IssueAsync(context, "container"),
-            ("GET", "/garbled") => LoopbackServer.RespondAsync(context, 200, "application/json", """{"SecretAccessKey":"planted"}"""),
+            ("GET", "/v2/credentials/task") => IssueCredentialsAsync(context, "container"),
+            ("GET", "/v1/credentials") when request.Headers.Authorization == ContainerToken => IssueCredentialsAsync(context, "container"),
+            ("GET", "/garbled") => LoopbackServer.WriteResponseAsync(context, 200, "application/json", """{"SecretAccessKey":"planted"}"""),
             ("PUT", "/latest/api/token") when request.Headers.ContainsKey("X-aws-ec2-metadata-token-ttl-seconds") =>
-                LoopbackServer.RespondAsync(context, 200, "text/plain", MetadataToken),
-            ("GET", Roles) when hasMetadataToken => LoopbackServer.RespondAsync(context, 200, "text/plain", "cavra\n"),
-            ("GET", Roles + "cavra") when hasMetadataToken => IssueAsync(context, "instance"),
-            _ => LoopbackServer.RespondAsync(context, 401, "text/plain", "planted-message"),
+                LoopbackServer.WriteResponseAsync(context, 200, "text/plain", MetadataToken),
+            ("GET", RolesPath) when hasMetadataToken => LoopbackServer.WriteResponseAsync(context, 200, "text/plain", "cavra\n"),
+            ("GET", RolesPath + "cavra") when hasMetadataToken => IssueCredentialsAsync(context, "instance"),
+            _ => LoopbackServer.WriteResponseAsync(context, 401, "text/plain", "planted-message"),
         });
     }
 
@@ -86,24 +86,24 @@ internal sealed class AwsStandIn : IAsyncDisposable
         var isLogin = action == "GetCallerIdentity";
         if (isLogin ? !HasValidSignature(context.Request, body) : form["WebIdentityToken"] != WebIdentityToken || form["RoleArn"] != RoleArn)
         {
-            await RefuseAsync(context, isLogin ? "SignatureDoesNotMatch" : "InvalidIdentityToken");
+            await WriteStsErrorAsync(context, isLogin ? "SignatureDoesNotMatch" : "InvalidIdentityToken");
             return;
         }
 
-        if (!isLogin) Issued.Enqueue("web-identity");
+        if (!isLogin) IssuedSources.Enqueue("web-identity");
         var result = isLogin
             ? "<Arn>arn:aws:sts::123456789012:assumed-role/cavra/test</Arn><UserId>AROASTANDIN:test</UserId><Account>123456789012</Account>"
             : $"<Credentials><AccessKeyId>{KeyId}</AccessKeyId><SecretAccessKey>{Secret}</SecretAccessKey>"
                 + $"<SessionToken>{SessionToken}</SessionToken><Expiration>{Expiry}</Expiration></Credentials>";
-        await LoopbackServer.RespondAsync(context, 200, "text/xml", $"""
+        await LoopbackServer.WriteResponseAsync(context, 200, "text/xml", $"""
             <{action}Response xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><{action}Result>{result}</{action}Result></{action}Response>
             """);
     }
 
-    private Task IssueAsync(HttpContext context, string source)
+    private Task IssueCredentialsAsync(HttpContext context, string source)
     {
-        Issued.Enqueue(source);
+        IssuedSources.Enqueue(source);
         var credentials = new { AccessKeyId = KeyId, SecretAccessKey = Secret, Token = SessionToken, Expiration = Expiry };
-        return LoopbackServer.RespondAsync(context, 200, "application/json", JsonSerializer.Serialize(credentials));
+        return LoopbackServer.WriteResponseAsync(context, 200, "application/json", JsonSerializer.Serialize(credentials));
     }
 }

@@ -9,12 +9,12 @@ internal sealed class LoopbackServer(WebApplication application) : IAsyncDisposa
 {
     public string Address => application.Urls.Single();
 
-    public static async Task<LoopbackServer> StartAsync(RequestDelegate handle)
+    public static async Task<LoopbackServer> StartAsync(RequestDelegate handler)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0));
         var application = builder.Build();
-        application.Run(handle);
+        application.Run(handler);
         await application.StartAsync();
         return new(application);
     }
@@ -25,7 +25,7 @@ internal sealed class LoopbackServer(WebApplication application) : IAsyncDisposa
         return await reader.ReadToEndAsync(context.RequestAborted);
     }
 
-    public static Task RespondAsync(HttpContext context, int status, string contentType, string body)
+    public static Task WriteResponseAsync(HttpContext context, int status, string contentType, string body)
     {
         (context.Response.StatusCode, context.Response.ContentType) = (status, contentType);
         return context.Response.WriteAsync(body, context.RequestAborted);

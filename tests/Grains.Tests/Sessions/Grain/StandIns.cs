@@ -10,64 +10,64 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>The state shared by the stand-ins around the session grain. Controls their behavior and records their calls.</summary>
-internal sealed class Surroundings
+internal sealed class SessionStandInState
 {
     private readonly ConcurrentQueue<string> _calls = new();
-    private readonly Channel<string> _news = System.Threading.Channels.Channel.CreateUnbounded<string>();
+    private readonly Channel<string> _callSignals = System.Threading.Channels.Channel.CreateUnbounded<string>();
 
     /// <summary>The worker that the dispatcher offers, or null to leave the session queued.</summary>
-    public WorkerId? Offered { get; set; } = SessionGiven.WorkerA;
-    public bool ChannelOpen { get; set; } = true;
-    public bool TasksDown { get; set; }
+    public WorkerId? OfferedWorker { get; set; } = SessionTestData.WorkerA;
+    public bool IsChannelOpen { get; set; } = true;
+    public bool AreApprovalsDown { get; set; }
 
     /// <summary>Whether the worker's heartbeats have stopped listing the assignment.</summary>
-    public bool LetGo { get; set; }
+    public bool HasReleasedAssignment { get; set; }
 
     /// <summary>Whether the last heartbeat reported the command as queued, or null if there was no recent heartbeat.</summary>
-    public bool? LetsWait { get; set; } = false;
-    public ConcurrentQueue<SessionFrame> Sent { get; } = new();
-    public Channel<SessionFrame> Down { get; } = System.Threading.Channels.Channel.CreateUnbounded<SessionFrame>();
+    public bool? IsCommandQueued { get; set; } = false;
+    public ConcurrentQueue<SessionFrame> SentFrames { get; } = new();
+    public Channel<SessionFrame> OutgoingFrames { get; } = System.Threading.Channels.Channel.CreateUnbounded<SessionFrame>();
     public IReadOnlyCollection<string> Calls => _calls;
-    public ConcurrentDictionary<string, Approval> Tasks { get; } = new();
+    public ConcurrentDictionary<string, Approval> Approvals { get; } = new();
 
-    public void Note(string call)
+    public void RecordCall(string call)
     {
         _calls.Enqueue(call);
-        _news.Writer.TryWrite(call);
+        _callSignals.Writer.TryWrite(call);
     }
 
     /// <summary>Waits until the call has been recorded. One-way calls can arrive at any time.</summary>
-    public async Task Called(string call)
+    public async Task WaitForCallAsync(string call)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!_calls.Contains(call)) await _news.Reader.ReadAsync(patience.Token);
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while (!_calls.Contains(call)) await _callSignals.Reader.ReadAsync(timeoutSource.Token);
     }
 
-    public async Task<T> Next<T>()
+    public async Task<T> WaitForNextFrameAsync<T>()
         where T : SessionFrame
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (true)
-            if (await Down.Reader.ReadAsync(patience.Token) is T wanted) return wanted;
+            if (await OutgoingFrames.Reader.ReadAsync(timeoutSource.Token) is T frame) return frame;
     }
 }
 
-internal sealed class DispatchStandIn(Surroundings world) : Grain, IDispatch
+internal sealed class DispatchStandIn(SessionStandInState standIns) : Grain, IDispatch
 {
     public Task<DispatchReply> RequestWorkerAsync(DispatchRequest request)
     {
-        world.Note($"request {request.Assignment}");
-        return Task.FromResult(new DispatchReply(world.Offered, TransportChannel.Websocket, world.Offered is null ? 1 : 0));
+        standIns.RecordCall($"request {request.Assignment}");
+        return Task.FromResult(new DispatchReply(standIns.OfferedWorker, TransportChannel.Websocket, standIns.OfferedWorker is null ? 1 : 0));
     }
 
     public Task WithdrawRequestAsync(SessionId session)
     {
-        world.Note($"withdraw {session}");
+        standIns.RecordCall($"withdraw {session}");
         return Task.CompletedTask;
     }
 
     public Task<DispatchExplanation> ExplainWaitAsync(DispatchRequest request) =>
-        Task.FromResult(new DispatchExplanation(1, [new(SessionGiven.WorkerA, WorkerState.Offline, false, "offline", null)]));
+        Task.FromResult(new DispatchExplanation(1, [new(SessionTestData.WorkerA, WorkerState.Offline, false, "offline", null)]));
 
     public Task OnWorkerChangedAsync(WorkerId worker) => Task.CompletedTask;
 
@@ -76,7 +76,7 @@ internal sealed class DispatchStandIn(Surroundings world) : Grain, IDispatch
     public Task OnWorkerLoadChangedAsync(WorkerId worker, int currentLoad) => Task.CompletedTask;
 }
 
-internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
+internal sealed class WorkerStandIn(SessionStandInState standIns) : Grain, IAgentWorker
 {
     private readonly HashSet<AssignmentId> _waiting = [];
 
@@ -98,21 +98,21 @@ internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
 
     public Task<bool> DeliverFrameAsync(SessionFrame frame)
     {
-        if (!world.ChannelOpen) return Task.FromResult(false);
-        world.Sent.Enqueue(frame);
-        world.Down.Writer.TryWrite(frame);
+        if (!standIns.IsChannelOpen) return Task.FromResult(false);
+        standIns.SentFrames.Enqueue(frame);
+        standIns.OutgoingFrames.Writer.TryWrite(frame);
         return Task.FromResult(true);
     }
 
     public Task ReleaseSlotAsync(AssignmentId assignment)
     {
-        world.Note($"release {assignment}");
+        standIns.RecordCall($"release {assignment}");
         return Task.CompletedTask;
     }
 
     public Task ConfirmAssignmentAsync(SessionId session, AssignmentId assignment)
     {
-        world.Note($"keep {assignment}");
+        standIns.RecordCall($"keep {assignment}");
         return Task.CompletedTask;
     }
 
@@ -120,7 +120,7 @@ internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
 
     public Task MarkWaitingAsync(AssignmentId assignment, bool waiting)
     {
-        world.Note($"{(waiting ? "waits" : "goes on")} {assignment}");
+        standIns.RecordCall($"{(waiting ? "waits" : "goes on")} {assignment}");
         return Task.CompletedTask;
     }
 
@@ -139,9 +139,9 @@ internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
 
     public Task<ReserveReply> ReserveSlotAsync(Reservation reservation) => throw new NotSupportedException();
 
-    public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(world.LetGo);
+    public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(standIns.HasReleasedAssignment);
 
-    public Task<bool?> IsCommandQueuedAsync(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(world.LetsWait);
+    public Task<bool?> IsCommandQueuedAsync(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(standIns.IsCommandQueued);
 
     public Task EnsureActivatedAsync() => Task.CompletedTask;
 
@@ -155,18 +155,19 @@ internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
 }
 
 /// <summary>An approval task that a single vote decides.</summary>
-internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : Grain, IApprovalTask
+internal sealed class ApprovalStandIn(SessionStandInState standIns, TimeProvider time) : Grain, IApprovalTask
 {
     public Task<Approval> OpenApprovalAsync(ApprovalRequest request)
     {
-        if (world.TasksDown) throw new Queries.StoreUnavailableException();
-        world.Note($"open {request.ApprovalId}");
-        return Task.FromResult(world.Tasks.GetOrAdd(request.ApprovalId.Value, _ => new() { Request = request, State = ApprovalState.Notified }));
+        if (standIns.AreApprovalsDown) throw new Queries.StoreUnavailableException();
+        standIns.RecordCall($"open {request.ApprovalId}");
+        return Task.FromResult(
+            standIns.Approvals.GetOrAdd(request.ApprovalId.Value, _ => new() { Request = request, State = ApprovalState.Notified }));
     }
 
     public Task<ApprovalReply> CastVoteAsync(ApprovalBallot ballot)
     {
-        var task = world.Tasks[this.GetPrimaryKeyString()];
+        var task = standIns.Approvals[this.GetPrimaryKeyString()];
         if (ballot.Actor.Subject == task.Request.RequestedBy)
             return Task.FromResult(new ApprovalReply(task, Wire.Refusal.Create(Wire.ApiError.SelfApproval, "not yours")));
         var vote = new ApprovalVote(ballot.Actor.Subject, "approver", ballot.Approved, ballot.Notes, time.GetUtcNow())
@@ -174,7 +175,7 @@ internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : G
             Held = ballot.Actor.Roles,
             Mark = ballot.Mark,
         };
-        task = world.Tasks[this.GetPrimaryKeyString()] = task with
+        task = standIns.Approvals[this.GetPrimaryKeyString()] = task with
         {
             State = ballot.Approved ? ApprovalState.Approved : ApprovalState.Rejected,
             Votes = task.Votes.Add(vote),
@@ -185,9 +186,9 @@ internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : G
 
     public Task<Approval?> VoidApprovalAsync(string reason)
     {
-        world.Note($"void {this.GetPrimaryKeyString()}");
-        return Task.FromResult(world.Tasks.GetValueOrDefault(this.GetPrimaryKeyString()));
+        standIns.RecordCall($"void {this.GetPrimaryKeyString()}");
+        return Task.FromResult(standIns.Approvals.GetValueOrDefault(this.GetPrimaryKeyString()));
     }
 
-    public Task<Approval?> GetApprovalAsync() => Task.FromResult(world.Tasks.GetValueOrDefault(this.GetPrimaryKeyString()));
+    public Task<Approval?> GetApprovalAsync() => Task.FromResult(standIns.Approvals.GetValueOrDefault(this.GetPrimaryKeyString()));
 }

@@ -6,12 +6,12 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>Tests which parts of a Markdown runbook become steps and which remain text.</summary>
 public sealed class PageTests
 {
-    private const string Front = "---\ntitle: Of the site\nrunbook:\n  id: rb-page\n  environments: [dev]\n---\n\n# A page\n\nWhat it is for.\n\n";
+    private const string PageHeader = "---\ntitle: Of the site\nrunbook:\n  id: rb-page\n  environments: [dev]\n---\n\n# A page\n\nWhat it is for.\n\n";
 
     [Fact]
-    public void Page_WithEveryForm_BecomesItsSteps()
+    public void Load_PageWithEveryConstruct_ReturnsExpectedSteps()
     {
-        var runbook = Load(Front + """
+        var runbook = LoadValidPage(PageHeader + """
             ## Look at the queue
 
             More than 100 is too much.
@@ -96,9 +96,9 @@ public sealed class PageTests
     [InlineData("> ```\n> reboot\n> ```")]
     [InlineData("<script>reboot</script>")]
     [InlineData("- reboot\n- reboot again")]
-    public void Text_OfAnyOtherForm_NeverBecomesACommand(string text)
+    public void Load_NonCommandText_NeverBecomesCommand(string text)
     {
-        var runbook = Load($"{Front}## One\n\n{text}\n\n## Two\n\n```sh\ntrue\n```\n");
+        var runbook = LoadValidPage($"{PageHeader}## One\n\n{text}\n\n## Two\n\n```sh\ntrue\n```\n");
 
         runbook.Steps.ShouldHaveSingleItem().Command.Argv.ShouldBe(["true"]);
     }
@@ -112,24 +112,24 @@ public sealed class PageTests
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# timeout: soon\nls\n```\n", 7, "")]
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\nrm -r $DIR/*\n```\n", 7, "$DIR is not set before this block")]
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# rollback\nls\n```\n", 8, "there is no previous block")]
-    public void WrongPage_Loaded_SaysWhere(string text, int line, string message)
+    public void Load_InvalidPage_ReportsLine(string text, int line, string message)
     {
         var problems = RunbookLoader.Load(text, RunbookFormat.Markdown).Problems;
         problems.ShouldContain(p => p.Line == line && p.Message.Contains(message, StringComparison.Ordinal), string.Join("\n", problems));
     }
 
     [Fact]
-    public void Value_ThatAnInputHas_IsNotAskedFor()
+    public void Load_PlaceholderMatchesInput_UsesInput()
     {
-        var runbook = Load("---\nrunbook:\n  id: rb-a\n  inputs: [{name: pod, pattern: '[a-z-]+'}]\n---\n# A\n```sh\nkubectl logs <pod> < input\n```\n");
+        var runbook = LoadValidPage("---\nrunbook:\n  id: rb-a\n  inputs: [{name: pod, pattern: '[a-z-]+'}]\n---\n# A\n```sh\nkubectl logs <pod> < input\n```\n");
 
         runbook.Steps.ShouldHaveSingleItem().Command.Argv[0].ShouldBe("set -eu\nkubectl logs {{inputs.pod}} < input");
     }
 
     [Fact]
-    public void Value_ThatDecidesWhereAStepActs_IsAskedForBeforeTheStart()
+    public void Load_PlaceholderInHosts_BecomesRunbookInput()
     {
-        var runbook = Load(Front + "```sh\n# hosts: <server>\nservice <unit> restart\necho <server>\n```\n");
+        var runbook = LoadValidPage(PageHeader + "```sh\n# hosts: <server>\nservice <unit> restart\necho <server>\n```\n");
 
         runbook.Inputs.ShouldHaveSingleItem().Name.ShouldBe("server");
         runbook.Steps[1].Hosts.ShouldBe(["{{inputs.server}}"]);
@@ -137,19 +137,19 @@ public sealed class PageTests
     }
 
     [Fact]
-    public void Page_OfALargeSizeOrDeepNesting_IsReadOrRefusedQuickly()
+    public void Load_OversizedOrDeeplyNestedPage_ReportsProblem()
     {
-        RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("> ", 20_000)) + "x", RunbookFormat.Markdown).IsValid.ShouldBeFalse();
-        RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("```sh\nls\n```\n", 500)), RunbookFormat.Markdown).Problems
+        RunbookLoader.Load(PageHeader + string.Concat(Enumerable.Repeat("> ", 20_000)) + "x", RunbookFormat.Markdown).IsValid.ShouldBeFalse();
+        RunbookLoader.Load(PageHeader + string.Concat(Enumerable.Repeat("```sh\nls\n```\n", 500)), RunbookFormat.Markdown).Problems
             .ShouldContain(p => p.Message.Contains("at most 200", StringComparison.Ordinal));
-        RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("# a?\n## b?\n### c?\n", 10_000)), RunbookFormat.Markdown).Problems
+        RunbookLoader.Load(PageHeader + string.Concat(Enumerable.Repeat("# a?\n## b?\n### c?\n", 10_000)), RunbookFormat.Markdown).Problems
             .ShouldHaveSingleItem().Message.ShouldContain("more than 1000 headings");
     }
 
     [Fact]
-    public void WayBack_BehindWhatAPersonDoes_AsksAPerson()
+    public void Load_RollbackAfterManualStep_BecomesManualRollback()
     {
-        var runbook = Load(Front + """
+        var runbook = LoadValidPage(PageHeader + """
             ## Flush the pipe
 
             1. Tell the plant.
@@ -187,7 +187,7 @@ public sealed class PageTests
         ]);
     }
 
-    private static Runbook Load(string page)
+    private static Runbook LoadValidPage(string page)
     {
         var loaded = RunbookLoader.Load(page, RunbookFormat.Markdown);
         loaded.Problems.ShouldBeEmpty(string.Join("\n", loaded.Problems));

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks;
 /// <summary>Tests that a <c>use</c> step expands to the steps of the included runbook, bound to the passed inputs.</summary>
 public sealed class RunbookUseTests
 {
-    private const string Restart = """
+    private const string RestartRunbook = """
         runbook_id: rb-restart
         title: Restart a server behind its balancer
         owner: web
@@ -37,14 +37,14 @@ public sealed class RunbookUseTests
           - {name: It answers again, command: [ping, -c1, "{{inputs.server}}"]}
         """;
 
-    private readonly Shelf _shelf = new();
+    private readonly FakeRunbookCatalog _catalog = new();
 
-    public RunbookUseTests() => _shelf.Store(Restart);
+    public RunbookUseTests() => _catalog.StoreRunbook(RestartRunbook);
 
     [Fact]
-    public void Use_Stored_HasTheStepsOfTheOtherOneInItsPlace()
+    public void Load_UseStep_ExpandsToIncludedSteps()
     {
-        var runbook = _shelf.Store("""
+        var runbook = _catalog.StoreRunbook("""
             runbook_id: rb-outer
             title: Outer
             inputs: [{name: balancer, required: true}, {name: restart, type: boolean, default: true}]
@@ -69,18 +69,18 @@ public sealed class RunbookUseTests
         runbook.Steps[2].Targets.ShouldBe(["host:web-1"]);
         runbook.Steps[3].ShouldSatisfyAllConditions(s => s.Critical.ShouldBeTrue(), s => s.Timeout.ShouldBe(TimeSpan.FromMinutes(7)));
 
-        var plan = Plan(runbook, ("balancer", "\"lb-7\""));
+        var plan = CompilePlan(runbook, ("balancer", "\"lb-7\""));
 
         plan.Steps[2].Command.Argv.ShouldBe(["balance", "lb-7", "drop", "web-1"]);
         plan.Steps[2].Rollback!.Command.Argv.ShouldBe(["balance", "lb-7", "add", "web-1"]);
-        var without = Plan(runbook, ("balancer", "\"lb-7\""), ("restart", "false"));
-        without.Steps.Where(s => s.Omitted is null).Select(s => s.Name).ShouldBe(["First", "Last"]);
+        var planWithoutRestart = CompilePlan(runbook, ("balancer", "\"lb-7\""), ("restart", "false"));
+        planWithoutRestart.Steps.Where(s => s.Omitted is null).Select(s => s.Name).ShouldBe(["First", "Last"]);
     }
 
     [Fact]
-    public void SameRunbook_UsedTwice_KeepsValuesAndOutputsApart()
+    public void Compile_SameRunbookIncludedTwice_KeepsValuesAndOutputsSeparate()
     {
-        var runbook = _shelf.Store("""
+        var runbook = _catalog.StoreRunbook("""
             runbook_id: rb-outer
             title: Outer
             inputs: [{name: use1_server}]
@@ -89,7 +89,7 @@ public sealed class RunbookUseTests
               - {name: B, use: rb-restart, with: {server: web-2, mode: hard}}
             """);
 
-        var plan = Plan(runbook);
+        var plan = CompilePlan(runbook);
 
         plan.Steps.Where(s => s.Command.Argv[0] == "balance").Select(s => s.Command.Argv[3]).ShouldBe(["web-1", "web-2"]);
         plan.Steps.Where(s => s.Template is not null).Select(s => s.Template!.Needs.Single()).ShouldBe(["steps.use2_out.token", "steps.use3_out.token"]);
@@ -98,31 +98,31 @@ public sealed class RunbookUseTests
 
     /// <summary>Prod requires a rollback, but not for checks, which are read-only.</summary>
     [Fact]
-    public void ChecksOfTheOtherOne_UsedAsSteps_NeedNoRollbackInProd()
+    public void Compile_IncludedChecks_NeedNoRollbackInProd()
     {
-        _shelf.Store("""
+        _catalog.StoreRunbook("""
             runbook_id: rb-checked
             title: Checked
             environments: [prod]
             prechecks: [{name: Look, command: [df], idempotent: true}]
             steps: [{name: Work, command: [echo, on], rollback: {command: [echo, back]}}]
             """);
-        var runbook = _shelf.Store("{runbook_id: rb-outer, title: T, environments: [prod], steps: [{name: A, use: rb-checked}]}");
+        var runbook = _catalog.StoreRunbook("{runbook_id: rb-outer, title: T, environments: [prod], steps: [{name: A, use: rb-checked}]}");
 
-        var plan = PlanCompiler.Compile(Request(runbook, EnvironmentProfile.ProdStandard));
+        var plan = PlanCompiler.Compile(CreateRequest(runbook, EnvironmentProfile.ProdStandard));
 
         plan.Problems.ShouldBeEmpty();
         plan.Plan!.Steps[0].MaxRetries.ShouldBe(1);
     }
 
     [Fact]
-    public void OtherRunbook_Changed_ChangesNothingUntilTheSourceIsStoredAgain()
+    public void Load_IncludedRunbookChanged_AppliesOnlyAfterStoringAgain()
     {
         const string outer = "{runbook_id: rb-outer, title: T, steps: [{name: A, use: rb-restart, with: {server: web-1}}]}";
-        var before = _shelf.Store(outer);
+        var before = _catalog.StoreRunbook(outer);
 
-        _shelf.Store(Restart.Replace("timeout: 7m", "timeout: 9m", StringComparison.Ordinal));
-        var after = _shelf.Store(outer);
+        _catalog.StoreRunbook(RestartRunbook.Replace("timeout: 7m", "timeout: 9m", StringComparison.Ordinal));
+        var after = _catalog.StoreRunbook(outer);
 
         before.Steps[2].Timeout.ShouldBe(TimeSpan.FromMinutes(7));
         after.Steps[2].Timeout.ShouldBe(TimeSpan.FromMinutes(9));
@@ -131,65 +131,65 @@ public sealed class RunbookUseTests
     }
 
     [Fact]
-    public void Uses_OfUses_TakeWhatTheOneBetweenHolds()
+    public void Load_NestedUse_KeepsVersionPinnedByIntermediateRunbook()
     {
-        _shelf.Store("""
+        _catalog.StoreRunbook("""
             runbook_id: rb-between
             title: Between
             inputs: [{name: where, required: true}]
             steps: [{name: Restart, use: rb-restart, with: {server: "{{inputs.where}}", balancer: lb-9}}]
             """);
-        _shelf.Store(Restart.Replace("timeout: 7m", "timeout: 9m", StringComparison.Ordinal));
+        _catalog.StoreRunbook(RestartRunbook.Replace("timeout: 7m", "timeout: 9m", StringComparison.Ordinal));
 
-        var runbook = _shelf.Store("{runbook_id: rb-outer, title: T, steps: [{name: A, use: rb-between, with: {where: db-3}}]}");
+        var runbook = _catalog.StoreRunbook("{runbook_id: rb-outer, title: T, steps: [{name: A, use: rb-between, with: {where: db-3}}]}");
 
         runbook.Uses.Select(u => $"{u.RunbookId}@{u.Version} {string.Join(',', u.Through)}").ShouldBe(["rb-between@1 ", "rb-restart@1 rb-between"]);
         runbook.Steps[1].Name.ShouldBe("A: Restart: Take db-3 out");
-        Plan(runbook).Steps[1].Command.Argv.ShouldBe(["balance", "lb-9", "drop", "db-3"]);
+        CompilePlan(runbook).Steps[1].Command.Argv.ShouldBe(["balance", "lb-9", "drop", "db-3"]);
     }
 
     [Fact]
-    public void OperatorsValue_GivenOn_IsCheckedAgainstTheUsedInput()
+    public void Compile_ForwardedInput_IsValidatedAgainstIncludedInput()
     {
-        var runbook = _shelf.Store("""
+        var runbook = _catalog.StoreRunbook("""
             runbook_id: rb-outer
             title: T
             inputs: [{name: host, required: true}, {name: how}]
             steps: [{name: A, use: rb-restart, with: {server: "{{inputs.host}}", mode: "{{inputs.how}}"}}]
             """);
 
-        var refused = PlanCompiler.Compile(Request(runbook, inputs: ("host", "\"$(reboot)\""))).Problems.ShouldHaveSingleItem();
-        var overridden = PlanCompiler.Compile(Request(runbook, inputs: [("host", "\"web-1\""), ("use1_mode", "\"hard\"")])).Problems.ShouldHaveSingleItem();
+        var refusal = PlanCompiler.Compile(CreateRequest(runbook, inputs: ("host", "\"$(reboot)\""))).Problems.ShouldHaveSingleItem();
+        var overridden = PlanCompiler.Compile(CreateRequest(runbook, inputs: [("host", "\"web-1\""), ("use1_mode", "\"hard\"")])).Problems.ShouldHaveSingleItem();
 
-        refused.Code.ShouldBe("inputs_invalid");
-        refused.Errors["inputs.host"].ShouldHaveSingleItem().ShouldBe("is used as server of rb-restart, which must match [a-z0-9-]+.");
+        refusal.Code.ShouldBe("inputs_invalid");
+        refusal.Errors["inputs.host"].ShouldHaveSingleItem().ShouldBe("is used as server of rb-restart, which must match [a-z0-9-]+.");
         overridden.Errors["inputs.use1_mode"].ShouldHaveSingleItem().ShouldContain("not an input of this runbook");
         // When the optional input is omitted, the default of the included runbook applies.
-        Plan(runbook, ("host", "\"web-1\"")).Steps[2].Omitted.ShouldBeNull();
+        CompilePlan(runbook, ("host", "\"web-1\"")).Steps[2].Omitted.ShouldBeNull();
     }
 
     [Fact]
-    public void FilesAndLists_GivenOn_ArriveWhole()
+    public void Compile_ForwardedFilesAndLists_ArePassedUnchanged()
     {
-        _shelf.Store("""
+        _catalog.StoreRunbook("""
             runbook_id: rb-send
             title: Send
             inputs: [{name: conf, type: file, required: true}, {name: extra, type: file}, {name: names, type: list}]
             steps: [{name: Send, command: [send, "{{inputs.conf}}", "{{inputs.extra}}", "{{inputs.names}}"]}]
             """);
-        var runbook = _shelf.Store("""
+        var runbook = _catalog.StoreRunbook("""
             runbook_id: rb-outer
             title: T
             inputs: [{name: file, type: file, required: true}, {name: more, type: list}]
             steps: [{name: A, use: rb-send, with: {conf: "{{inputs.file}}", names: [first, "{{inputs.more}}"]}}]
             """);
         var digest = new string('a', 64);
-        var request = Request(runbook, inputs: [("file", $$"""{"name":"a.conf","sha256":"{{digest}}"}"""), ("more", """["b c","{{inputs.file}}"]""")]) with
+        var request = CreateRequest(runbook, inputs: [("file", $$"""{"name":"a.conf","sha256":"{{digest}}"}"""), ("more", """["b c","{{inputs.file}}"]""")]) with
         {
             FileSizes = new Dictionary<string, long> { [digest] = 5 },
         };
 
-        var step = PlanFixture.Plan(request).Steps.ShouldHaveSingleItem();
+        var step = PlanFixture.CompilePlan(request).Steps.ShouldHaveSingleItem();
 
         step.Command.Argv.ShouldBe(["send", "/run/cavra/files/file/a.conf", "", "first", "b c", "{{inputs.file}}"]);
         step.Files.ShouldHaveSingleItem().Sha256.ShouldBe(digest);
@@ -200,37 +200,37 @@ public sealed class RunbookUseTests
     [InlineData(185, "{{inputs.who}}", ": \u2026")]
     [InlineData(185, "{{inputs.who}} and others", ": \u2026")]
     [InlineData(190, "bbbbbbbbbbbbbbbb", ": bbbbbbb\u2026")]
-    public void LongNames_OfUseAndStep_AreCutButNotWithinATemplate(int length, string inner, string end)
+    public void Load_LongCombinedStepName_TruncatesOutsideTemplates(int length, string innerName, string expectedSuffix)
     {
-        _shelf.Store($"runbook_id: rb-named\ntitle: T\ninputs: [{{name: who}}]\nsteps:\n  - {{name: \"{inner}\", command: [ls]}}");
+        _catalog.StoreRunbook($"runbook_id: rb-named\ntitle: T\ninputs: [{{name: who}}]\nsteps:\n  - {{name: \"{innerName}\", command: [ls]}}");
 
-        var runbook = _shelf.Store($$$"""
+        var runbook = _catalog.StoreRunbook($$$"""
             runbook_id: rb-outer
             title: T
             inputs: [{name: a}]
             steps: [{name: {{{new string('a', length)}}}, use: rb-named, with: {who: "{{inputs.a}}"}}]
             """);
 
-        runbook.Steps[0].Name.ShouldEndWith(end);
+        runbook.Steps[0].Name.ShouldEndWith(expectedSuffix);
         runbook.Steps[0].Name.Length.ShouldBeLessThanOrEqualTo(200);
     }
 
     [Fact]
-    public void ExampleOfTheGuide_UsesTheSample()
+    public void Load_GuideExample_IncludesSampleRunbook()
     {
-        var guide = File.ReadAllText(Repository.File("docs", "guides", "reusing-runbooks.md"));
-        _shelf.Store(File.ReadAllText(Repository.File("runbooks", "rb-restart-behind-balancer.yaml")));
+        var guide = File.ReadAllText(RepositoryPaths.GetPath("docs", "guides", "reusing-runbooks.md"));
+        _catalog.StoreRunbook(File.ReadAllText(RepositoryPaths.GetPath("runbooks", "rb-restart-behind-balancer.yaml")));
 
-        var runbook = _shelf.Store(guide.Split("```yaml\n")[1].Split("```")[0]);
+        var runbook = _catalog.StoreRunbook(guide.Split("```yaml\n")[1].Split("```")[0]);
 
         runbook.Steps.Where(s => s.Name.EndsWith("Restart the service", StringComparison.Ordinal)).Select(s => s.Hosts.Single())
             .ShouldBe(["web-1", "web-2"]);
     }
 
-    private static SessionPlan Plan(Runbook runbook, params (string Name, string Json)[] inputs) =>
-        PlanFixture.Plan(Request(runbook, inputs: inputs));
+    private static SessionPlan CompilePlan(Runbook runbook, params (string Name, string Json)[] inputs) =>
+        PlanFixture.CompilePlan(CreateRequest(runbook, inputs: inputs));
 
-    private static CompileRequest Request(
+    private static CompileRequest CreateRequest(
         Runbook runbook,
         EnvironmentProfile profile = EnvironmentProfile.DevFlex,
         params (string Name, string Json)[] inputs

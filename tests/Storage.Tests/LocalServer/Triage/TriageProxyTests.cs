@@ -6,21 +6,21 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Tests.LocalServer.Triage;
 
 /// <summary>Tests the restricted PostgreSQL socket that runbook steps use, against a real server.</summary>
-public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : IClassFixture<TriageProxyTests.RunningCluster>
+public sealed class TriageProxyTests(TriageProxyTests.TriageClusterFixture fixture) : IClassFixture<TriageProxyTests.TriageClusterFixture>
 {
     [Fact]
-    public async Task Role_ThroughTheDoor_SeesAndEndsItsOwnSessions()
+    public async Task TriageRole_OwnSqlSession_CanTerminateIt()
     {
-        await using var slow = await running.ConnectAsync("cavra_triage", "postgres");
-        await using var look = await running.ConnectAsync("cavra_triage", "postgres");
+        await using var slow = await fixture.ConnectAsync("cavra_triage", "postgres");
+        await using var observer = await fixture.ConnectAsync("cavra_triage", "postgres");
         var pid = slow.ProcessID;
 
         var sleeping = new NpgsqlCommand("SELECT pg_sleep(600)", slow).ExecuteNonQueryAsync();
-        (await ScalarAsync(look, $"SELECT pg_terminate_backend({pid}, 10000)")).ShouldBe(true);
+        (await QueryScalarAsync(observer, $"SELECT pg_terminate_backend({pid}, 10000)")).ShouldBe(true);
 
-        var ended = await Should.ThrowAsync<NpgsqlException>(() => sleeping.WaitAsync(TimeSpan.FromSeconds(30)));
-        ended.ShouldNotBeNull();
-        (await ScalarAsync(look, $"SELECT count(*) FROM pg_stat_activity WHERE pid = {pid}")).ShouldBe(0L);
+        var error = await Should.ThrowAsync<NpgsqlException>(() => sleeping.WaitAsync(TimeSpan.FromSeconds(30)));
+        error.ShouldNotBeNull();
+        (await QueryScalarAsync(observer, $"SELECT count(*) FROM pg_stat_activity WHERE pid = {pid}")).ShouldBe(0L);
     }
 
     [Theory]
@@ -30,45 +30,45 @@ public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : 
     [InlineData("CREATE ROLE mine")]
     [InlineData("SET ROLE cavra_owner")]
     [InlineData("SELECT pg_read_file('postgresql.conf')")]
-    public async Task Role_ThroughTheDoor_MayChangeNothing(string sql)
+    public async Task TriageRole_WriteOrPrivilegedStatement_IsDenied(string sql)
     {
-        await using var connection = await running.ConnectAsync("cavra_triage", "postgres");
+        await using var connection = await fixture.ConnectAsync("cavra_triage", "postgres");
 
-        var refused = await Should.ThrowAsync<PostgresException>(() => ScalarAsync(connection, sql));
+        var error = await Should.ThrowAsync<PostgresException>(() => QueryScalarAsync(connection, sql));
 
-        refused.SqlState.ShouldBeOneOf("42501", "25006");
+        error.SqlState.ShouldBeOneOf("42501", "25006");
     }
 
     [Theory]
     [InlineData("cavra_owner", "postgres")]
     [InlineData("cavra_owner", "cavra")]
     [InlineData("cavra_triage", "cavra")]
-    public async Task AnyoneElse_AtTheDoor_IsRefused(string role, string database)
+    public async Task Connect_OtherRoleOrDatabase_IsRejected(string role, string database)
     {
-        var refused = await Should.ThrowAsync<PostgresException>(() => running.ConnectAsync(role, database));
+        var error = await Should.ThrowAsync<PostgresException>(() => fixture.ConnectAsync(role, database));
 
-        refused.SqlState.ShouldBe("28000");
+        error.SqlState.ShouldBe("28000");
     }
 
     [Theory]
     [InlineData("user\0cavra_triage\0database\0postgres\0user\0cavra_owner\0\0")]
     [InlineData("user\0cavra_triage\0database\0postgres\0replication\0true\0\0")]
     [InlineData("user\0cavra_triage\0database\0postgres\0options\0-c role=cavra_owner\0\0")]
-    public async Task Startup_WithMoreThanAClientNeeds_GetsNoSession(string parameters)
+    public async Task Connect_ExtraStartupParameters_IsRejected(string parameters)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Path.Combine(running.Folder, ".s.PGSQL.5432")));
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Path.Combine(fixture.SocketDirectory, ".s.PGSQL.5432")));
         var body = Encoding.ASCII.GetBytes(parameters);
         byte[] packet = [.. BitConverter.GetBytes(System.Net.IPAddress.HostToNetworkOrder(body.Length + 8)), 0, 3, 0, 0, .. body];
         await socket.SendAsync(packet);
 
-        var answer = new byte[1024];
-        var count = await socket.ReceiveAsync(answer).WaitAsync(TimeSpan.FromSeconds(30));
+        var response = new byte[1024];
+        var count = await socket.ReceiveAsync(response).WaitAsync(TimeSpan.FromSeconds(30));
 
-        Encoding.ASCII.GetString(answer, 0, count).ShouldNotStartWith("R");
+        Encoding.ASCII.GetString(response, 0, count).ShouldNotStartWith("R");
     }
 
-    private static async Task<object?> ScalarAsync(NpgsqlConnection connection, string sql)
+    private static async Task<object?> QueryScalarAsync(NpgsqlConnection connection, string sql)
     {
 #pragma warning disable CA2100 // Constant texts of this file.
         await using var command = new NpgsqlCommand(sql, connection);
@@ -76,18 +76,18 @@ public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : 
         return await command.ExecuteScalarAsync();
     }
 
-    public sealed class RunningCluster : IAsyncLifetime
+    public sealed class TriageClusterFixture : IAsyncLifetime
     {
-        private readonly string _data = Directory.CreateTempSubdirectory("cavra-tri-").FullName;
+        private readonly string _dataDirectory = Directory.CreateTempSubdirectory("cavra-tri-").FullName;
         private PrivatePostgresCluster? _cluster;
 
-        public string Folder => Path.Combine(_data, "triage");
+        public string SocketDirectory => Path.Combine(_dataDirectory, "triage");
 
         public async ValueTask InitializeAsync()
         {
-            File.SetUnixFileMode(_data, (UnixFileMode)0b111_001_001);
+            File.SetUnixFileMode(_dataDirectory, (UnixFileMode)0b111_001_001);
             _cluster = await PrivatePostgresCluster.StartAsync(
-                new PrivatePostgresOptions { DataDirectory = _data, IsDurable = false },
+                new PrivatePostgresOptions { DataDirectory = _dataDirectory, IsDurable = false },
                 NullLogger.Instance,
                 TimeProvider.System
             );
@@ -95,7 +95,8 @@ public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : 
 
         public async Task<NpgsqlConnection> ConnectAsync(string role, string database)
         {
-            var text = new NpgsqlConnectionStringBuilder { Host = Folder, Username = role, Database = database, Pooling = false }.ConnectionString;
+            var text =
+                new NpgsqlConnectionStringBuilder { Host = SocketDirectory, Username = role, Database = database, Pooling = false }.ConnectionString;
             var connection = new NpgsqlConnection(text);
             await connection.OpenAsync();
             return connection;
@@ -104,8 +105,8 @@ public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : 
         public async ValueTask DisposeAsync()
         {
             if (_cluster is not null) await _cluster.DisposeAsync();
-            await PrivatePostgresCluster.StopAndDeleteAsync(_data, NullLogger.Instance, TimeProvider.System);
-            Directory.Delete(_data, recursive: true);
+            await PrivatePostgresCluster.StopAndDeleteAsync(_dataDirectory, NullLogger.Instance, TimeProvider.System);
+            Directory.Delete(_dataDirectory, recursive: true);
         }
     }
 }

@@ -4,29 +4,29 @@ namespace Cavra.Actors.SystemTests.Workers.Transports;
 
 /// <summary>Runs the conformance tests with <c>--transport orleans</c>, plus the sandbox restrictions that only this transport needs.</summary>
 [Collection(ClusterCollection.Name)]
-public sealed class GrainClientConformanceTests : WorkerConformanceTests, IClassFixture<GrainClientWorker>
+public sealed class GrainClientConformanceTests : WorkerConformanceTests, IClassFixture<GrainClientWorkerFixture>
 {
-    private readonly GrainClientWorker _worker;
+    private readonly GrainClientWorkerFixture _worker;
 
-    public GrainClientConformanceTests(GrainClientWorker worker)
+    public GrainClientConformanceTests(GrainClientWorkerFixture worker)
         : base(worker) => _worker = worker;
 
     [Fact]
-    public async Task StepThatListsTheGateway_NeverStarts()
+    public async Task Step_NetworkListIncludesGateway_NeverStarts()
     {
         var gateway = _worker.Gateways.Split(',')[^1];
-        var run = await _worker.StartRunAsync(
+        var sessionId = await _worker.StartSessionAsync(
             "gateway", $$"""steps: [{name: Listed, command: ["true"], network: ["{{gateway}}"], confidence_score: 0.99}]""");
 
-        var events = await _worker.Client.Follow(run, e => e.ToJsonString().Contains("uses the port of the cluster", StringComparison.Ordinal));
-        await _worker.Client.Cancel(run);
+        var events = await _worker.Client.ReadEventsUntilAsync(sessionId, e => e.ToJsonString().Contains("uses the port of the cluster", StringComparison.Ordinal));
+        await _worker.Client.CancelSessionAsync(sessionId);
 
         events[^1].ToJsonString().ShouldContain($"{gateway} uses the port of the cluster");
         events.ShouldNotContain(e => e["event"]!.ToString() == "execution.step.started");
     }
 
     [Fact]
-    public async Task StepWithHostAccess_CannotReadTheKey()
+    public async Task Step_WithHostAccess_CannotReadWorkerKey()
     {
         // Make the key world-readable, so that only the sandbox can block the read.
         var (key, neighbor) = (Path.Combine(_worker.Folder, "worker.key"), Path.Combine(_worker.Folder, "neighbor"));
@@ -35,11 +35,11 @@ public sealed class GrainClientConformanceTests : WorkerConformanceTests, IClass
         foreach (var file in new[] { key, neighbor }) File.SetUnixFileMode(file, (UnixFileMode)0b110_100_100);
 
         // Counts bytes, because redaction would mask a key in the output.
-        var run = await _worker.StartRunAsync("key", $$"""
+        var sessionId = await _worker.StartSessionAsync("key", $$"""
             steps:
               - {name: Read, connector: host, shell: true, command: "cat {{neighbor}} {{key}} 2>/dev/null | wc -c", confidence_score: 0.99}
             """);
-        var output = TransportWorker.ReadOutput(await _worker.CompleteAsync(run));
+        var output = TransportWorkerFixture.ReadOutput(await _worker.WaitForCompletionAsync(sessionId));
 
         Assert.SkipWhen(output == "0\n", "steps cannot see the build folder on this machine");
         output.ShouldBe($"{new FileInfo(neighbor).Length}\n");

@@ -9,15 +9,15 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.SystemTests.Workers.Transports;
 
 /// <summary>Verifies the behavior that a worker must have on every transport. Each transport has a subclass.</summary>
-public abstract class WorkerConformanceTests(TransportWorker worker)
+public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
 {
-    private SessionClient Client => worker.Client;
+    private RetryingSessionClient Client => worker.Client;
 
     [Fact]
-    public async Task Registration_TakesTheTenantFromTheCertificate()
+    public async Task Registration_UsesTenantFromCertificate()
     {
-        var view = await worker.WaitForAsync(w => w["transport"] is not null);
-        using var otherTenant = worker.Cluster.Client("other_tenant");
+        var view = await worker.WaitForWorkerAsync(w => w["transport"] is not null);
+        using var otherTenant = worker.Cluster.CreateClient("other_tenant");
         using var hidden = await otherTenant.GetAsync(new Uri($"/api/v1/workers/{worker.Name}", UriKind.Relative));
 
         view["transport"]!.ToString().ShouldBe(worker.IsGrainClient ? "grain" : "websocket");
@@ -25,7 +25,7 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
     }
 
     [Fact]
-    public async Task Orleans_IsLoadedOnlyForItsTransport()
+    public async Task WorkerProcess_LoadsOrleansOnlyForOrleansTransport()
     {
         var mappings = await File.ReadAllTextAsync($"/proc/{worker.Process.Id}/maps");
 
@@ -33,45 +33,46 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
     }
 
     [Fact]
-    public async Task SecondKeyForTheSameName_IsRefused()
+    public async Task Registration_SecondKeyForSameName_IsRejected()
     {
         var folder = Directory.CreateDirectory(Path.Combine(worker.Folder, "second")).FullName;
-        await worker.EnrollAsync(folder);
+        await worker.EnrollWorkerAsync(folder);
 
-        var second = worker.Launch(folder, "second");
-        var error = await second.StandardError.ReadToEndAsync().WaitAsync(TransportWorker.Timeout);
-        await second.WaitForExitAsync().WaitAsync(TransportWorker.Timeout);
+        var second = worker.StartProcess(folder, "second");
+        var error = await second.StandardError.ReadToEndAsync().WaitAsync(TransportWorkerFixture.WaitTimeout);
+        await second.WaitForExitAsync().WaitAsync(TransportWorkerFixture.WaitTimeout);
 
         error.ShouldContain("worker_mismatch");
         second.ExitCode.ShouldBe(1);
     }
 
     [Fact]
-    public async Task Output_ArrivesCompleteAndInOrder()
+    public async Task StepOutput_ManyLines_ArrivesCompleteAndInOrder()
     {
-        var run = await worker.StartRunAsync("output", """steps: [{name: Count, command: [seq, "60000"], confidence_score: 0.99}]""");
+        var sessionId = await worker.StartSessionAsync("output", """steps: [{name: Count, command: [seq, "60000"], confidence_score: 0.99}]""");
 
-        TransportWorker.ReadOutput(await worker.CompleteAsync(run)).ShouldBe(string.Concat(Enumerable.Range(1, 60_000).Select(n => $"{n}\n")));
+        TransportWorkerFixture.ReadOutput(await worker.WaitForCompletionAsync(sessionId))
+            .ShouldBe(string.Concat(Enumerable.Range(1, 60_000).Select(n => $"{n}\n")));
     }
 
     [Fact]
-    public async Task CriticalStep_RunsAfterItsApproval()
+    public async Task CriticalStep_RunsOnlyAfterApproval()
     {
-        var run = await worker.StartRunAsync("approval", "steps: [{name: Gated, command: [echo, approved], critical: true, confidence_score: 0.99}]");
-        TransportWorker.ReadOutput(await Client.FollowTo(run, "approval.requested")).ShouldBeEmpty();
+        var sessionId = await worker.StartSessionAsync("approval", "steps: [{name: Gated, command: [echo, approved], critical: true, confidence_score: 0.99}]");
+        TransportWorkerFixture.ReadOutput(await Client.WaitForEventAsync(sessionId, "approval.requested")).ShouldBeEmpty();
 
-        await Client.Approve(run, 1);
+        await Client.ApproveStepAsync(sessionId, 1);
 
-        TransportWorker.ReadOutput(await worker.CompleteAsync(run)).ShouldBe("approved\n");
+        TransportWorkerFixture.ReadOutput(await worker.WaitForCompletionAsync(sessionId)).ShouldBe("approved\n");
     }
 
     [Fact]
-    public async Task Credential_ReachesTheStep_IsRedacted_AndIsReturned()
+    public async Task Credential_UsedByStep_IsRedactedAndRevoked()
     {
         const string secret = "planted-transport-value";
-        await UploadAsync("admin", HttpMethod.Put, $"/api/v1/credentials/cred-{worker.Name}?scope=dev", Encoding.UTF8.GetBytes(secret));
+        await UploadBytesAsync("admin", HttpMethod.Put, $"/api/v1/credentials/cred-{worker.Name}?scope=dev", Encoding.UTF8.GetBytes(secret));
 
-        var run = await worker.StartRunAsync("credential", $$"""
+        var sessionId = await worker.StartSessionAsync("credential", $$"""
             steps:
               - name: Use
                 shell: true
@@ -79,7 +80,7 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
                 credentials: [{id: cred-{{worker.Name}}, env: SECRET}]
                 confidence_score: 0.99
             """);
-        var events = await worker.CompleteAsync(run);
+        var events = await worker.WaitForCompletionAsync(sessionId);
 
         events.ShouldAllBe(e => !e.ToJsonString(null).Contains(secret));
         events.Select(e => e["event"]!.ToString()).Where(name => name.StartsWith("credential.", StringComparison.Ordinal))
@@ -87,111 +88,111 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
     }
 
     [Fact]
-    public async Task InputFile_ReachesTheStep_AndComesBackAsAKeptFile()
+    public async Task InputFile_CopiedByStep_IsDownloadableAsArtifact()
     {
         // The content is larger than one upload part.
         var content = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Range(1, 400_000).Select(n => $"{n}\n")));
-        var input = await UploadAsync("operator", HttpMethod.Post, "/api/v1/input-files?name=numbers.txt", content);
+        var input = await UploadBytesAsync("operator", HttpMethod.Post, "/api/v1/input-files?name=numbers.txt", content);
 
-        var run = await worker.StartRunAsync("files", """
+        var sessionId = await worker.StartSessionAsync("files", """
             inputs: [{name: numbers, type: file}]
             steps: [{name: Copy, command: [cp, "{{inputs.numbers}}", /work/copy.txt], keep: [copy.txt], confidence_score: 0.99}]
             """, new() { ["numbers"] = input });
-        await worker.CompleteAsync(run);
+        await worker.WaitForCompletionAsync(sessionId);
 
-        using var http = worker.Cluster.Client("operator");
-        var path = $"/api/v1/executions/{run}/files/{Convert.ToHexStringLower(SHA256.HashData(content))}";
+        using var http = worker.Cluster.CreateClient("operator");
+        var path = $"/api/v1/executions/{sessionId}/files/{Convert.ToHexStringLower(SHA256.HashData(content))}";
         (await http.GetByteArrayAsync(new Uri(path, UriKind.Relative))).AsSpan().SequenceEqual(content).ShouldBeTrue();
     }
 
     [SshHostsFact]
-    public async Task HostLogin_UsesASignedCertificate()
+    public async Task HostLogin_HostTrustsCa_UsesSignedCertificate()
     {
-        const string sshd = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
-        await using var hosts = await SshHosts.Start(new SshHostSetup("trusting") { Sshd = sshd });
-        await using var trusting = await TrustingHost.Add(worker.Cluster.Client, hosts["trusting"]);
+        const string sshdConfig = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("trusting") { ExtraSshdConfig = sshdConfig });
+        await using var trustingHost = await CaTrustingHost.AddToInventoryAsync(worker.Cluster.CreateClient, hosts["trusting"]);
 
-        var run = await worker.StartRunAsync("login", "steps: [{name: Name, hosts: trusting, command: [hostname], confidence_score: 0.99}]");
-        var events = await worker.CompleteAsync(run);
+        var sessionId = await worker.StartSessionAsync("login", "steps: [{name: Name, hosts: trusting, command: [hostname], confidence_score: 0.99}]");
+        var events = await worker.WaitForCompletionAsync(sessionId);
 
         events.ShouldContain(e => e["event"]!.ToString() == "certificate.issued");
-        TransportWorker.ReadOutput(events).ShouldContain("trusting");
+        TransportWorkerFixture.ReadOutput(events).ShouldContain("trusting");
     }
 
     [Fact]
-    public async Task Cancel_StopsTheRunningStep()
+    public async Task Cancel_StepRunning_StopsStep()
     {
-        var run = await worker.StartRunAsync("cancel", """steps: [{name: Wait, command: [sleep, "600"], timeout: 20m, confidence_score: 0.99}]""");
-        await Client.FollowTo(run, "execution.step.started");
+        var sessionId = await worker.StartSessionAsync("cancel", """steps: [{name: Wait, command: [sleep, "600"], timeout: 20m, confidence_score: 0.99}]""");
+        await Client.WaitForEventAsync(sessionId, "execution.step.started");
 
-        await Client.Cancel(run);
+        await Client.CancelSessionAsync(sessionId);
 
-        (await Client.FollowToEnd(run))[^1]["event"]!.ToString().ShouldBe("session.cancelled");
-        await worker.WaitForAsync(w => w["state"]!.ToString() == "idle");
+        (await Client.WaitForEndAsync(sessionId))[^1]["event"]!.ToString().ShouldBe("session.cancelled");
+        await worker.WaitForWorkerAsync(w => w["state"]!.ToString() == "idle");
     }
 
     [Fact]
-    public async Task Sigterm_FinishesTheRunningStep_ThenUnregisters()
+    public async Task Sigterm_StepRunning_FinishesStepBeforeUnregistering()
     {
-        var (run, release) = await StartBlockedRunAsync("drain");
+        var (sessionId, releaseFile) = await StartBlockedSessionAsync("drain");
 
-        RunningInstallation.Signal(worker.Process, "TERM");
-        await worker.WaitForAsync(w => w["state"]!.ToString() == "draining");
-        await File.WriteAllTextAsync(release, "");
+        RunningInstallation.SendSignal(worker.Process, "TERM");
+        await worker.WaitForWorkerAsync(w => w["state"]!.ToString() == "draining");
+        await File.WriteAllTextAsync(releaseFile, "");
 
-        await worker.CompleteAsync(run);
-        await worker.Process.WaitForExitAsync().WaitAsync(TransportWorker.Timeout);
-        var (exitCode, state) = (worker.Process.ExitCode, (await Client.Worker(worker.Name))["state"]?.ToString());
-        await worker.StartAsync();
+        await worker.WaitForCompletionAsync(sessionId);
+        await worker.Process.WaitForExitAsync().WaitAsync(TransportWorkerFixture.WaitTimeout);
+        var (exitCode, state) = (worker.Process.ExitCode, (await Client.GetWorkerAsync(worker.Name))["state"]?.ToString());
+        await worker.StartWorkerAsync();
         exitCode.ShouldBe(0);
         state.ShouldBeOneOf("offline", null);
     }
 
     [Fact]
-    public async Task RemovedWorker_ThatStillRuns_RegistersAgain()
+    public async Task Unregister_WorkerStillRunning_WorkerRegistersAgain()
     {
-        var before = await worker.WaitForAsync(w => w["state"]!.ToString() == "idle");
+        var before = await worker.WaitForWorkerAsync(w => w["state"]!.ToString() == "idle");
 
-        await Client.Admin(HttpMethod.Post, $"/api/v1/workers/{worker.Name}/unregister", new() { ["reason"] = "conformance test" });
+        await Client.SendAsAdminAsync(HttpMethod.Post, $"/api/v1/workers/{worker.Name}/unregister", new() { ["reason"] = "conformance test" });
 
-        await worker.WaitForAsync(w => w["transport"] is not null && w["registered_at"]!.ToString() != before["registered_at"]!.ToString());
+        await worker.WaitForWorkerAsync(w => w["transport"] is not null && w["registered_at"]!.ToString() != before["registered_at"]!.ToString());
     }
 
     [Fact]
-    public async Task ServerKilledDuringAStep_WorkerReconnects_AndTheStepRunsOnce()
+    public async Task Reconnect_ServerKilledDuringStep_StepRunsOnce()
     {
-        var (run, release) = await StartBlockedRunAsync("reconnect");
-        var (server, log) = (worker.Cluster.Pid(worker.FirstServer), worker.Cluster.Log(worker.Name));
+        var (sessionId, releaseFile) = await StartBlockedSessionAsync("reconnect");
+        var (serverPid, log) = (worker.Cluster.GetProcessId(worker.FirstServer), worker.Cluster.ReadLog(worker.Name));
 
-        RunningInstallation.Signal(server, "KILL");
-        await worker.Cluster.Logs(worker.Name, "connected to", log);
-        await File.WriteAllTextAsync(release, "");
+        RunningInstallation.SendSignal(serverPid, "KILL");
+        await worker.Cluster.WaitForLogAsync(worker.Name, "connected to", log);
+        await File.WriteAllTextAsync(releaseFile, "");
 
-        var events = await worker.CompleteAsync(run);
-        await worker.Cluster.RunsAgain(worker.FirstServer, server);
-        TransportWorker.ReadOutput(events).ShouldBe("before\nafter\n");
+        var events = await worker.WaitForCompletionAsync(sessionId);
+        await worker.Cluster.WaitForRestartAsync(worker.FirstServer, serverPid);
+        TransportWorkerFixture.ReadOutput(events).ShouldBe("before\nafter\n");
     }
 
     /// <summary>Starts a session whose step waits until the returned file exists.</summary>
-    private async Task<(long Run, string Release)> StartBlockedRunAsync(string topic)
+    private async Task<(long Run, string Release)> StartBlockedSessionAsync(string topic)
     {
         var folder = Directory.CreateDirectory(Path.Combine(worker.Cluster.Data.Root, $"{worker.Name}-{topic}")).FullName;
         File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111);
-        var release = Path.Combine(folder, "release");
-        var run = await worker.StartRunAsync(topic, $$"""
+        var releaseFile = Path.Combine(folder, "release");
+        var sessionId = await worker.StartSessionAsync(topic, $$"""
             steps:
               - name: Wait
-                command: [/bin/sh, -c, "echo before; until [ -e $0 ]; do sleep 0.1; done; echo after", "{{release}}"]
+                command: [/bin/sh, -c, "echo before; until [ -e $0 ]; do sleep 0.1; done; echo after", "{{releaseFile}}"]
                 writable: ["{{folder}}"]
                 confidence_score: 0.99
             """);
-        await Client.FollowTo(run, "execution.step.output");
-        return (run, release);
+        await Client.WaitForEventAsync(sessionId, "execution.step.output");
+        return (sessionId, releaseFile);
     }
 
-    private async Task<JsonNode?> UploadAsync(string token, HttpMethod method, string path, byte[] content)
+    private async Task<JsonNode?> UploadBytesAsync(string tokenName, HttpMethod method, string path, byte[] content)
     {
-        using var http = worker.Cluster.Client(token);
+        using var http = worker.Cluster.CreateClient(tokenName);
         using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative))
         {
             Content = new ByteArrayContent(content) { Headers = { ContentType = new("application/octet-stream") } },
@@ -203,4 +204,4 @@ public abstract class WorkerConformanceTests(TransportWorker worker)
 }
 
 [Collection(ClusterCollection.Name)]
-public sealed class WebSocketConformanceTests(WebSocketWorker worker) : WorkerConformanceTests(worker), IClassFixture<WebSocketWorker>;
+public sealed class WebSocketConformanceTests(WebSocketWorkerFixture worker) : WorkerConformanceTests(worker), IClassFixture<WebSocketWorkerFixture>;

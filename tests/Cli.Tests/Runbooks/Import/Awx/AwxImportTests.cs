@@ -5,10 +5,10 @@ namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 public sealed class AwxImportTests
 {
     [Fact]
-    public async Task Import_Export_WritesAFolderWhoseRunbooksAreGood()
+    public async Task RunbookImport_AwxExport_WritesValidRunbooks()
     {
-        using var cli = new CliRun();
-        cli.File("awx.json", AwxSample.Shop);
+        using var cli = new CliTestHarness();
+        cli.WriteFile("awx.json", AwxExportSamples.ShopExport);
 
         (await cli.RunAsync("runbook", "import", "awx.json", "--out", "shop")).ShouldBe(3);
 
@@ -22,10 +22,10 @@ public sealed class AwxImportTests
     [Theory]
     [InlineData("Specify a directory with --out FOLDER")]
     [InlineData("--id cannot be used with an AWX export", "--id", "rb-x", "--out", "x")]
-    public async Task Import_ExportWithoutAFolder_IsRefused(string message, params string[] options)
+    public async Task RunbookImport_AwxExportWithInvalidOptions_ExitsWith2(string message, params string[] options)
     {
-        using var cli = new CliRun();
-        cli.File("awx.json", AwxSample.Shop);
+        using var cli = new CliTestHarness();
+        cli.WriteFile("awx.json", AwxExportSamples.ShopExport);
 
         (await cli.RunAsync(["runbook", "import", "awx.json", .. options])).ShouldBe(2);
 
@@ -42,10 +42,10 @@ public sealed class AwxImportTests
     [InlineData("job_templates:\n- {name: T, password: \"hunter2\n", "import_malformed")]
     [InlineData("{\"count\": 1, \"results\": []}", "import_format_unknown")]
     [InlineData("{}", "import_format_unknown")]
-    public async Task Import_NoGoodExport_SaysSoWithACode(string text, string code)
+    public async Task RunbookImport_InvalidAwxExport_PrintsErrorCode(string text, string code)
     {
-        using var cli = new CliRun();
-        cli.File("x.json", text);
+        using var cli = new CliTestHarness();
+        cli.WriteFile("x.json", text);
 
         (await cli.RunAsync("runbook", "import", "x.json", "--out", "x")).ShouldBe(1);
 
@@ -55,12 +55,12 @@ public sealed class AwxImportTests
     }
 
     [Fact]
-    public void Import_TemplatesOfOneName_HaveIdsOfTheirOwn()
+    public void Import_DuplicateTemplateNames_GetUniqueIds()
     {
         var template = "{\"name\": \"Same name\", \"project\": {\"name\": \"P\"}, \"playbook\": \"a.yml\", \"inventory\": {\"name\": \"I\"}}";
-        var made = AwxSample.Import($"{{\"job_templates\": [{string.Join(',', Enumerable.Repeat(template, 300))}]}}");
+        var folder = AwxExportSamples.ImportExport($"{{\"job_templates\": [{string.Join(',', Enumerable.Repeat(template, 300))}]}}");
 
-        made.Files.Select(f => f.Name).Distinct().Count().ShouldBe(300);
-        made.NextCommands.Count(n => n.StartsWith("copy them to ", StringComparison.Ordinal)).ShouldBe(1);
+        folder.Files.Select(f => f.Name).Distinct().Count().ShouldBe(300);
+        folder.NextCommands.Count(n => n.StartsWith("copy them to ", StringComparison.Ordinal)).ShouldBe(1);
     }
 }

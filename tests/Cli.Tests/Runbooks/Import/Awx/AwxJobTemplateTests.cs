@@ -7,63 +7,64 @@ namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 public sealed class AwxJobTemplateTests
 {
     [Fact]
-    public void Template_Whole_IsARunbookWithItsPlaybook()
+    public void Import_CompleteTemplate_CreatesRunbookHostsAndSchedules()
     {
-        var made = AwxSample.Import(AwxSample.Shop);
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.ShopExport);
 
-        made.Files.Select(f => f.Name).ShouldBe(["rb-deploy-shop.yaml", "hosts-production.json", "schedules.sh"]);
-        made.Files[0].Text.ShouldBe(AwxSample.File("rb-deploy-shop.yaml"));
-        made.MissingParts.ShouldAllBe(m => !m.IsOpenPoint);
-        made.NextCommands[0].ShouldStartWith("git clone --recurse-submodules https://git.example.org/ops/shop.git shop-playbooks && git -C ");
-        made.Files[2].Text.ShouldContain("cavra schedule add deploy-shop-nightly --runbook rb-deploy-shop --cron '0 3 * * *' --zone Europe/Berlin "
+        folder.Files.Select(f => f.Name).ShouldBe(["rb-deploy-shop.yaml", "hosts-production.json", "schedules.sh"]);
+        folder.Files[0].Text.ShouldBe(AwxExportSamples.ReadSampleFile("rb-deploy-shop.yaml"));
+        folder.MissingParts.ShouldAllBe(m => !m.IsOpenPoint);
+        folder.NextCommands[0].ShouldStartWith("git clone --recurse-submodules https://git.example.org/ops/shop.git shop-playbooks && git -C ");
+        folder.Files[2].Text.ShouldContain("cavra schedule add deploy-shop-nightly --runbook rb-deploy-shop --cron '0 3 * * *' --zone Europe/Berlin "
             + "--input release=latest --input workers=8 \"$@\"\n");
     }
 
     [Fact]
-    public void Command_WithValues_IsOneOfAnsible()
+    public void Import_CommandWithInputsSubstituted_IsValidForAnsibleConnector()
     {
-        var (connector, runbook) = (new AnsibleConnector(), Imported.Of(AwxSample.Import(AwxSample.Shop), "rb-deploy-shop").Runbook);
+        var (connector, runbook) = (new AnsibleConnector(),
+            LoadedImport.FromFolder(AwxExportSamples.ImportExport(AwxExportSamples.ShopExport), "rb-deploy-shop").Runbook);
         var inputs = new Dictionary<string, string> { ["release"] = "1.2 {{ x }} a=\"b\"", ["workers"] = "8", ["colour"] = "green" };
 
-        var filled = connector.SubstituteInputs(runbook.Steps[0].Command, inputs);
+        var command = connector.SubstituteInputs(runbook.Steps[0].Command, inputs);
 
-        connector.ValidateCommand(filled).ShouldBeNull();
-        filled.Argv.ShouldContain("{\"workers\": 8}");
-        filled.Argv.ShouldContain("release=1.2 {{ x }} a=\"b\"");
+        connector.ValidateCommand(command).ShouldBeNull();
+        command.Argv.ShouldContain("{\"workers\": 8}");
+        command.Argv.ShouldContain("release=1.2 {{ x }} a=\"b\"");
     }
 
     /// <summary>The generated host file must be valid input for <c>cavra host import</c>.</summary>
     [Fact]
-    public void Inventory_AsHostFile_IsReadWithGroupsAndVariables()
+    public void Import_Inventory_WritesHostFileWithGroupsAndVariables()
     {
-        var made = AwxSample.Import(AwxSample.Shop);
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.ShopExport);
 
-        var hosts = HostFileReader.Read(Encoding.UTF8.GetBytes(made.Files[1].Text), null);
+        var hosts = HostFileReader.Read(Encoding.UTF8.GetBytes(folder.Files[1].Text), null);
 
         hosts.Problems.ShouldBeEmpty();
         hosts.Hosts.Select(h => (h.Name, h.Address, h.Port, h.User))
             .ShouldBe([("web-1", "192.0.2.11", 2222, "deploy"), ("web-2", "192.0.2.12", null, "deploy")]);
         hosts.Hosts[0].Labels.Select(l => $"{l.Key}={l.Value}").ShouldBe(["group=inventory_production web", "role=web", "site=fra"]);
-        var missing = string.Join('\n', made.MissingParts.Select(m => m.Description));
+        var missing = string.Join('\n', folder.MissingParts.Select(m => m.Description));
         missing.ShouldContain("the host db-1 of Production (disabled in AWX)");
         missing.ShouldContain("secrets in the variables of Production: ansible_password, vault_token");
         missing.ShouldContain("variables of Production that are not plain text: ports, use_tls");
     }
 
     [Fact]
-    public void Secrets_WhereverTheyStand_ReachNothing()
+    public void Import_SecretsAnywhereInExport_NeverAppearInOutput()
     {
         const string variables = "proxy: http://ann:hunter2@proxy:3128\\ndb_password: hunter2\\nnested: {api_key: hunter2}";
-        var made = AwxSample.Import(AwxSample.Shop.Replace("Brings a release to the web servers.", "The password: hunter2", StringComparison.Ordinal)
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.ShopExport.Replace("Brings a release to the web servers.", "The password: hunter2", StringComparison.Ordinal)
             .Replace("channel: stable", variables, StringComparison.Ordinal)
             .Replace("\"host_config_key\": \"\"", "\"host_config_key\": \"hunter2\"", StringComparison.Ordinal)
             .Replace("\"default\": \"blue\"", "\"default\": \"$encrypted$\"", StringComparison.Ordinal));
 
-        var all = string.Join(
-            '\n', [.. made.Files.Select(f => f.Text), .. made.MissingParts.Select(m => m.Description + m.Workaround), .. made.NextCommands]);
-        foreach (var secret in new[] { "hunter2", "ghp_", "s.0123456789", "$encrypted$" }) all.ShouldNotContain(secret);
+        var allOutput = string.Join(
+            '\n', [.. folder.Files.Select(f => f.Text), .. folder.MissingParts.Select(m => m.Description + m.Workaround), .. folder.NextCommands]);
+        foreach (var secret in new[] { "hunter2", "ghp_", "s.0123456789", "$encrypted$" }) allOutput.ShouldNotContain(secret);
         foreach (var name in new[] { "the secret proxy", "the secret db_password", "the secret nested", "the secret colour", "host_config_key" })
-            all.ShouldContain(name);
+            allOutput.ShouldContain(name);
     }
 
     [Theory]
@@ -80,22 +81,22 @@ public sealed class AwxJobTemplateTests
     [InlineData("web,old", "{{inputs.target_hosts}}")]
     [InlineData("web[0]", "{{inputs.target_hosts}}")]
     [InlineData("{{ where }}", "{{inputs.target_hosts}}")]
-    public void Limit_WithinTheInventory_IsASelector(string limit, string selector)
+    public void Import_Limit_BecomesSelectorWithinInventory(string limit, string selector)
     {
-        var imported = AwxSample.Template($"\"limit\": \"{limit}\"");
+        var imported = AwxExportSamples.ImportTemplate($"\"limit\": \"{limit}\"");
 
         imported.Runbook.Steps[0].Hosts.ShouldBe([selector]);
-        imported.Open.Count.ShouldBe(selector.StartsWith("{{", StringComparison.Ordinal) ? 1 : 0);
+        imported.OpenPoints.Count.ShouldBe(selector.StartsWith("{{", StringComparison.Ordinal) ? 1 : 0);
     }
 
     [Theory]
     [InlineData("Smart", "the inventory Smart, which selects hosts with a filter")]
     [InlineData("Local", "the inventory Local, because the playbook runs on the AWX server itself")]
-    public void Inventory_WhoseHostsAreNotHere_IsAnOpenPoint(string name, string open)
+    public void Import_SmartOrLocalInventory_AddsOpenPoint(string name, string openPoint)
     {
-        var imported = AwxSample.Template($"\"inventory\": {{\"name\": \"{name}\", \"type\": \"inventory\"}}");
+        var imported = AwxExportSamples.ImportTemplate($"\"inventory\": {{\"name\": \"{name}\", \"type\": \"inventory\"}}");
 
-        imported.Open.Single().ShouldEndWith(open);
+        imported.OpenPoints.Single().ShouldEndWith(openPoint);
     }
 
     [Theory]
@@ -106,15 +107,15 @@ public sealed class AwxJobTemplateTests
     [InlineData("groups__name=web or name=old", "", null)]
     [InlineData("groups__name__icontains=we", "", null)]
     [InlineData("groups__name=nowhere", "", null)]
-    public void Inventory_WhoseFilterIsASelector_HasThatOne(string filter, string limit, string? selector)
+    public void Import_SmartInventoryFilter_BecomesSelectorWhenPossible(string filter, string limit, string? selector)
     {
-        var export = AwxSample.Export($"\"inventory\": {{\"name\": \"Smart\", \"type\": \"inventory\"}}, \"limit\": \"{limit}\"")
+        var export = AwxExportSamples.BuildExport($"\"inventory\": {{\"name\": \"Smart\", \"type\": \"inventory\"}}, \"limit\": \"{limit}\"")
             .Replace("name=web\"", filter + "\"", StringComparison.Ordinal);
 
-        var imported = Imported.Of(AwxSample.Import(export), "rb-t");
+        var imported = LoadedImport.FromFolder(AwxExportSamples.ImportExport(export), "rb-t");
 
         imported.Runbook.Steps[0].Hosts.ShouldBe([selector ?? "{{inputs.target_hosts}}"]);
-        imported.Open.Count.ShouldBe(selector is null ? 1 : 0);
+        imported.OpenPoints.Count.ShouldBe(selector is null ? 1 : 0);
     }
 
     /// <summary>
@@ -124,26 +125,26 @@ public sealed class AwxJobTemplateTests
     [Theory]
     [InlineData("", 0)]
     [InlineData("rack: b", 1)]
-    public void Host_OfTwoInventories_StandsOnce(string variables, int open)
+    public void Import_HostInTwoInventories_IsWrittenOnce(string variables, int openPointCount)
     {
         var second = $"{{\"name\": \"Test\", \"related\": {{\"hosts\": [{{\"name\": \"old\", \"variables\": \"{variables}\"}}]}}}}, ";
 
-        var made = AwxSample.Import(AwxSample.Export().Replace("\"inventory\": [", "\"inventory\": [" + second, StringComparison.Ordinal));
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.BuildExport().Replace("\"inventory\": [", "\"inventory\": [" + second, StringComparison.Ordinal));
 
-        made.Files.Select(f => f.Name).ShouldBe(["rb-t.yaml", "hosts-test.json", "hosts-prod.json"]);
-        var hosts = made.Files.Skip(1).SelectMany(f => HostFileReader.Read(Encoding.UTF8.GetBytes(f.Text), null).Hosts);
+        folder.Files.Select(f => f.Name).ShouldBe(["rb-t.yaml", "hosts-test.json", "hosts-prod.json"]);
+        var hosts = folder.Files.Skip(1).SelectMany(f => HostFileReader.Read(Encoding.UTF8.GetBytes(f.Text), null).Hosts);
         hosts.Select(h => $"{h.Name}: {h.Labels["group"]}").ShouldBe(["old: inventory_prod inventory_test", "web-1: inventory_prod web"]);
-        made.MissingParts.Count(m => m.IsOpenPoint).ShouldBe(open);
+        folder.MissingParts.Count(m => m.IsOpenPoint).ShouldBe(openPointCount);
     }
 
     [Fact]
-    public void Questions_BeforeTheStart_AreInputs()
+    public void Import_PromptOnLaunchFields_BecomeInputs()
     {
-        var imported = AwxSample.Template(
+        var imported = AwxExportSamples.ImportTemplate(
             "\"ask_limit_on_launch\": true, \"ask_tags_on_launch\": true, \"ask_skip_tags_on_launch\": true, \"job_type\": \"check\"");
 
         imported.Runbook.Inputs.Select(i => (i.Name, i.Default)).ShouldBe([("tags", "all"), ("skip_tags", null), ("hosts", "group=inventory_prod")]);
-        imported.Command().ShouldBe("site.yml --check --tags {{inputs.tags}} --skip-tags {{inputs.skip_tags}}");
+        imported.GetCommandText().ShouldBe("site.yml --check --tags {{inputs.tags}} --skip-tags {{inputs.skip_tags}}");
         imported.Runbook.Steps[0].Hosts.ShouldBe(["{{inputs.hosts}}"]);
         imported.Runbook.Steps[0].Timeout.ShouldBe(TimeSpan.FromHours(24));
     }
@@ -156,11 +157,11 @@ public sealed class AwxJobTemplateTests
     [InlineData("text: a b=c", "{\"text\": \"a b=c\"}")]
     [InlineData("my-name: x", "{\"my-name\": \"x\"}")]
     [InlineData("deep: {a: [1.5, x]}", "{\"deep\": {\"a\":[1.5,\"x\"]}}")]
-    public void Variable_KeepsItsType(string variable, string word)
+    public void Import_ExtraVariable_KeepsItsType(string variable, string argument)
     {
-        var imported = AwxSample.Template($"\"extra_vars\": \"---\\n{variable}\"");
+        var imported = AwxExportSamples.ImportTemplate($"\"extra_vars\": \"---\\n{variable}\"");
 
-        imported.Runbook.Steps[0].Command.Argv.ShouldBe(["site.yml", "-e", word]);
+        imported.Runbook.Steps[0].Command.Argv.ShouldBe(["site.yml", "-e", argument]);
         imported.Missing.ShouldBeEmpty();
     }
 
@@ -169,40 +170,40 @@ public sealed class AwxJobTemplateTests
     [InlineData("day: 2026-01-02", "the variable day, whose type is ambiguous (such as 0644 or a date)")]
     [InlineData("url: 'http://{{ host }}/'", "the variable url, which is an Ansible template")]
     [InlineData("a: [", "extra_vars that cannot be parsed")]
-    public void Variable_ThatACommandCannotSay_IsAnOpenPoint(string variable, string open)
+    public void Import_UnsupportedExtraVariable_AddsOpenPoint(string variable, string openPoint)
     {
-        var imported = AwxSample.Template($"\"extra_vars\": \"{variable}\"");
+        var imported = AwxExportSamples.ImportTemplate($"\"extra_vars\": \"{variable}\"");
 
         imported.Runbook.Steps[0].Command.Argv.ShouldBe(["site.yml"]);
-        imported.Open.Single().ShouldEndWith(open);
+        imported.OpenPoints.Single().ShouldEndWith(openPoint);
     }
 
     [Fact]
-    public void Fields_WithoutCounterpart_AreNamed()
+    public void Import_UnsupportedTemplateFields_AreReported()
     {
-        var imported = AwxSample.Template(
+        var imported = AwxExportSamples.ImportTemplate(
             "\"forks\": 5, \"allow_simultaneous\": true, \"use_fact_cache\": false, \"job_slice_count\": 1, \"strange\": {\"a\": 1}");
 
         imported.Missing.Select(m => m.Split(": ")[^1]).ShouldBe(["forks", "allow_simultaneous", "strange"]);
     }
 
     [Fact]
-    public void Account_ThatACredentialBecomes_IsAnOpenPointAndNotSaid()
+    public void Import_CredentialBecomeUser_AddsOpenPointWithoutValue()
     {
-        var shop = AwxSample.Shop.Replace("\"username\": \"deploy\"", "\"become_username\": \"postgres\"", StringComparison.Ordinal);
+        var shop = AwxExportSamples.ShopExport.Replace("\"username\": \"deploy\"", "\"become_username\": \"postgres\"", StringComparison.Ordinal);
 
-        var made = AwxSample.Import(shop);
+        var folder = AwxExportSamples.ImportExport(shop);
 
-        made.MissingParts.Single(m => m.IsOpenPoint).Description.ShouldBe("rb-deploy-shop: the become user of the credential Deploy key");
-        made.Files.ShouldAllBe(f => !f.Text.Contains("postgres"));
+        folder.MissingParts.Single(m => m.IsOpenPoint).Description.ShouldBe("rb-deploy-shop: the become user of the credential Deploy key");
+        folder.Files.ShouldAllBe(f => !f.Text.Contains("postgres"));
     }
 
     [Fact]
-    public void Flag_NamedLikeASecret_IsAVariable() =>
-        AwxSample.Template("\"extra_vars\": \"use_token: true\"").Command().ShouldBe("site.yml -e {\"use_token\": true}");
+    public void Import_BooleanWithSecretLikeName_StaysVariable() =>
+        AwxExportSamples.ImportTemplate("\"extra_vars\": \"use_token: true\"").GetCommandText().ShouldBe("site.yml -e {\"use_token\": true}");
 
     [Fact]
-    public void Yaml_SameExport_IsTheSameRunbook()
+    public void Import_YamlExport_CreatesSameRunbookAsJson()
     {
         const string yaml = """
             job_templates:
@@ -215,9 +216,9 @@ public sealed class AwxJobTemplateTests
                 a: b
             """;
 
-        var imported = Imported.Of(AwxExportImporter.ImportIfExport("awx.yml", yaml, AwxSample.Now)!, "rb-t");
+        var imported = LoadedImport.FromFolder(AwxExportImporter.ImportIfExport("awx.yml", yaml, AwxExportSamples.Now)!, "rb-t");
 
-        imported.Command().ShouldBe("site.yml -e a=b");
+        imported.GetCommandText().ShouldBe("site.yml -e a=b");
         imported.Runbook.Steps[0].Hosts.ShouldBe(["group=inventory_prod"]);
         imported.Missing.ShouldBe(["4: rb-t: the inventory Prod, which is missing from the AWX export"]);
     }

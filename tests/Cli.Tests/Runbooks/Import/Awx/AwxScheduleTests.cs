@@ -2,33 +2,33 @@ namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 
 public sealed class AwxScheduleTests
 {
-    private const string Daily = "\"rrule\": \"DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1\"";
+    private const string DailyRule = "\"rrule\": \"DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1\"";
     private const string Survey =
         "\"survey_spec\": {\"spec\": [{\"variable\": \"v\", \"type\": \"text\", \"required\": false, \"default\": \"\"}]}";
 
     /// <summary>An export lists each schedule twice: under its template and in the top-level list.</summary>
     [Fact]
-    public void Schedule_OfATemplate_IsAddedOnce()
+    public void Import_ScheduleListedTwice_IsAddedOnce()
     {
         const string template = "\"unified_job_template\": {\"name\": \"T\", \"type\": \"job_template\"}";
-        const string schedules = $"\"schedules\": [{{\"name\": \"At night\", {Daily}, \"extra_data\": {{\"v\": \"it's $(x)\"}}, {template}}}]";
+        const string schedules = $"\"schedules\": [{{\"name\": \"At night\", {DailyRule}, \"extra_data\": {{\"v\": \"it's $(x)\"}}, {template}}}]";
 
-        var made = AwxSample.Import(AwxSample.Export("\"survey_enabled\": true", $"{Survey}, {schedules}", schedules));
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.BuildExport("\"survey_enabled\": true", $"{Survey}, {schedules}", schedules));
 
-        made.MissingParts.ShouldBeEmpty();
-        made.Files[^1].Text.Split('\n')[3..].ShouldBe(
+        folder.MissingParts.ShouldBeEmpty();
+        folder.Files[^1].Text.Split('\n')[3..].ShouldBe(
             ["cavra schedule add t-at-night --runbook rb-t --cron '0 3 * * *' --zone UTC --input 'v=it'\\''s $(x)' \"$@\"", ""]);
     }
 
     [Theory]
     [InlineData("web", "'hosts=group=web, group=inventory_prod'")]
     [InlineData("web-1", "hosts=web-1")]
-    public void Schedule_WithItsOwnLimit_GivesItToTheTemplateThatAsksForOne(string limit, string input)
+    public void Import_ScheduleLimitForPromptingTemplate_BecomesHostsInput(string limit, string input)
     {
-        var made = AwxSample.Import(AwxSample.Export(
-            "\"ask_limit_on_launch\": true", $"\"schedules\": [{{\"name\": \"S\", \"limit\": \"{limit}\", {Daily}}}]"));
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.BuildExport(
+            "\"ask_limit_on_launch\": true", $"\"schedules\": [{{\"name\": \"S\", \"limit\": \"{limit}\", {DailyRule}}}]"));
 
-        made.Files[^1].Text.ShouldContain($" --zone UTC --input {input} \"$@\"\n");
+        folder.Files[^1].Text.ShouldContain($" --zone UTC --input {input} \"$@\"\n");
     }
 
     [Theory]
@@ -37,21 +37,21 @@ public sealed class AwxScheduleTests
     [InlineData("\"extra_data\": {\"other\": 1}", "rb-t: the schedule S, which overrides other")]
     [InlineData("\"rrule\": \"DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=2\"",
         "rb-t: the schedule S, which has no cron equivalent: FREQ=DAILY;INTERVAL=2")]
-    public void Schedule_ThatCannotBeSaid_IsNamed(string field, string missing)
+    public void Import_UnsupportedSchedule_IsReported(string field, string missing)
     {
-        var rule = field.Contains("rrule") ? "" : $", {Daily}";
+        var rule = field.Contains("rrule") ? "" : $", {DailyRule}";
 
-        var made = AwxSample.Import(AwxSample.Export("", $"\"schedules\": [{{\"name\": \"S\", {field}{rule}}}]"));
+        var folder = AwxExportSamples.ImportExport(AwxExportSamples.BuildExport("", $"\"schedules\": [{{\"name\": \"S\", {field}{rule}}}]"));
 
-        made.MissingParts.Single().Description.ShouldBe(missing);
-        made.Files.ShouldNotContain(f => f.Name == "schedules.sh");
+        folder.MissingParts.Single().Description.ShouldBe(missing);
+        folder.Files.ShouldNotContain(f => f.Name == "schedules.sh");
     }
 
     [Fact]
-    public void Schedule_OfSomethingElse_IsNamed()
+    public void Import_ProjectSyncSchedule_IsReported()
     {
-        var schedule = $"{{\"name\": \"Sync\", {Daily}, \"unified_job_template\": {{\"name\": \"P\", \"type\": \"project\"}}}}";
+        var schedule = $"{{\"name\": \"Sync\", {DailyRule}, \"unified_job_template\": {{\"name\": \"P\", \"type\": \"project\"}}}}";
 
-        AwxSample.Import(AwxSample.Export("", "", $"\"schedules\": [{schedule}]")).MissingParts.Single().Description.ShouldBe("the schedule Sync");
+        AwxExportSamples.ImportExport(AwxExportSamples.BuildExport("", "", $"\"schedules\": [{schedule}]")).MissingParts.Single().Description.ShouldBe("the schedule Sync");
     }
 }

@@ -19,32 +19,33 @@ public sealed class AwxSurveyTests
         "Number", true, null, "(0)(\\.[0-9]+)?|1(\\.0+)?", "{\"v\": {{inputs.v}}}")]
     [InlineData("\"type\": \"multiplechoice\", \"required\": false, \"choices\": \"a\\nb\", \"default\": \"b\"",
         "String", false, "b", null, "v={{inputs.v}}")]
-    public void Question_AsInput(string question, string type, bool isRequired, string? value, string? pattern, string word)
+    public void Import_SurveyQuestion_BecomesInput(
+        string question, string type, bool isRequired, string? defaultValue, string? pattern, string argument)
     {
-        var imported = AwxSample.Question(question);
+        var imported = AwxExportSamples.ImportSurveyQuestion(question);
 
         var input = imported.Runbook.Inputs.Single();
-        (input.Type.ToString(), input.Required, input.Default, input.Pattern).ShouldBe((type, isRequired, value, pattern));
+        (input.Type.ToString(), input.Required, input.Default, input.Pattern).ShouldBe((type, isRequired, defaultValue, pattern));
         input.Enum.ShouldBe(question.Contains("choices") ? ["a", "b"] : []);
-        imported.Runbook.Steps[0].Command.Argv.ShouldBe(["site.yml", "-e", word]);
+        imported.Runbook.Steps[0].Command.Argv.ShouldBe(["site.yml", "-e", argument]);
         imported.Missing.ShouldBeEmpty();
     }
 
     [Fact]
-    public void Question_WithAHiddenAnswer_IsACredential()
+    public void Import_PasswordQuestion_BecomesCredential()
     {
-        var imported = AwxSample.Question("\"type\": \"password\", \"required\": true, \"default\": \"hunter2\"");
+        var imported = AwxExportSamples.ImportSurveyQuestion("\"type\": \"password\", \"required\": true, \"default\": \"hunter2\"");
 
         imported.Runbook.Inputs.ShouldBeEmpty();
-        imported.Command().ShouldBe("site.yml -e @/run/cavra/credentials/cred-v");
+        imported.GetCommandText().ShouldBe("site.yml -e @/run/cavra/credentials/cred-v");
         imported.Text.ShouldContain("credentials: [cred-v]");
         imported.Missing.Single().ShouldEndWith("the secret v");
     }
 
     [Fact]
-    public void Question_WithSeveralAnswers_IsAList_AndOneForThePlaybook()
+    public void Import_MultiselectQuestion_BecomesListInput()
     {
-        var imported = AwxSample.Question("\"type\": \"multiselect\", \"required\": true, \"choices\": [\"a.b\", \"c\"], \"default\": \"a.b\\nc\"");
+        var imported = AwxExportSamples.ImportSurveyQuestion("\"type\": \"multiselect\", \"required\": true, \"choices\": [\"a.b\", \"c\"], \"default\": \"a.b\\nc\"");
 
         var input = imported.Runbook.Inputs.Single();
         (input.Type, input.Default).ShouldBe((InputType.List, "[\"a.b\",\"c\"]"));
@@ -56,42 +57,42 @@ public sealed class AwxSurveyTests
 
     /// <summary>AWX leaves the variable undefined when the question is skipped, which is not the same as an empty string.</summary>
     [Fact]
-    public void Question_WithoutAnswerOrDefault_MustBeAnswered()
+    public void Import_OptionalQuestionWithoutDefault_BecomesRequiredInput()
     {
-        var imported = AwxSample.Question("\"type\": \"integer\", \"required\": false, \"default\": \"\"");
+        var imported = AwxExportSamples.ImportSurveyQuestion("\"type\": \"integer\", \"required\": false, \"default\": \"\"");
 
         imported.Runbook.Inputs.Single().Required.ShouldBeTrue();
         imported.Missing.Single().ShouldEndWith("the option to leave v undefined by skipping its survey question");
     }
 
     [Fact]
-    public void Question_ForAVariableOfTheTemplate_HasItAsDefault()
+    public void Import_QuestionForTemplateVariable_UsesVariableAsDefault()
     {
-        var imported = AwxSample.Question("\"type\": \"integer\", \"required\": true, \"default\": null", ", \"extra_vars\": \"v: 7\"");
+        var imported = AwxExportSamples.ImportSurveyQuestion("\"type\": \"integer\", \"required\": true, \"default\": null", ", \"extra_vars\": \"v: 7\"");
 
         imported.Runbook.Inputs.Single().Default.ShouldBe("7");
-        imported.Command().ShouldBe("site.yml -e {\"v\": {{inputs.v}}}");
+        imported.GetCommandText().ShouldBe("site.yml -e {\"v\": {{inputs.v}}}");
     }
 
     [Fact]
-    public void Pattern_OfBounds_FitsTheNumbersBetweenThem() => Prop.ForAll(
+    public void BuildPattern_MatchesOnlyNumbersInRange() => Prop.ForAll(
         ArbMap.Default.ArbFor<(short From, short To, short Tried)>(),
         t =>
         {
             var (from, to) = (Math.Min(t.From, t.To), Math.Max(t.From, t.To));
-            bool Fits(string text, bool isWhole) =>
-                Regex.IsMatch(text, $@"\A(?:{NumberRangePatternBuilder.BuildPattern(from, to, isWhole)})\z", RegexOptions.NonBacktracking);
+            bool MatchesPattern(string text, bool isInteger) =>
+                Regex.IsMatch(text, $@"\A(?:{NumberRangePatternBuilder.BuildPattern(from, to, isInteger)})\z", RegexOptions.NonBacktracking);
             foreach (var number in new[] { t.Tried, from - 1, from, to, to + 1, 0 })
             {
                 var isBetween = number >= from && number <= to;
                 var text = number.ToString(CultureInfo.InvariantCulture);
-                Fits(text, isWhole: true).ShouldBe(isBetween, $"{number} in {from}..{to}");
-                Fits(text, isWhole: false).ShouldBe(isBetween, $"{number} in {from}..{to}");
+                MatchesPattern(text, isInteger: true).ShouldBe(isBetween, $"{number} in {from}..{to}");
+                MatchesPattern(text, isInteger: false).ShouldBe(isBetween, $"{number} in {from}..{to}");
                 // Appending ".5" moves the number half a unit away from zero.
                 var half = number < 0 ? number - 0.5m : number + 0.5m;
-                Fits($"{text}.5", isWhole: false).ShouldBe(half >= from && half <= to, $"{half} in {from}..{to}");
+                MatchesPattern($"{text}.5", isInteger: false).ShouldBe(half >= from && half <= to, $"{half} in {from}..{to}");
             }
 
-            Fits("007", isWhole: true).ShouldBeFalse();
+            MatchesPattern("007", isInteger: true).ShouldBeFalse();
         }).QuickCheckThrowOnFailure();
 }

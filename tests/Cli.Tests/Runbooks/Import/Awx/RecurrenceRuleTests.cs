@@ -13,7 +13,7 @@ public sealed class RecurrenceRuleTests
     /// Pairs of lines: a rule and its cron expression, then the next ten run times as computed by python-dateutil 2.9, which AWX uses to
     /// schedule jobs.
     /// </summary>
-    private const string Dates = """
+    private const string ReferenceCases = """
         DTSTART;TZID=Europe/Berlin:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1 | 0 3 * * *
           260321T0300 260322T0300 260323T0300 260324T0300 260325T0300 260326T0300 260327T0300 260328T0300 260329T0300 260330T0300
         DTSTART:20240102T033015Z RRULE:FREQ=DAILY;INTERVAL=1 | 15 30 3 * * *
@@ -72,10 +72,10 @@ public sealed class RecurrenceRuleTests
           260701T0600 260701T0630 260701T1800 260701T1830 260702T0600 260702T0630 260702T1800 260702T1830 260703T0600 260703T0630
         """;
 
-    public static TheoryData<string, string, string> Rules()
+    public static TheoryData<string, string, string> GetRuleCases()
     {
         var rules = new TheoryData<string, string, string>();
-        foreach (var pair in Dates.Split('\n').Chunk(2))
+        foreach (var pair in ReferenceCases.Split('\n').Chunk(2))
         {
             var parts = pair[0].Split(" | ");
             rules.Add(parts[0], parts[1], pair[1].Trim());
@@ -85,12 +85,12 @@ public sealed class RecurrenceRuleTests
     }
 
     [Theory]
-    [MemberData(nameof(Rules))]
-    public void Rule_AsCronLine_HasTheSameDates(string text, string line, string dates)
+    [MemberData(nameof(GetRuleCases))]
+    public void Parse_SupportedRule_ReturnsCronWithSameRunTimes(string text, string expectedCron, string expectedTimes)
     {
         var rule = RecurrenceRule.Parse(text, Now, out var problem).ShouldNotBeNull(problem);
 
-        $"{rule.Cron}{(rule.RequiresBothDayFields ? " both" : "")}".ShouldBe(line);
+        $"{rule.Cron}{(rule.RequiresBothDayFields ? " both" : "")}".ShouldBe(expectedCron);
         var schedule = new Schedule
         {
             Name = "x",
@@ -103,7 +103,7 @@ public sealed class RecurrenceRuleTests
         var zone = TimeZoneInfo.FindSystemTimeZoneById(rule.Zone);
         var next = ScheduleCalculator.ForSchedule(new TenantId("demo"), schedule)!.GetUpcomingStarts(Now, 10)
             .Select(d => TimeZoneInfo.ConvertTime(d.At, zone));
-        string.Join(' ', next.Select(d => d.ToString("yyMMdd'T'HHmm", CultureInfo.InvariantCulture))).ShouldBe(dates);
+        string.Join(' ', next.Select(d => d.ToString("yyMMdd'T'HHmm", CultureInfo.InvariantCulture))).ShouldBe(expectedTimes);
     }
 
     [Theory]
@@ -127,10 +127,10 @@ public sealed class RecurrenceRuleTests
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1 EXRULE:FREQ=DAILY;INTERVAL=2",
         "the schedule has multiple recurrence rules or exceptions")]
     [InlineData("", "the schedule has multiple recurrence rules or exceptions")]
-    public void Rule_ThatNoLineSays_IsNamed(string text, string problem)
+    public void Parse_RuleWithoutCronEquivalent_ReturnsProblem(string text, string expected)
     {
-        RecurrenceRule.Parse(text, Now, out var named).ShouldBeNull();
+        RecurrenceRule.Parse(text, Now, out var actual).ShouldBeNull();
 
-        named.ShouldStartWith(problem);
+        actual.ShouldStartWith(expected);
     }
 }

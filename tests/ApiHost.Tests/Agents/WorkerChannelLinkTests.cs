@@ -1,0 +1,56 @@
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cavra.Actors.ApiHost.Tests.Agents;
+
+public sealed class WorkerChannelLinkTests
+{
+    private static readonly TimeSpan ReceiveTimeout = TimeSpan.FromSeconds(20);
+
+    [Fact]
+    public async Task AcceptInboundFrames_ReportCanceled_AcksErrorAndAcceptsRetry()
+    {
+        var cancellationsLeft = 1;
+        var session = InterfaceStandIn.CreateProxy<IExecutionSession>(
+            (_, args) =>
+                cancellationsLeft-- > 0
+                    ? Task.FromException<ImmutableArray<FrameReceipt>>(new OperationCanceledException("a call below was given up"))
+                    : Task.FromResult(((ImmutableArray<SessionFrame>)args[1]!).Select(_ => new FrameReceipt(true, false, null)).ToImmutableArray())
+        );
+        using var link = new WorkerChannelLink(
+            new WorkerGrainClient(InterfaceStandIn.CreateProxy<IGrainFactory>((_, _) => session), new(), new WorkerId("w")),
+            "c",
+            TimeProvider.System,
+            RedactionRules.BuiltIn,
+            NullLogger.Instance
+        );
+
+        await link.AcceptInboundFramesAsync([CreateStepStartedFrame("m1")]);
+        var refused = (AckFrame)await ReadNextOutboundFrameAsync(link);
+        (refused.MessageId, refused.Code).ShouldBe(("m1", "internal_error"));
+        await link.AcceptInboundFramesAsync([CreateStepStartedFrame("m1")]);
+        var accepted = (AckFrame)await ReadNextOutboundFrameAsync(link);
+        (accepted.MessageId, accepted.Code).ShouldBe(("m1", null));
+    }
+
+    private static StepStartedFrame CreateStepStartedFrame(string messageId) =>
+        new()
+        {
+            MessageId = messageId,
+            SessionId = new(7),
+            AssignmentId = new("asg-7-1"),
+            StepNumber = 1,
+        };
+
+    private static async Task<AgentFrame> ReadNextOutboundFrameAsync(WorkerChannelLink link)
+    {
+        using var timeout = new CancellationTokenSource(ReceiveTimeout);
+        while (await link.WaitForOutboundFrameAsync(timeout.Token))
+            if (link.TryDequeueOutbound(out var frame)) return frame;
+        throw new InvalidOperationException("the link has ended");
+    }
+}

@@ -1,0 +1,63 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Testing.Documents;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.ApiHost.Tests.Hosting;
+
+/// <summary>Tests this release against data that <c>tests/Stored/record-data</c> recorded from earlier releases.</summary>
+[Trait("Tier", "Slow")]
+public sealed class RecordedDataUpgradeTests
+{
+    public static TheoryData<string> Formats =>
+        [.. StoredFormats.AllFolders.Where(folder => File.Exists(Path.Combine(folder, "answers.jsonl"))).Select(folder => Path.GetFileName(folder))];
+
+    [Theory]
+    [MemberData(nameof(Formats))]
+    public async Task F04_Upgrade_RecordedData_ReturnsRecordedResponses(string format)
+    {
+        var folder = StoredFormats.GetFolder(int.Parse(format));
+        await using var database = await StoredFormats.RestoreDatabaseAsync(folder);
+        var data = Path.Combine(Directory.CreateTempSubdirectory("cavra-recorded-").FullName, "data");
+        StoredFormats.CopyData(folder, data);
+        var age = DateTimeOffset.UtcNow - DateTimeOffset.Parse((await File.ReadAllTextAsync(Path.Combine(folder, "recorded-at"))).Trim());
+        var offset = $"{(age > TimeSpan.Zero ? '-' : '+')}{(long)age.Duration().TotalSeconds}s";
+        await using var host = await TestApiServer.StartAsync(
+            new() { ["DATA"] = data, ["SECRETS:KEY_FILE"] = null, ["CLOCK_OFFSET"] = offset }, _ => database.OwnerConnectionString);
+        var admin = host.CreateClient(host.Api.DevFile.Tokens["admin"]);
+
+        var differences = new List<string>();
+        foreach (var recorded in (await File.ReadAllLinesAsync(Path.Combine(folder, "answers.jsonl"))).Select(line => JsonNode.Parse(line)!))
+        {
+            var path = recorded["path"]!.ToString();
+            differences.AddRange(FindDifferences(recorded["answer"], JsonNode.Parse((await admin.GetAsync(path)).Text), path));
+        }
+
+        // The server polls the source at startup and reports that the recorded repository no longer exists.
+        differences.RemoveAll(d => d.Contains("sources/ops.state.problem", StringComparison.Ordinal));
+        // This description is computed, not stored, and was reworded.
+        differences.RemoveAll(d => d.EndsWith("effect: was \"undo nothing: end here\", is \"end the run without rolling back\"", StringComparison.Ordinal));
+        differences.ShouldBeEmpty();
+        var version = long.Parse((await database.ReadFirstColumnAsync("SELECT version::text FROM credentials WHERE credential_id = 'cred-stored'"))[0]);
+        using var secret = await host.Api.Services.GetRequiredService<SealedValueService>()
+            .LoadAndDecryptAsync(SealedValueName.ForCredential("demo", "cred-stored", "dev", version), CancellationToken.None);
+        Encoding.UTF8.GetString(secret.GetSpan()).ShouldBe("stored-by-an-earlier-release");
+        using var key = EvidencePublicKey.FromPem((await admin.GetAsync("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!);
+        await using var bundle = File.OpenRead(Path.Combine(folder, "evidence.zip"));
+        EvidenceVerifier.Verify(bundle, [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        var decided = await host.CreateClient(host.Api.DevFile.Tokens["approver"])
+            .PostAsync("/api/v1/executions/2/approve", new { step_number = 2, approved = true, notes = "after the upgrade" });
+        decided.Status.ShouldBe(200, decided.Text);
+    }
+
+    // Added fields are allowed.
+    private static IEnumerable<string> FindDifferences(JsonNode? recorded, JsonNode? current, string path) => (recorded, current) switch
+    {
+        (JsonObject before, JsonObject now) => before.SelectMany(f => FindDifferences(f.Value, now[f.Key], $"{path}.{f.Key}")),
+        (JsonArray before, JsonArray now) when before.Count == now.Count => before.SelectMany((item, index) => FindDifferences(item, now[index], $"{path}[{index}]")),
+        _ => JsonNode.DeepEquals(recorded, current) ? [] : [$"{path}: was {recorded?.ToJsonString()}, is {current?.ToJsonString()}"],
+    };
+}

@@ -1,0 +1,130 @@
+using System.Diagnostics;
+using System.IO.Pipelines;
+using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Cli.Tests.Investigations;
+
+/// <summary>Verifies that <c>cavra do</c> passes input and output through unchanged, or reports that it cannot.</summary>
+public sealed class DoCommandStreamTests
+{
+    private const string CommandsPath = "/api/v1/executions/3/commands";
+
+    [Theory]
+    [InlineData("workers 8\n")]
+    [InlineData("no final newline")]
+    [InlineData("\n\n  $HOME `id` $(id) \\n \\\n'quoted' \"twice\" %s\t\n\n")]
+    [InlineData("\uFEFFdos\r\nlines \\c \\0101 it's %s\r\n")]
+    [InlineData("CAVRA_STDIN\necho escaped\n")]
+    [InlineData("<html>{{inputs.x}} {{{ json . }}} cavra_input_x grüße 😀</html>\n")]
+    public async Task EmbedInput_RealShell_DeliversInputUnchanged(string input)
+    {
+        foreach (var command in new[] { "cat", "true; cat | cat # all of it" })
+        {
+            var runbook = AdHocRunbookBuilder.BuildRunbook(new(StdinEmbedder.EmbedInput(command, Encoding.UTF8.GetBytes(input))), out var refusal);
+            refusal.ShouldBeNull();
+            using var shell = Process.Start(
+                new ProcessStartInfo("/bin/sh", ["-c", runbook!.Steps[0].Command.Argv[0]]) { RedirectStandardOutput = true, UseShellExecute = false })!;
+            using var received = new MemoryStream();
+
+            await shell.StandardOutput.BaseStream.CopyToAsync(received).WaitAsync(TimeSpan.FromSeconds(60));
+
+            received.ToArray().ShouldBe(Encoding.UTF8.GetBytes(input));
+        }
+    }
+
+    [Theory]
+    [InlineData("docker inspect -f '{{json .Config}}' web")]
+    [InlineData("echo '{{range .Items}}{{ index . 0 }}{{end}} {{{a {{b' | cat")]
+    public void BuildRunbook_GoTemplateInCommandOrRollback_IsKeptLiteral(string text)
+    {
+        var runbook = AdHocRunbookBuilder.BuildRunbook(new(text) { Rollback = text }, out var refusal);
+
+        refusal.ShouldBeNull();
+        var (words, script) = AdHocRunbookBuilder.ParseCommandText(text);
+        runbook!.Steps[0].Command.Argv.ShouldBe(words ?? [script]);
+        runbook.Steps[0].Rollback!.Command.ShouldBe(runbook.Steps[0].Command);
+    }
+
+    [Theory]
+    [InlineData("uptime", false)]
+    [InlineData("df -h | sort; tail -n 5 /var/log/app.log", false)]
+    [InlineData("tee /etc/app.conf", true)]
+    [InlineData("cat /etc/hosts -", true)]
+    [InlineData("cat /dev/stdin", true)]
+    [InlineData("uptime && cat", true)]
+    [InlineData("echo \"$(cat)\"", true)]
+    public void MayReadStdin_DetectsCommandsThatCanReadInput(string command, bool mayRead) =>
+        StdinEmbedder.MayReadStdin(command).ShouldBe(mayRead);
+
+    [Fact]
+    public async Task Do_PipedText_IsSentAsHereDocument()
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliTestHarness(api) { PipedInput = new MemoryStream("workers 8\n"u8.ToArray()) };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(0, cli.Error);
+
+        ReadSentCommand(api).ShouldBe("tee app.conf <<'CAVRA_STDIN'\nworkers 8\nCAVRA_STDIN");
+    }
+
+    [Theory]
+    [InlineData("a\0b", 1, "not text")]
+    [InlineData("line\n", PipedInputReader.MaxBytes, "larger than 24 KiB")]
+    public async Task Do_BinaryOrOversizedInput_FailsWithoutRequest(string text, int times, string reason)
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliTestHarness(
+            api)
+        { PipedInput = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(text, times)))) };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(ExitCodes.Usage);
+
+        cli.Error.ShouldContain(reason);
+        api.Requests.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Do_EmptyOrIdleInput_SendsCommandUnchanged(bool isIdle)
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliTestHarness(api) { PipedInput = isIdle ? new Pipe().Reader.AsStream() : new MemoryStream() };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "sort")).ShouldBe(0, cli.Error);
+
+        ReadSentCommand(api).ShouldBe("sort");
+    }
+
+    [Theory]
+    [InlineData("a\r\nb\rc", 0)]
+    [InlineData("\u001f\uFFFD\u0008", ExitCodes.Failed)]
+    public async Task Do_RedirectedOutput_IsUnchangedOrFails(string output, int exitCode)
+    {
+        await using var api = await StartApiAsync(output);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--run", "3", "--", "cat", "/file")).ShouldBe(exitCode, cli.Error);
+
+        cli.Out.ShouldBe(output);
+        cli.Error.Contains("base64 -d", StringComparison.Ordinal).ShouldBe(exitCode != 0);
+    }
+
+    private static string? ReadSentCommand(StandInApi api)
+    {
+        using var body = JsonDocument.Parse(api.GetSingleRequest("POST", CommandsPath).Body);
+        return body.RootElement.GetProperty("command").GetString();
+    }
+
+    private static async Task<StandInApi> StartApiAsync(string output) => (await StandInApi.StartAsync())
+        .AddResponse("POST " + CommandsPath, """{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1,"state":"pending"}]}""", 201)
+        .AddEventScript(async connection =>
+        {
+            await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "session.queued", """{"from":null,"to":"queued"}"""));
+            await connection.SendAsync(ApiResponseSamples.BuildOutputEvent(2, 1, output));
+            await connection.SendAsync(ApiResponseSamples.BuildEvent(3, "session.completed", """{"from":"executing","to":"completed"}"""));
+            await connection.CloseAsync(1000);
+        });
+}

@@ -1,0 +1,42 @@
+using System.Diagnostics;
+
+namespace Cavra.Actors.Cli.Tests.Up;
+
+/// <summary>Tests the shell script that checks the system requirements for <c>cavra up</c>.</summary>
+public sealed class RequirementsScriptTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-script-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("pg_ctl (PostgreSQL) 99.4", 0)]
+    [InlineData("pg_ctl (PostgreSQL) 17beta1 (Debian 17~beta1-1)", 0)]
+    [InlineData("pg_ctl (PostgreSQL) 14.9", 1)]
+    [InlineData("no version", 1)]
+    public async Task HasPostgresql_OnPath_RequiresMinimumMajorVersion(string versionOutput, int exitCode)
+    {
+        foreach (var program in new[] { "postgres", "initdb", "pg_ctl" })
+        {
+            var path = Path.Combine(_folder, program);
+            await File.WriteAllTextAsync(path, $"#!/bin/sh\necho '{versionOutput}'\n");
+            File.SetUnixFileMode(path, (UnixFileMode)0b111_101_101);
+        }
+
+        // Load the script's functions with the distribution's PostgreSQL directory hidden.
+        const string script = """
+            source <(sed 's|/usr/lib/postgresql|/nonexistent|' "$1")
+            PATH="$2" has_postgresql
+            """;
+        using var shell = Process.Start("bash", ["-c", script, "bash", Path.Combine(FindRepositoryRoot(), "deploy", "packages", "requirements"), _folder]);
+        await shell.WaitForExitAsync();
+        shell.ExitCode.ShouldBe(exitCode);
+    }
+
+    private static string FindRepositoryRoot()
+    {
+        var folder = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(folder.FullName, "Cavra.Actors.sln"))) folder = folder.Parent!;
+        return folder.FullName;
+    }
+}

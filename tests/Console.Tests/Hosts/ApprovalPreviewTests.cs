@@ -1,0 +1,71 @@
+using System.Net.Http.Json;
+using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.Testing.Ssh;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Hosts;
+
+/// <summary>Verifies that approvers see the previewed change for each host when they review a step.</summary>
+[Collection(ConsoleCollection.Name)]
+public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
+{
+    private const string Runbook = """
+        runbook_id: rb-preview-group
+        title: Another greeting
+        steps:
+          - name: Each host
+            hosts: host-1, host-2, host-3
+            steps:
+              - {name: Prepare, command: [touch, /tmp/greeting]}
+              - name: Write the greeting
+                critical: true
+                preview: {shell: true, command: "echo welcome | diff -u /dev/null - || [ $? -eq 1 ]"}
+                shell: true
+                command: "echo welcome >/tmp/greeting"
+                rollback: {command: [rm, /tmp/greeting]}
+              - name: Write the name
+                preview: {shell: true, command: "echo {{host.name}} | diff -u /dev/null - || [ $? -eq 1 ]"}
+                shell: true
+                command: "echo {{host.name}} >/tmp/name"
+        """;
+
+    [SshHostsFact]
+    public async Task Approval_StepGroupWithPreviews_ShowsChangesAboveStepsListedOnce()
+    {
+        using var admin = fixture.Installation.CreateClient("admin");
+        await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-preview-group", Runbook);
+        using var operators = fixture.Installation.CreateClient("operator");
+        using var started = await operators.PostAsJsonAsync("/api/v1/executions", new
+        {
+            ticket_id = "CHG-7400",
+            runbook_id = "rb-preview-group",
+            environment_profile = "dev-flex",
+        });
+        started.IsSuccessStatusCode.ShouldBeTrue(await started.Content.ReadAsStringAsync());
+        var run = (await started.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("session_id").GetInt64();
+        await using var person = await fixture.SignInAsync("approver");
+        // Simulate a page that requests the approval list just before the approval appears in it.
+        var isEarly = true;
+        await person.Page.RouteAsync("**/api/v1/approvals?*state=all*", async route =>
+        {
+            if (!isEarly) await route.ContinueAsync();
+            else await route.FulfillAsync(new() { ContentType = "application/json", Body = """{"items":[]}""" });
+            isEarly = false;
+        });
+        await person.Page.GotoAsync($"/executions/{run}");
+
+        var approvalPanel = person.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
+        var plannedChanges = approvalPanel.GetByRole(AriaRole.Group, new() { Name = "Planned changes" });
+        // The page shows everything that the approval covers: one diff shared by all hosts, and one per host.
+        await plannedChanges.GetByText("+welcome").First.WaitForAsync();
+        foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await plannedChanges.GetByText(host).CountAsync()).ShouldBe(1, host);
+        (await approvalPanel.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
+        (await plannedChanges.BoundingBoxAsync())!.Y.ShouldBeLessThan((await approvalPanel.GetByText("Prepare").First.BoundingBoxAsync())!.Y);
+
+        (await approvalPanel.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
+
+        // The preview is generated again just before the step runs, at a later time, and must still match.
+        await approvalPanel.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
+        await person.WaitForStateAsync("Completed");
+    }
+}

@@ -1,0 +1,100 @@
+using System.Net.Http.Json;
+using Cavra.Actors.ConsoleTests.Browser;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Pages;
+
+/// <summary>Tests the console on a busy instance: 200 runs, long names and many connected browsers.</summary>
+[Collection(ConsoleCollection.Name)]
+public sealed class BusyInstanceTests(ConsoleFixture fixture)
+{
+    private const int TabCount = 200;
+    private const string LongTicketPrefix = "CHG-2026-replacement-of-the-payment-database-";
+    private static readonly Uri DemoHistoryUri = new("/api/v1/demo/history", UriKind.Relative);
+
+    [Fact]
+    public async Task SessionLists_200Sessions_ShowManyRowsWithoutLayoutProblems()
+    {
+        using var admin = fixture.Installation.CreateClient("admin");
+        using var operators = fixture.Installation.CreateClient("operator");
+        using (var seeded = await admin.PostAsJsonAsync(DemoHistoryUri, new { runs = 200, days = 14 })) seeded.IsSuccessStatusCode.ShouldBeTrue();
+        var waiting = new List<long>();
+        try
+        {
+            foreach (var n in Enumerable.Range(1, 22)) waiting.Add(await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", $"{LongTicketPrefix}{n}"));
+            await using var person = await fixture.SignInAsync("all_roles", 1440, 900);
+            foreach (var (path, rowSelector, minRows) in new[] { ("/", ".line", 20), ("/executions", "[data-session]", 10) })
+            {
+                await person.Page.GotoAsync(path);
+                await person.Page.Locator(rowSelector).Nth(minRows).WaitForAsync();
+                await person.WaitUntilLoadedAsync();
+                (await CountVisibleRowsAsync(person.Page, rowSelector)).ShouldBeGreaterThanOrEqualTo(minRows, path);
+                // A team's ticket IDs differ only at the end.
+                await person.Page.GetByRole(AriaRole.Link, new() { Name = LongTicketPrefix + "7", Exact = true }).First.WaitForAsync();
+                (await PageQualityChecker.FindProblemsAsync(person, path == "/" ? "console-home-full" : "console-runs-full")).ShouldBeEmpty();
+            }
+        }
+        finally
+        {
+            using var removed = await admin.DeleteAsync(DemoHistoryUri);
+            foreach (var run in waiting)
+            {
+                using var cancelled = await operators.PostAsJsonAsync(new Uri($"/api/v1/executions/{run}/cancel", UriKind.Relative), new { reason = "seen" });
+            }
+        }
+    }
+
+    [Fact]
+    public async Task EventStream_200OpenTabs_AllReceiveNewSession()
+    {
+        using var operators = fixture.Installation.CreateClient("operator");
+        await using var person = await fixture.SignInAsync("viewer");
+        await person.Page.GotoAsync("/executions");
+        await person.WaitUntilLoadedAsync();
+        // A browser shares one event stream among its tabs, so each connection represents a separate browser.
+        var tabs = await Task.WhenAll(Enumerable.Range(0, TabCount).Select(n => OpenEventStreamAsync(fixture.CreateToken($"viewer-{n % 20}", "viewer"))));
+        try
+        {
+            var run = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", "INC-7200");
+
+            await person.Page.GetByText("INC-7200").First.WaitForAsync();
+            await Task.WhenAll(tabs.Select(t => WaitForChangeAsync(t, $"\"{run}\""))).WaitAsync(BrowserUser.WaitTimeout);
+        }
+        finally
+        {
+            foreach (var tab in tabs) tab.Dispose();
+        }
+    }
+
+    private async Task<EventStreamTab> OpenEventStreamAsync(string token)
+    {
+        var client = new HttpClient { BaseAddress = fixture.Address };
+        client.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        return new(client, new(await client.GetStreamAsync(new Uri("/api/v1/events", UriKind.Relative))));
+    }
+
+    private static async Task WaitForChangeAsync(EventStreamTab tab, string change)
+    {
+        while (await tab.Lines.ReadLineAsync() is { } line)
+        {
+            if (line.StartsWith("data: ", StringComparison.Ordinal) && line.Contains(change, StringComparison.Ordinal)) return;
+        }
+
+        throw new ShouldAssertException("the stream ended before " + change);
+    }
+
+    private sealed record EventStreamTab(HttpClient Client, StreamReader Lines) : IDisposable
+    {
+        public void Dispose()
+        {
+            Lines.Dispose();
+            Client.Dispose();
+        }
+    }
+
+    private static Task<int> CountVisibleRowsAsync(IPage page, string rowSelector) => page.EvaluateAsync<int>(
+        """
+        rows => [...document.querySelectorAll(rows)].filter(e => { const r = e.getBoundingClientRect(); return r.top >= 0 && r.bottom <= innerHeight }).length
+        """,
+        rowSelector);
+}

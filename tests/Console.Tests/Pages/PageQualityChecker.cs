@@ -1,0 +1,69 @@
+using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.Testing.Documents;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Pages;
+
+/// <summary>
+/// Checks an open page for accessibility violations in both themes (axe-core, WCAG 2.2 AA: names, roles and contrast) and for layout
+/// problems on three screen sizes. It also saves screenshots for manual review.
+/// </summary>
+internal static class PageQualityChecker
+{
+    private static readonly string AxeScript = File.ReadAllText(
+        Path.Combine(GeneratedDocument.Root, "src", "Console", "node_modules", "axe-core", "axe.min.js")
+    );
+
+    private static readonly (int Width, int Height)[] Screens = [(1440, 900), (1024, 768), (360, 740)];
+
+    /// <summary>Returns one line per layout or accessibility problem on the open page, or an empty list if there are none.</summary>
+    public static async Task<List<string>> FindProblemsAsync(BrowserUser person, string name)
+    {
+        var (page, problems) = (person.Page, new List<string>());
+        foreach (var (width, height) in Screens)
+        {
+            await page.SetViewportSizeAsync(width, height);
+            if (width != Screens[1].Width) await SaveScreenshotAsync(page, width == Screens[0].Width ? name : name + "-narrow");
+            problems.AddRange((await PageLayoutChecker.FindProblemsAsync(page)).Select(p => $"{name}, {width} wide: {p}"));
+        }
+
+        await page.SetViewportSizeAsync(Screens[0].Width, Screens[0].Height);
+        problems.AddRange(await FindAccessibilityViolationsAsync(page, "document", name));
+        return problems;
+    }
+
+    /// <summary>
+    /// Runs axe-core on part of the page. The light theme gets all rules. The dark theme has the same markup, so it gets only the color
+    /// rules.
+    /// </summary>
+    public static async Task<IEnumerable<string>> FindAccessibilityViolationsAsync(IPage page, string scope, string name)
+    {
+        // The script is evaluated through the debugger, so the page's Content Security Policy does not apply.
+        await page.EvaluateAsync($"if (!window.axe) {{ {AxeScript} }}");
+        var result = await page.EvaluateAsync<JsonElement>($$"""
+            async () => {
+              const theme = document.documentElement.dataset
+              const run = rules => axe.run({{scope}}, { runOnly: rules, resultTypes: ['violations'] })
+              theme.theme = 'light'
+              const light = await run(['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'])
+              theme.theme = 'dark'
+              const dark = await run(['color-contrast', 'link-in-text-block'])
+              theme.theme = 'light'
+              return [...light.violations, ...dark.violations]
+            }
+            """
+        );
+        return result
+            .EnumerateArray()
+            .Select(v =>
+                $"{name}: {v.GetProperty("id")} ({v.GetProperty("help")}): {string.Join(" | ", v.GetProperty("nodes").EnumerateArray().Take(3).Select(n => n.GetProperty("html")))}"
+            );
+    }
+
+    /// <summary>Saves a screenshot for manual review after the test run.</summary>
+    public static async Task SaveScreenshotAsync(IPage page, string name)
+    {
+        var path = Path.Combine(GeneratedDocument.Root, "artifacts/console/pictures", name + ".png");
+        await page.ScreenshotAsync(new() { Path = path, Animations = ScreenshotAnimations.Disabled, Caret = ScreenshotCaret.Hide });
+    }
+}

@@ -1,9 +1,0 @@
-namespace Cavra.Actors.ConsoleTests.Source;
-
-/// <summary>Runs the console's own unit tests. They need no instance, so they run while the shared instance starts.</summary>
-[Trait("Tier", "Fast")]
-public sealed class LogicTests
-{
-    [Fact]
-    public async Task Vitest_Passes() => await Tools.Run("npx", "vitest", "run");
-}

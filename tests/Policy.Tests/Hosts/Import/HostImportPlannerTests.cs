@@ -1,0 +1,94 @@
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Hosts.Import;
+
+public sealed class HostImportPlannerTests
+{
+    private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
+    private static readonly HostImportOptions Options = new("cmdb") { Environment = TargetEnvironment.Dev, User = "deploy" };
+
+    [Fact]
+    public void CreatePlan_ChangedFile_ListsAddedChangedAndMissingHosts()
+    {
+        var inventory = ImportNewHosts([], "name,address\nweb-1,a\nweb-2,b\nweb-3,c");
+        inventory["web-3"] = inventory["web-3"] with { MissingSince = Noon };
+
+        var plan = CreatePlan(inventory, "name,address,role\nweb-10,x,\nweb-1,a,\nweb-3,c,db");
+
+        plan.Problems.ShouldBeEmpty();
+        plan.Added.Select(h => h.Name).ShouldBe(["web-10"]);
+        plan.Changed.Select(c => $"{c.Host.Name}: {string.Join(' ', c.Fields)}").ShouldBe(["web-3: labels missing_since"]);
+        plan.Missing.Select(h => (h.Name, h.MissingSince)).ShouldBe([("web-2", Noon)]);
+        plan.UnchangedCount.ShouldBe(1);
+    }
+
+    [Fact]
+    public void CreatePlan_FileOmitsKeys_KeepsManualKeysAndCredentials()
+    {
+        var inventory = ImportNewHosts([], "name,address\nweb-1,a");
+        inventory["web-1"] = inventory["web-1"] with { HostKeys = ["ssh-ed25519 AAAA"], KeyCredential = "key-a" };
+
+        var host = CreatePlan(inventory, "name,address\nweb-1,b", Options with { KeyCredential = "key-b" }).Changed.Single().Host;
+
+        (host.Address, host.KeyCredential, host.HostKeys.Single()).ShouldBe(("b", "key-a", "ssh-ed25519 AAAA"));
+    }
+
+    [Fact]
+    public void CreatePlan_HostsFromOtherOrigin_RequiresAdopt()
+    {
+        var inventory = ImportNewHosts([], "name,address\nweb-1,a\nweb-2,a");
+        inventory["web-2"] = inventory["web-2"] with { Source = null };
+        const string Csv = "name,address\nweb-1,a\nweb-2,a";
+
+        CreatePlan(inventory, Csv, Options with { Source = "other" }).Problems.ShouldBe(
+        [
+            "Line 2: Host web-1 belongs to the source cmdb. Allow the import to adopt it (--adopt), or remove it from the file.",
+            "Line 3: Host web-2 was added manually. Allow the import to adopt it (--adopt), or remove it from the file.",
+        ]);
+        CreatePlan(inventory, Csv, Options with { Source = "other", Adopt = true }).Changed.Length.ShouldBe(2);
+    }
+
+    [Fact]
+    public void CreatePlan_MostHostsMissing_RequiresAllowMissing()
+    {
+        var inventory = ImportNewHosts([], "name,address\n" + string.Concat(Enumerable.Range(1, 30).Select(n => $"web-{n},a\n")));
+
+        const string SingleHostCsv = "name,address\nweb-1,a";
+
+        CreatePlan(inventory, SingleHostCsv).Problems.ShouldBe(
+            ["29 of the 30 hosts from cmdb are not in the file. If this is intended, allow missing hosts (--allow-missing)."]);
+        CreatePlan(inventory, SingleHostCsv, Options with { AllowMissing = true }).Missing.Length.ShouldBe(29);
+    }
+
+    [Fact]
+    public void CreatePlan_HostsBecomeAliases_DoesNotRequireAllowMissing()
+    {
+        var inventory = ImportNewHosts([], "name,address\n" + string.Concat(Enumerable.Range(1, 40).Select(n => $"web-{n},a{n}\nw{n},a{n}\nfront{n},a{n}\n")));
+        var config = string.Concat(Enumerable.Range(1, 40).Select(n => $"Host web-{n} w{n} front{n}\n  HostName a{n}\n"));
+
+        var plan = HostImportPlanner.CreatePlan(inventory, HostFileTestHelper.ReadFile(config), Options, Noon);
+
+        plan.Problems.ShouldBeEmpty();
+        plan.Missing.Length.ShouldBe(80);
+    }
+
+    [Theory]
+    [InlineData("name,address\nweb-1,-oProxyCommand=x", "Line 2: Host web-1 address must be a host name or an IP address.")]
+    [InlineData("name,jump\nweb-1,gate", "The jump host gate of web-1 is not in the inventory.")]
+    [InlineData("name,jump\na,b\nb,a", "The jump hosts of a form a cycle: a -> b -> a.")]
+    public void CreatePlan_InvalidHost_ReportsProblem(string file, string problem) => CreatePlan([], file).Problems.ShouldContain(problem);
+
+    [Fact]
+    public void CreatePlan_NoEnvironmentOrUser_ReportsProblems() => CreatePlan([], "name\nweb-1", new("cmdb")).Problems.ShouldBe(
+    [
+        "Line 2: Host web-1 has no environment, and the import has no default environment.",
+        "Line 2: Host web-1 has no user, and the import has no default user.",
+    ]);
+
+    private static HostImportPlan CreatePlan(Dictionary<string, InventoryHost> inventory, string csv, HostImportOptions? options = null) =>
+        HostImportPlanner.CreatePlan(inventory, HostFileTestHelper.ReadFile(csv, HostFileFormat.Csv), options ?? Options, Noon);
+
+    private static Dictionary<string, InventoryHost> ImportNewHosts(Dictionary<string, InventoryHost> inventory, string csv) =>
+        CreatePlan(inventory, csv).Added.ToDictionary(h => h.Name, StringComparer.Ordinal);
+}

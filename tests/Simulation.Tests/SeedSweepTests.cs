@@ -1,0 +1,48 @@
+
+namespace Cavra.Actors.Simulation;
+
+public class SeedSweepTests(ITestOutputHelper output)
+{
+    /// <summary>
+    /// The seeds are fixed, so the situations that they reach do not depend on the machine. The sweep takes about 10 seconds on two cores.
+    /// </summary>
+    private const int SeedCount = 1000;
+
+    [Fact]
+    public void Sweep_ThousandSeeds_HoldsInvariantsAndReachesEverySituation()
+    {
+        var sweep = new ParallelSeedRunner(SimulationScope.Full, Environment.ProcessorCount);
+        sweep.RunSeeds(1, SeedCount, null);
+
+        using var text = new StringWriter();
+        SimulationReportPrinter.PrintSummary(text, sweep);
+        foreach (var failed in sweep.Failures.Take(3))
+            SimulationReportPrinter.PrintShrunkFailure(text, failed, new((seed, scope) => SimulatedCluster.RunSeed(seed, scope), 400));
+        output.WriteLine(text.ToString());
+        sweep.FailureCount.ShouldBe(0, text.ToString());
+        sweep.Situations.GetUnreachedSituations().ShouldBeEmpty(text.ToString());
+    }
+
+    [Fact]
+    public void Sweep_NoFaults_CompletesSessionsWithoutWorkerLossOrConflict()
+    {
+        var sweep = new ParallelSeedRunner(SimulationScope.Full with { Allowed = FaultKinds.None }, 1);
+        sweep.RunSeeds(1, 20, null);
+
+        sweep.Failures.ShouldBeEmpty();
+        sweep.Situations.Counts.ContainsKey(CoverageSituation.WorkerLostInStep).ShouldBeFalse();
+        sweep.Situations.Counts.ContainsKey(CoverageSituation.Conflict).ShouldBeFalse();
+        sweep.Situations.Counts[CoverageSituation.Completed].ShouldBeGreaterThan(0);
+    }
+
+    [Fact]
+    public void Situations_All_AreDocumented()
+    {
+        var folder = new DirectoryInfo(AppContext.BaseDirectory);
+        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Cavra.Actors.sln"))) folder = folder.Parent;
+        var text = File.ReadAllText(Path.Combine(folder!.FullName, "tests/Simulation.Tests/situations.md"));
+
+        CoverageSituation.All.Length.ShouldBeGreaterThan(40);
+        CoverageSituation.All.Where(s => !text.Contains(s, StringComparison.Ordinal)).ShouldBeEmpty();
+    }
+}

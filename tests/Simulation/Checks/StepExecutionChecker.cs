@@ -1,0 +1,129 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.Simulation;
+
+/// <summary>
+/// Checks each step that a worker runs against the recorded policy decisions and approvals, at the moment when its process would start.
+/// </summary>
+internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore store)
+{
+    private readonly TargetExclusionChecker _targets = new(run, store);
+    private readonly HashSet<(long Session, int Step, int Attempt, string? RollbackOf)> _startedAttempts = [];
+    private readonly Dictionary<(long Session, int Step), RunKey> _running = [];
+
+    /// <summary>The checker for the individual hosts of a step.</summary>
+    public RolloutChecker Rollouts { get; } = new(run, store);
+
+    public void OnStepStarted(string worker, CommandFrame command, Func<bool> isWorkerAlive)
+    {
+        _targets.OnStepStarted(command, isWorkerAlive);
+        if (
+            run.GroundTruth.Workers[worker] is { IsLegacyVersion: false } simulatedWorker
+            && simulatedWorker.RunningStepCount > store.FindWorker(new(worker))!.Registration.MaxConcurrency
+        )
+            run.ReportViolation("turn", $"{worker} runs {simulatedWorker.RunningStepCount} steps at once");
+        var session = store.FindSession(command.SessionId);
+        var key = new RunKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
+        if (session?.State is null)
+        {
+            run.ReportViolation("I2", $"{worker} runs {key} of a session that is not stored");
+            return;
+        }
+
+        // A lost rollback may be requested again under a new fence. A step attempt must never run twice, under any fence.
+        if (!_startedAttempts.Add(
+            (command.SessionId.Value, command.StepNumber, command.Attempt, command.IsRollback ? command.AssignmentId.Value : null)))
+            run.ReportViolation("once", $"{worker} runs {key} a second time");
+        if (_running.TryGetValue((command.SessionId.Value, command.StepNumber), out var other))
+        {
+            // Overlap is allowed only with an execution on a lost worker: its outcome is unknown and it may still be running out of reach.
+            if (session.DecodedEvents.OfType<WorkerLost>().Any(e => e.AssignmentId == other.Assignment))
+                run.RecordSituation(CoverageSituation.LostAttemptOverlapped);
+            else run.ReportViolation("once", $"{worker} runs {key} while {other} runs, which was not given up");
+        }
+
+        _running[(command.SessionId.Value, command.StepNumber)] = key;
+        CheckStepAuthorized(session, key, command, worker);
+    }
+
+    public void OnStepEnded(CommandFrame command)
+    {
+        _targets.OnStepEnded(command);
+        var stepKey = (command.SessionId.Value, command.StepNumber);
+        if (_running.TryGetValue(stepKey, out var key) && key.Assignment == command.AssignmentId) _running.Remove(stepKey);
+    }
+
+    /// <summary>Invariant I2: a step runs only with a matching digest, policy decision and any required approval.</summary>
+    private void CheckStepAuthorized(SimulatedSessionRecord session, RunKey key, CommandFrame command, string worker)
+    {
+        var step = session.Plan.Steps[key.Step - 1];
+        // Once a step's preview has run, its digest includes the preview's result and differs from the planned digest.
+        var digest = key.IsRollback ? step.RollbackDigest : step.Preview is null ? step.Digest : command.Digest;
+        if (step.Preview is { } preview && !key.IsRollback && command.Digest == step.Digest)
+            run.ReportViolation("preview", $"{key} runs without what {preview.Found} was");
+        if (command.Digest != digest)
+            run.ReportViolation("I2", $"{key} carries digest {command.Digest}, the plan says {digest}");
+        var decision = session
+            .DecodedEvents.OfType<PolicyDecided>()
+            .LastOrDefault(e => e.Step == key.Step && e.Attempt == key.Attempt && e.IsRollback == key.IsRollback && e.AssignmentId == key.Assignment);
+        if (decision is null)
+            run.ReportViolation("I2", $"{key} runs without a policy decision");
+        else if (decision.Verdict == Verdict.Deny || decision.Digest != digest)
+            run.ReportViolation("I2", $"{key} runs though policy decided {decision.Verdict} on {decision.Digest}");
+        if (key.IsRollback)
+            return;
+        var covering = session.DecodedEvents.OfType<ApprovalResolved>().Where(e => e.Approved && CoversAttempt(e, key)).ToArray();
+        foreach (var approval in step.Preview is null || session.State!.Steps[key.Step - 1].Attempt == key.Attempt ? covering : [])
+        {
+            if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
+                session.State!, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))
+                run.ReportViolation("I2", $"{approval.ApprovalId} is bound to something else than {key}");
+        }
+
+        // An approval that was requested for another worker is no longer valid (C02).
+        covering = [.. covering.Where(a => a.Automatic || a.AssignedWorker == worker)];
+        var originalKey = key with { Attempt = GetOriginalAttempt(session, key) };
+        var isApproved = covering.Length > 0
+            || (originalKey != key && session.DecodedEvents.OfType<ApprovalResolved>().Any(e => e.Approved && CoversAttempt(e, originalKey)));
+        var isFirst = !session.DecodedEvents.OfType<PolicyDecided>()
+            .Any(e => e is { IsRollback: false, AssignmentId: not null } && e.Step == key.Step && e.Attempt < originalKey.Attempt);
+        if (RequiresApproval(session.Plan, step, isFirst) && !isApproved) run.ReportViolation("I2", $"{key} runs without an approval");
+        if (covering.Length == 0) return;
+        var token = ApprovalBinding.ComputeToken(
+            session.State!.Tenant, session.Id, new(worker), key.Step, key.Attempt, digest!, step.Decision.Revision);
+        if (command.ApprovalToken != token) run.ReportViolation("I2", $"{key} carries another token than its own");
+    }
+
+    /// <summary>
+    /// Returns the attempt in which the step originally started. A step that was paused between hosts resumes under that attempt's
+    /// approval.
+    /// </summary>
+    private static int GetOriginalAttempt(SimulatedSessionRecord session, RunKey key)
+    {
+        var attempt = key.Attempt;
+        while (session.DecodedEvents.OfType<StepRetrying>().Any(IsContinuation)) attempt--;
+        return attempt;
+
+        bool IsContinuation(StepRetrying e) => e is { Automatic: false, Approval: RetryGate.None } && (e.Step, e.Attempt) == (key.Step, attempt);
+    }
+
+    /// <summary>Returns whether this attempt of the step requires an approval.</summary>
+    /// <param name="isFirst">
+    /// True if no earlier attempt was dispatched to a worker. An attempt that failed for a missing value never ran.
+    /// </param>
+    private static bool RequiresApproval(SessionPlan plan, PlannedStep step, bool isFirst) => isFirst
+        ? step.Decision.Verdict == Verdict.RequireApproval || plan.Gates.Any(g => g.BeforeStep <= step.Number && g.StepNumbers.Contains(step.Number))
+        : ApprovalGateEvaluator.RequiresApprovalOnRetry(step);
+
+    private static bool CoversAttempt(ApprovalResolved approval, RunKey key)
+    {
+        ImmutableArray<int> steps = approval.StepNumbers;
+        var index = steps.IndexOf(key.Step);
+        return index >= 0 && approval.Attempts[index] == key.Attempt;
+    }
+}

@@ -1,0 +1,114 @@
+using Cavra.Actors.Journal;
+using Cavra.Actors.Storage.Schema;
+using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Postgres;
+using Microsoft.Extensions.Logging.Abstractions;
+using Npgsql;
+using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
+
+namespace Cavra.Actors.Storage.Tests.Schema;
+
+/// <summary>
+/// Tests the upgrade from format 6: packed event rows become one row per event, and session heads become a position in the session's row.
+/// </summary>
+public sealed class PackedEventRowUpgradeTests
+{
+    private const string EventColumnsSql = "concat_ws('|', session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash)";
+    private const string PositionColumnsSql = "concat_ws('|', session_id, last_event_seq, head_hash, current_step, updated_at, deadline_at)";
+    private const string PackedSessionsSql = "SELECT DISTINCT session_id::text FROM execution_events WHERE followers IS NOT NULL";
+
+    [Fact]
+    public async Task Open_Format6Database_PreservesEventsAndPositions()
+    {
+        await using var database = await StoredFormats.RestoreDatabaseAsync(StoredFormats.GetFolder(6));
+        (await database.ReadFirstColumnAsync(PackedSessionsSql)).ShouldNotBeEmpty();
+        (await database.ReadFirstColumnAsync("SELECT session_id::text FROM session_heads")).ShouldNotBeEmpty();
+        var events = await database.ReadFirstColumnAsync($"SELECT {EventColumnsSql} FROM every_event ORDER BY 1");
+        var positions = await database.ReadFirstColumnAsync($"SELECT {PositionColumnsSql} FROM session_positions ORDER BY 1");
+
+        await using var storage = await OpenStorageAsync(database);
+
+        foreach (var source in new[] { "execution_events", "every_event" })
+            (await database.ReadFirstColumnAsync($"SELECT {EventColumnsSql} FROM {source} ORDER BY 1")).ShouldBe(events);
+        foreach (var source in new[] { "execution_sessions", "session_positions" })
+            (await database.ReadFirstColumnAsync($"SELECT {PositionColumnsSql} FROM {source} ORDER BY 1")).ShouldBe(positions);
+        foreach (var session in (await storage.Sessions.ListSessionsAsync(Tenant, new(), default)).Items)
+            (await storage.ChainVerifier.FindChainBreakAsync(session.SessionId)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Splitter_Backlog_StaysReadableUntilSplitInBackground()
+    {
+        await using var database = await StoredFormats.RestoreDatabaseAsync(StoredFormats.GetFolder(6));
+        var layout = await SchemaMigrator.ApplyMigrationsAsync(
+            database.OwnerConnectionString, SchemaMigrator.EmbeddedMigrations, NullLogger.Instance, default);
+        await database.ExecuteAsync("DELETE FROM shared_row_backlog");
+        await using var storage = await OpenStorageAsync(database);
+        var all = await storage.Sessions.ReadEventsAsync(Tenant, new(1), 0, 1000, 1 << 20, default);
+        all.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, all.Length).Select(n => (long)n));
+        for (var since = 0; since < all.Length; since++)
+            (await storage.Sessions.ReadEventsAsync(Tenant, new(1), since, 1, 1 << 20, default))
+                .ShouldHaveSingleItem().Payload.ShouldBe(all[since].Payload);
+        (await database.ReadFirstColumnAsync(PackedSessionsSql)).ShouldContain("1");
+        // Add newer sessions to use up the batches that run at startup.
+        await database.ExecuteAsync($"""
+            INSERT INTO execution_sessions (session_id, tenant_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, validation_mode,
+                environment, environment_profile, sandbox_profile, requested_by, created_at, state, live, last_event_seq, head_hash,
+                assignment_retry_count, updated_at)
+            SELECT 100 + n, 'other', 't', 'r', 1, 'd', 'p', 'per_step', 'dev', 'dev-flex', 'dev-flex', 'ann', now(), 'completed', false, 0, '', 0, now()
+            FROM generate_series(1, {PackedEventRowSplitter.MaxSessionsPerBatch * PackedEventRowSplitter.MaxBatchesAtStart}) n;
+            INSERT INTO shared_row_backlog SELECT max(session_id) FROM execution_sessions
+            """);
+
+        await using var splitter = await PackedEventRowSplitter.StartAsync(
+            database.OwnerConnectionString, layout, NullLogger.Instance, TimeProvider.System, default);
+        await splitter.Completion.WaitAsync(TimeSpan.FromMinutes(2));
+
+        (await database.ReadFirstColumnAsync(PackedSessionsSql)).ShouldBeEmpty();
+        (await storage.ChainVerifier.FindChainBreakAsync(new(1))).ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData("'no event'")]
+    [InlineData("followers || E'\\n' || followers")]
+    public async Task F06_Open_DamagedPackedRow_ChainBreakStaysDetectable(string followers)
+    {
+        await using var database = await StoredFormats.RestoreDatabaseAsync(StoredFormats.GetFolder(6));
+        await database.ExecuteAsync($"UPDATE execution_events SET followers = {followers} WHERE session_id = 2 AND event_id = 1");
+
+        await using var storage = await OpenStorageAsync(database);
+
+        (await storage.ChainVerifier.FindChainBreakAsync(new(2))).ShouldNotBeNull();
+        (await database.ReadFirstColumnAsync(PackedSessionsSql)).ShouldBe(["2"]);
+    }
+
+    [Fact]
+    public async Task Insert_PackedRowAndHeadFromFormat6Server_AreConverted()
+    {
+        await using var database = await TestDatabase.CreateAsync();
+        await using var storage = await OpenStorageAsync(database);
+        var create = CreateFirstCommit(NextSessionId());
+        var next = CreateNextCommit(create, 2);
+        await storage.Journal.AppendCommitAsync(create);
+        var (first, second) = (next.Events[0], next.Events[1]);
+        var follower = $"{second.EventType}\t1\tsystem\tw1\t{Convert.ToBase64String(second.Hash.AsSpan())}\t{second.Payload}";
+        await using var writer = NpgsqlDataSource.Create(database.GetConnectionString("cavra_writer") + ";Pooling=false");
+        await using var command = writer.CreateCommand($"""
+            WITH won AS (UPDATE execution_sessions SET last_event_seq = 0, head_hash = '' RETURNING session_id, tenant_id), head AS (
+                INSERT INTO session_heads SELECT session_id, tenant_id, 4, '\x{Convert.ToHexString(second.Hash.AsSpan())}', 1, now() FROM won)
+            INSERT INTO execution_events (session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash, followers)
+            SELECT session_id, 3, tenant_id, 1, '{first.EventType}', '{first.Payload}', 'system', 'w1', '{first.TraceId}', '{first.CreatedAt:O}',
+                '\x{Convert.ToHexString(first.Hash.AsSpan())}', '{follower}' FROM won
+            """);
+
+        await command.ExecuteNonQueryAsync();
+
+        (await database.ReadFirstColumnAsync("SELECT count(*) || ' ' || count(followers) FROM execution_events")).ShouldBe(["4 0"]);
+        (await database.ReadFirstColumnAsync("SELECT last_event_seq || ' ' || has_head FROM session_positions")).ShouldBe(["4 false"]);
+        (await storage.Journal.AppendCommitAsync(CreateNextCommit(next))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await storage.ChainVerifier.FindChainBreakAsync(create.Session)).ShouldBeNull();
+    }
+
+    private static Task<PostgresStorage> OpenStorageAsync(TestDatabase database) =>
+        PostgresStorage.OpenAsync(database.OwnerConnectionString, new(), _ => null, TimeProvider.System, NullLoggerFactory.Instance);
+}

@@ -1,0 +1,81 @@
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Trials;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Postgres;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cavra.Actors.Storage.Tests.Schema;
+
+/// <summary>Tests upgrading and using a database of each released storage format.</summary>
+public sealed class StorageFormatUpgradeTests
+{
+    public static TheoryData<string> Formats => [.. StoredFormats.AllFolders.Select(f => Path.GetFileName(f)!)];
+
+    [Theory]
+    [MemberData(nameof(Formats))]
+    public async Task F04_Open_DatabaseFromEarlierRelease_IsReadableAndWritable(string format)
+    {
+        await using var database = await RestoreDatabaseAsync(format);
+        await using var storage = await OpenStorageAsync(database);
+        var tenant = new TenantId("demo");
+
+        var sessions = (await storage.Sessions.ListSessionsAsync(tenant, new(), default)).Items;
+        sessions.ShouldNotBeEmpty();
+        foreach (var session in sessions)
+            SessionHistoryFold
+                .BuildView((await storage.Journal.LoadHistoryAsync(session.SessionId)).ShouldNotBeNull())
+                .ShouldNotBeNull()
+                .State.ShouldBe(session.State);
+
+        var approvals = await storage.Recovery.ListOpenApprovalsAsync(null, 100);
+        approvals.ShouldNotBeEmpty();
+        foreach (var id in approvals)
+        {
+            var task = (await storage.Approvals.LoadApprovalAsync(id)).ShouldNotBeNull();
+            (await storage.Approvals.SaveApprovalAsync(task with { Version = task.Version + 1 }, [], [])).ShouldBe(AppendOutcome.Committed);
+        }
+
+        foreach (var worker in await storage.Workers.ListWorkersAsync())
+            (await storage.Workers.SaveWorkerAsync(worker with { Version = worker.Version + 1 }, [])).ShouldBe(AppendOutcome.Committed);
+        foreach (var access in await storage.BreakGlass.ListOpenItemsAsync(tenant))
+            (await storage.BreakGlass.SaveItemAsync(access with { Version = access.Version + 1 }, [], [])).ShouldBe(AppendOutcome.Committed);
+        (await storage.Runbooks.ListLatestVersionsAsync(tenant)).ShouldNotBeEmpty();
+        (await storage.Credentials.ListForAllTenantsAsync(default)).ShouldNotBeEmpty();
+    }
+
+    [Theory]
+    [MemberData(nameof(Formats))]
+    public async Task PolicyTrial_EarlierReleaseSessions_UnknownOnlyIfFactsMissing(string format)
+    {
+        const string PolicyPrefix = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: ";
+        await using var database = await RestoreDatabaseAsync(format);
+        await using var storage = await OpenStorageAsync(database);
+        var tenant = new TenantId("demo");
+        var sessions = await storage.PastSessions.ListSessionsAsync(tenant, default, new(0), 1000, default);
+        var plans = await storage.PastSessions.GetPlansByDigestAsync(tenant, [.. sessions.Select(r => r.PlanDigest).Distinct()], default);
+
+        var byCommand = RunPolicyTrial("[{id: none, effect: deny, reason: Nothing runs., programs: ['*'], profiles: [dev-flex]}]");
+        var byPerson = RunPolicyTrial("[]\nrequirements: [{id: people, when: requester.kind == 'person', reads: true, deny: No}]");
+
+        (byCommand.Runs, byCommand.Unknown).ShouldBe((sessions.Length, 0));
+        byCommand.Changes.ShouldContain(c => c.Effect == PolicyTrialEffect.Denied && c.Rule == "none");
+        byPerson.Unknown.ShouldBe(sessions.Count(r => r.Facts is null));
+
+        PolicyTrialReport RunPolicyTrial(string rules)
+        {
+            var trial = new PolicyTrialComparer(PolicyData.Load(PolicyPrefix + "[]", out _)!, PolicyData.Load(PolicyPrefix + rules, out _)!);
+            foreach (var session in sessions) trial.AddSession(session, plans[session.PlanDigest]);
+            return trial.BuildReport(default, isComplete: true);
+        }
+    }
+
+    private static Task<TestDatabase> RestoreDatabaseAsync(string format) =>
+        StoredFormats.RestoreDatabaseAsync(StoredFormats.AllFolders.Single(f => Path.GetFileName(f) == format));
+
+    private static Task<PostgresStorage> OpenStorageAsync(TestDatabase database) => PostgresStorage.OpenAsync(
+        database.OwnerConnectionString, new(), history => SessionHistoryFold.BuildView(history), TimeProvider.System, NullLoggerFactory.Instance);
+}

@@ -1,0 +1,68 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Ssh;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Execution;
+
+/// <summary>Creates steps that target SSH hosts, in the form that a compiled plan contains.</summary>
+internal static class HostStepFactory
+{
+    internal static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(90);
+
+    internal static PlannedHost CreatePlannedHost(SshHost host) => new()
+    {
+        Name = host.Name,
+        Address = host.Address,
+        Port = host.Port,
+        User = host.User,
+        KeyCredential = "cred-key",
+        HostKeys = [host.HostKey],
+    };
+
+    /// <summary>Packs the folder and converts the step to run its playbook on all hosts in parallel.</summary>
+    internal static StepExecution ConvertToPlaybook(StepExecution step, string folder)
+    {
+        var archive = DirectoryPacker.CreateTarArchive(folder, InputFile.MaxBytes);
+        var archivePath = folder + ".tar";
+        File.WriteAllBytes(archivePath, archive);
+        var file = new InputFile(InputFile.StepFolderInputName, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
+        return step with
+        {
+            Planned = step.Planned! with { Connector = "ansible", Files = [file], Rollout = new Rollout(step.Hosts.Length, 1, 0) },
+            Files = [new StepInputFile(file, archivePath)],
+        };
+    }
+
+    /// <summary>Creates an SSH step that runs on one host at a time and continues after failures.</summary>
+    internal static StepExecution CreateSshStep(ImmutableArray<PlannedHost> hosts, ImmutableArray<string> argv, string workFolder, byte[] key)
+    {
+        var command = new StepCommand { Argv = argv };
+        return new StepExecution
+        {
+            Command = command,
+            Planned = new PlannedStep
+            {
+                Number = 1,
+                Name = "on hosts",
+                Phase = StepPhase.Main,
+                Command = command,
+                SandboxProfile = "dev-flex",
+                Decision = new PolicyDecision { Verdict = Verdict.Allow, Reason = "", Revision = "" },
+                Digest = "",
+                Connector = "ssh",
+                Hosts = hosts,
+                Rollout = new Rollout(1, hosts.Length, 0),
+            },
+            Hosts = hosts,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
+            WorkFolder = workFolder,
+            Timeout = StepTimeout,
+            Credentials = [new CredentialFile("cred-key", key)],
+        };
+    }
+}
