@@ -237,22 +237,27 @@ internal static class AssuranceCommands
                 );
                 if (call.Printer.TryPrintJson(response))
                     return ExitCodes.Ok;
-                call.Printer.PrintFields(
-                    ("run", response.GetText("run.run_id")),
-                    ("status", response.GetText("run.status")),
-                    ("dry", response.GetText("run.dry_run")),
-                    ("window ends", response.GetLocalTimeText("run.schedule.window_end"))
-                );
-                call.Printer.PrintTable(
-                    response.GetItems("retry_results"),
-                    "nothing to retry",
-                    new JsonTableColumn("DELIVERY", "decision.delivery_id"),
-                    new JsonTableColumn("PROVIDER", "decision.provider"),
-                    new JsonTableColumn("DELIVERED", "delivery.success"),
-                    new JsonTableColumn("SKIPPED", "skipped")
-                );
+                PrintWorkerRun(call, response);
                 return ExitCodes.Ok;
             }
+        );
+    }
+
+    private static void PrintWorkerRun(ApiCommandContext call, JsonElement response)
+    {
+        call.Printer.PrintFields(
+            ("run", response.GetText("run.run_id")),
+            ("status", response.GetText("run.status")),
+            ("dry", response.GetText("run.dry_run")),
+            ("window ends", response.GetLocalTimeText("run.schedule.window_end"))
+        );
+        call.Printer.PrintTable(
+            response.GetItems("retry_results"),
+            "nothing to retry",
+            new JsonTableColumn("DELIVERY", "decision.delivery_id"),
+            new JsonTableColumn("PROVIDER", "decision.provider"),
+            new JsonTableColumn("DELIVERED", "delivery.success"),
+            new JsonTableColumn("SKIPPED", "skipped")
         );
     }
 }

@@ -52,17 +52,18 @@ internal static class DrillScheduleCommand
                 },
                 call.CancellationToken);
             if (call.Printer.IsJson) call.Printer.PrintJson(stored);
-            else
-            {
-                call.Printer.PrintFields(
-                    ("schedule", stored.GetText("schedule_id")),
-                    ("status", stored.GetText("status")),
-                    ("owner", stored.GetText("owner")),
-                    ("cadence", stored.GetText("cadence")),
-                    ("next drill", stored.GetLocalTimeText("next_drill_at")));
-            }
-
+            else PrintSchedule(call, stored);
             return ExitCodes.Ok;
         });
+    }
+
+    private static void PrintSchedule(ApiCommandContext call, JsonElement stored)
+    {
+        call.Printer.PrintFields(
+            ("schedule", stored.GetText("schedule_id")),
+            ("status", stored.GetText("status")),
+            ("owner", stored.GetText("owner")),
+            ("cadence", stored.GetText("cadence")),
+            ("next drill", stored.GetLocalTimeText("next_drill_at")));
     }
 }

@@ -8,6 +8,9 @@ namespace Cavra.Actors.Cli.Runs;
 /// <summary>Implements <c>cavra run answer</c>, which answers the question in a manual step.</summary>
 internal static class RunAnswerCommand
 {
+    private const string Description =
+        "Answer the question in a manual step\nA manual step waits until a person performs a task or answers a question.";
+
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.CreateIdArgument();
@@ -33,17 +36,14 @@ internal static class RunAnswerCommand
             HelpName = "TEXT",
         };
         var notes = new Option<string?>("--notes") { Description = "Comment to record with the answer", HelpName = "TEXT" };
-        var command = new Command(
-            "answer",
-            "Answer the question in a manual step\n"
-                + "A manual step waits until a person performs a task or answers a question.") { id, answer, step, question, value, couldNot, notes };
+        var command = new Command("answer", Description) { id, answer, step, question, value, couldNot, notes };
         return command.WithApiHandler(context, "operator", async call =>
         {
             var values = (call.GetValue(value) ?? []).Select(ParseNameValuePair).ToList();
-            var number = call.GetValue(step)
-                ?? GetAwaitingStepNumber(await call.Api.GetAsync(RunCommands.GetSessionPath(call.GetValue(id)), call.CancellationToken));
+            var path = RunCommands.GetSessionPath(call.GetValue(id));
+            var number = call.GetValue(step) ?? GetAwaitingStepNumber(await call.Api.GetAsync(path, call.CancellationToken));
             var session = await call.Api.PostAsync(
-                RunCommands.GetSessionPath(call.GetValue(id), "/answer"),
+                path + "/answer",
                 json =>
                 {
                     json.WriteNumber("step_number", number);

@@ -35,16 +35,7 @@ internal static class DevCommands
         var keyId = new Option<string?>("--kid") { Description = "Key ID in the token header (default: the signing key's ID)", HelpName = "KID" };
         var command = new Command("token", "Print an access token (JWT) for a local development instance, signed with the instance's key")
         {
-            subject,
-            tenant,
-            roles,
-            groups,
-            owner,
-            expires,
-            notBefore,
-            audience,
-            issuerName,
-            keyId,
+            subject, tenant, roles, groups, owner, expires, notBefore, audience, issuerName, keyId,
         };
         command.SetAction(parsed =>
         {
