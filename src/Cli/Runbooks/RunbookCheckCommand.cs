@@ -19,7 +19,7 @@ internal static class RunbookCheckCommand
         [PageFindingKind.Changes] = "may make changes",
         [PageFindingKind.Question] = "?",
         [PageFindingKind.Instruction] = "manual",
-        [PageFindingKind.Text] = "text",
+        [PageFindingKind.Text] = "ignored",
     };
 
     internal static Command Create(CliContext context)
@@ -64,7 +64,7 @@ internal static class RunbookCheckCommand
             $"{file.Path}: no commands or numbered lists found",
             new JsonTableColumn("LINE", "line"), new JsonTableColumn("TYPE", "found"), new JsonTableColumn("CONTENT", "what"),
             new JsonTableColumn("NOTES", "note"));
-        foreach (var warning in file.GetSecretWarnings()) printer.PrintLine($"{file.Path}: warning: {warning}");
+        foreach (var warning in file.GetWarnings()) printer.PrintLine($"{file.Path}: warning: {warning}");
         if (!MarkdownCommandScanner.IsRunbook(text))
         {
             printer.PrintLine(

@@ -4,6 +4,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -53,13 +54,15 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     internal static IReadOnlyList<RunbookFile> SortByDependencies(IReadOnlyList<RunbookFile> files) =>
         RunbookDependencySorter.SortByDependencies(files, f => f.GetIdForUpload(), f => f.GetUsedRunbookIds());
 
-    /// <summary>Returns warnings, in the API's format, for secrets written in the file and for inputs that request a secret.</summary>
-    internal IEnumerable<string> GetSecretWarnings()
+    /// <summary>Returns warnings, in the API's format, for secrets in the file, inputs that request a secret, and ignored commands.</summary>
+    internal IEnumerable<string> GetWarnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);
         return HardcodedSecretFinding.FindSecrets(text).Select(s => s.ToString())
             .Concat(RunbookLoader.FindSecretLikeInputs(text, Format).Select(i =>
-                string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")));
+                string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")))
+            .Concat(MarkdownRunbookWarnings.FindIgnoredCommands(text).Select(w =>
+                string.Create(CultureInfo.InvariantCulture, $"line {w.Line}, column {w.Column}: {w.Message}")));
     }
 
     /// <summary>Returns the IDs of the runbooks that this file uses directly.</summary>

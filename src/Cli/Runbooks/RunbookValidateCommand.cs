@@ -51,7 +51,7 @@ internal static class RunbookValidateCommand
 
             var resolver = new LocalRunbookResolver(null, specifiedFiles, f => f.ReadSiblingFiles(context));
             await resolver.ResolveReferencesAsync(file);
-            allValid &= PrintValidationResult(printer, path, BuildValidationResult(file.LoadRunbook(resolver), file.GetSecretWarnings()));
+            allValid &= PrintValidationResult(printer, path, BuildValidationResult(file.LoadRunbook(resolver), file.GetWarnings()));
         }
 
         return allValid ? ExitCodes.Ok : ExitCodes.Failed;
@@ -99,7 +99,7 @@ internal static class RunbookValidateCommand
         var filesToApply = string.Join(' ', resolver.DiscoveredFiles.Select(f => f.Path).Prepend(file.Path));
         return BuildValidationResult(loaded, resolver.DiscoveredFiles.Select(f =>
             $"{f.GetDeclaredId()} is not saved yet, so its steps were read from {f.Path}. To save the runbooks together: {CliExecutable.Name} runbook apply "
-                + $"{filesToApply}").Concat(file.GetSecretWarnings()));
+                + $"{filesToApply}").Concat(file.GetWarnings()));
     }
 
     private static bool PrintReadError(CliOutputPrinter printer, string message)

@@ -6,6 +6,7 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
@@ -58,6 +59,9 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
             var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
                 grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
             var warnings = capabilityWarnings.AddRange(await vaultPreflight.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
+            if (request is { Draft: null, Command: null }
+                && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
+                warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored));
             await ApiResponseWriter.WriteJsonAsync(
                 context, StatusCodes.Status200OK, PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings));
         }

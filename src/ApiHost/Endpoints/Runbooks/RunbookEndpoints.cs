@@ -6,6 +6,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
@@ -205,16 +206,17 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             json.WriteStartArray("used_by");
             foreach (var dependent in reply.UsedBy.IsDefault ? [] : reply.UsedBy) json.WriteStringValue(dependent);
             json.WriteEndArray();
-            WriteWarnings(json, FindSecretWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem));
+            WriteWarnings(json, FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem));
             json.WriteEndObject();
         });
     }
 
-    /// <summary>Returns warnings about how the runbook handles secrets. These warnings do not make the runbook invalid.</summary>
-    private static ImmutableArray<RunbookProblem> FindSecretWarnings(string text, string mediaType) =>
+    /// <summary>Returns warnings about secrets and ignored commands. These warnings do not make the runbook invalid.</summary>
+    private static ImmutableArray<RunbookProblem> FindWarnings(string text, string mediaType) =>
     [
         .. HardcodedSecretFinding.FindSecrets(text).Take(FileProblem.MaxPerCommit).Select(s => new RunbookProblem(s.Line, s.Column, "", s.Message)),
         .. RunbookLoader.FindSecretLikeInputs(text, RunbookLoader.GetFormatForContentType(mediaType)),
+        .. MarkdownRunbookWarnings.FindIgnoredCommands(text),
     ];
 
     private static void WriteWarnings(Utf8JsonWriter json, IEnumerable<string> warnings)
@@ -241,7 +243,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             json.WriteBoolean("valid", problems.Length == 0);
             json.WritePropertyName("problems");
             JsonSerializer.Serialize(json, problems, ApiJsonTypeCache<ImmutableArray<RunbookProblem>>.TypeInfo);
-            var secretWarnings = FindSecretWarnings(text, mediaType);
+            var secretWarnings = FindWarnings(text, mediaType);
             WriteWarnings(json, [.. warnings, .. secretWarnings.Select(FormatProblem)]);
             json.WritePropertyName("remarks");
             JsonSerializer.Serialize(json, secretWarnings, ApiJsonTypeCache<ImmutableArray<RunbookProblem>>.TypeInfo);

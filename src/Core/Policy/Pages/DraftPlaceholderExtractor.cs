@@ -52,9 +52,7 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
 
     private static bool ArePlaceholdersSafe(string parameterized)
     {
-        var text = parameterized;
-        foreach (var (index, length, name) in MarkdownValueResolver.GetPlaceholderSpans(parameterized).Reverse())
-            text = $"{text[..index]}{{{{inputs.{name}}}}}{text[(index + length)..]}";
+        var text = MarkdownPlaceholderParser.Replace(parameterized, name => $"{{{{inputs.{name}}}}}");
         var (words, script) = AdHocRunbookBuilder.ParseCommandText(text);
         return words is { } argv
             ? TemplateQuotingAnalyzer.AnalyzeArguments(argv, _ => false).TrueForAll(p => p.Problem is null)
@@ -93,11 +91,11 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     /// <summary>Returns the value entered for each placeholder, or null if the typed command does not match the template.</summary>
     private static Dictionary<string, string>? ExtractPlaceholderValues(string template, string typed)
     {
-        var (pattern, placeholders, position) = (new StringBuilder(@"\A"), MarkdownValueResolver.GetPlaceholderSpans(template), 0);
-        foreach (var (index, length, _) in placeholders)
+        var (pattern, placeholders, position) = (new StringBuilder(@"\A"), MarkdownPlaceholderParser.FindBracketed(template).ToList(), 0);
+        foreach (var (_, index, text) in placeholders)
         {
             pattern.Append(Regex.Escape(template[position..index])).Append(@"(\S+)");
-            position = index + length;
+            position = index + text.Length;
         }
 
         pattern.Append(Regex.Escape(template[position..].TrimEnd())).Append(@"\z");
@@ -105,7 +103,7 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
         if (!match.Success)
             return null;
         var values = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (group, (_, _, name)) in match.Groups.Values.Skip(1).Zip(placeholders))
+        foreach (var (group, (name, _, _)) in match.Groups.Values.Skip(1).Zip(placeholders))
         {
             if (!values.TryAdd(name, group.Value) && values[name] != group.Value)
                 return null;

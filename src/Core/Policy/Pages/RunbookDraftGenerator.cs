@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Pages;
 
 namespace Cavra.Actors.Policy.Pages;
 
@@ -94,7 +95,21 @@ public static partial class RunbookDraftGenerator
         foreach (var comment in comments)
             AppendComment(page, comment);
         AppendOtherCommands(page, commands.Where(c => !c.Succeeded && !seen.Contains((c.Text, c.Runbook, string.Join(' ', c.Hosts)))));
-        return page.ToString();
+        return MarkCommandsAsSteps(page.ToString());
+    }
+
+    /// <summary>Adds <c>run</c> to each block that would otherwise not be a plain step. These commands are known to have run as written.</summary>
+    private static string MarkCommandsAsSteps(string page)
+    {
+        var lines = page.Split('\n');
+        foreach (var block in MarkdownPageReader.Read(page)?.Blocks ?? [])
+        {
+            var isPlainStep = block is { Kind: not (MarkdownBlockKind.Ignored or MarkdownBlockKind.Unclear), Conditions.IsEmpty: true };
+            if (!isPlainStep && block.CodeBlockLine is { } line && line <= lines.Length && lines[line - 1] is ['`', .., 's', 'h'])
+                lines[line - 1] += " run";
+        }
+
+        return string.Join('\n', lines);
     }
 
     /// <summary>

@@ -20,7 +20,7 @@ public static class AdHocRunbookBuilder
     {
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.
-        if (MarkdownValueResolver.GetPlaceholders(string.Join('\n', command.GetAllCommands().Select(c => c.Text))) is [var placeholder, ..])
+        if (MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(c => c.Text))) is { } placeholder)
             return FailValidation("command",
                 $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
         var loaded = RunbookLoader.Load(BuildRunbookJson(command), RunbookFormat.Json);

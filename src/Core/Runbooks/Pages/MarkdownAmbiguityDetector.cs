@@ -3,87 +3,85 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>
-/// Detects code blocks in a Markdown runbook that may not be meant to run unconditionally, or whose target is unclear. The runbook cannot
-/// be saved until the author resolves each ambiguity.
+/// Detects commands in a Markdown runbook that may not be meant to run as written, or whose target is unclear. The runbook cannot be saved
+/// until the author resolves each ambiguity.
 /// </summary>
 internal sealed partial class MarkdownAmbiguityDetector
 {
-    private readonly List<(int Level, string Name)> _headings = [];
-    private readonly HashSet<string> _alternatives = new(StringComparer.Ordinal);
-
     // The last command that opened a shell on another host, as another user or in a container. The target of later commands is then
     // unknown.
     private string? _remoteShellCommand;
 
-    /// <summary>Scans the document's headings for sibling sections that are alternatives to each other.</summary>
-    /// <param name="headings">The level and text of each heading, in document order.</param>
-    public MarkdownAmbiguityDetector(IReadOnlyList<(int Level, string Name)> headings)
-    {
-        for (var i = 0; i < headings.Count; i++)
-        {
-            var level = headings[i].Level;
-            var (from, to) = (i, i);
-            while (from > 0 && headings[from - 1].Level >= level) from--;
-            while (to + 1 < headings.Count && headings[to + 1].Level >= level) to++;
-            var isAnswer = from > 0 && headings[from - 1].Name.EndsWith('?');
-            var siblings = headings.Skip(from).Take(to - from + 1).Where(h => h.Level == level).Select(h => h.Name).ToList();
-            if (!isAnswer && (HasMatchingSibling(siblings, headings[i].Name, AlternativeHeadingRegex())
-                || HasMatchingSibling(siblings, headings[i].Name, EnvironmentHeadingRegex())))
-                _alternatives.Add(headings[i].Name);
-        }
-    }
+    // The first host that a prompt or a label such as "On db-1:" named.
+    private string? _firstHost;
 
-    public void EnterHeading(int level, string name)
-    {
-        _headings.RemoveAll(h => h.Level >= level);
-        _headings.Add((level, name));
-    }
+    public bool IsInRemoteShell => _remoteShellCommand is not null;
 
     /// <summary>Returns the reason that it is unclear whether or where a block should run, or null.</summary>
     /// <param name="precedingText">The text immediately before the block.</param>
-    /// <param name="hasHosts">Whether the block specifies its hosts.</param>
-    /// <param name="hasBecome">Whether the block specifies a user with <c>become</c>.</param>
-    public string? FindAmbiguity(string precedingText, bool hasHosts, bool hasBecome)
+    public string? FindAmbiguity(MarkdownBlock block, MarkdownCommandBlock code, string precedingText)
     {
         var plainText = precedingText.Replace("*", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
         if (ProhibitionRegex().Match(plainText) is { Success: true } prohibition)
-            return $"the text before this code block says \"{prohibition.Value}\"; if the block must not run, remove its language tag; "
-                + "otherwise, reword the text";
-        if (_headings.Find(h => AppendixHeadingRegex().IsMatch(h.Name)) is { Name: { } appendixHeading })
-            return $"this block is under \"{appendixHeading}\"; remove its language tag if it is not a step";
-        if (_headings.Find(h => _alternatives.Contains(h.Name)) is { Name: { } alternative })
-            return $"\"{alternative}\" and the other sections at the same level would all run; to let the operator choose one, add a parent "
-                + "heading that ends with a question mark";
-        if (_remoteShellCommand is { } shellCommand && !hasHosts && !(hasBecome && SwitchUserRegex().IsMatch(shellCommand)))
-            return $"the target is unclear because an earlier block runs `{shellCommand}`; add `# hosts:` or `# become:` at the top of this block";
-        return null;
+            return $"the text before this code block says \"{prohibition.Value}\"; mark the block ```sh ignore if it must not run, or ```sh run";
+        if (block.Section.GetPath().Select(s => s.Ambiguity).FirstOrDefault(a => a is not null) is { } ambiguity)
+            return ambiguity;
+        if (block.Hosts.IsEmpty && FindUnclearTarget(code, plainText) is { } target)
+            return target;
+        return block.Placeholders.FirstOrDefault(p => p.IsGuessed) is { } guess
+            ? $"`{guess.Text}` looks like a placeholder; write <{guess.Name}> to prompt for it, or mark the block ```sh run to use it literally"
+            : null;
     }
 
     /// <summary>Records whether the script opens or exits a shell on another host, as another user or in a container.</summary>
     public void TrackShellChanges(string script)
     {
-        if (script.Split('\n').Any(l => l.Trim() is "exit" or "logout")) _remoteShellCommand = null;
-        _remoteShellCommand = MarkdownRunbookHeuristics.FindShellOpeningCommand(script) ?? _remoteShellCommand;
+        foreach (var line in MarkdownRunbookHeuristics.GetCommandLines(script))
+            _remoteShellCommand = line is "exit" or "logout" ? null : MarkdownRunbookHeuristics.OpensShell(line) ? line : _remoteShellCommand;
     }
 
-    private static bool HasMatchingSibling(List<string> siblings, string name, Regex pattern) =>
-        pattern.IsMatch(name) && siblings.Where(n => pattern.IsMatch(n)).Skip(1).Any();
+    private string? FindUnclearTarget(MarkdownCommandBlock code, string precedingText)
+    {
+        if (_remoteShellCommand is { } shellCommand && !(code.Fields.Any(f => f.Name == "become") && SwitchUserRegex().IsMatch(shellCommand)))
+            return $"the target is unclear because an earlier block runs `{shellCommand}`; add `# hosts:` or `# become:` at the top of this block";
+        if (ShellLabelRegex().Match(precedingText) is { Success: true } shell && !code.Script.Contains(" -- ", StringComparison.Ordinal))
+            return $"the text before this block says \"{shell.Value}\", so later blocks may be meant for that shell; make each of them a complete "
+                + "command and mark this block ```sh ignore, or mark it ```sh run";
+        if (TrailingExitRegex().IsMatch(code.Script[(code.Script.LastIndexOf('\n') + 1)..]))
+            return "this block leaves a shell, so the blocks before it may be meant for another machine; add `# hosts:` to them and mark this block "
+                + "```sh ignore";
+        if (ContainerLabelRegex().Match($"{precedingText}\n{code.Script.Split('\n')[0]}") is { Success: true } label
+            && !ContainerToolRegex().IsMatch(code.Script))
+            return $"the text says to run this block \"{label.Value}\"; add the command that gets there, such as `kubectl exec`, or mark the block "
+                + "```sh run";
+        var hosts = code.Transcript.PromptHosts.Concat(HostLabelRegex().Matches(precedingText).Select(m => m.Groups["host"].Value)).ToList();
+        _firstHost ??= hosts.FirstOrDefault();
+        return hosts.Find(h => h != _firstHost) is { } other
+            ? $"the document runs commands on both {_firstHost} and {other}; use one block for each host, with `# hosts:` at the top"
+            : null;
+    }
 
     [GeneratedRegex(
         @"\b(never|do not|don't|must not|mustn't|should not|shouldn't|avoid)( ever)? (run|running|use|using|do|doing|execute|type|try|apply|copy)\b|\b(bad|wrong) (command|example|way)\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ProhibitionRegex();
 
-    [GeneratedRegex(@"^(appendix|see also|references?|background|faq)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex AppendixHeadingRegex();
+    [GeneratedRegex(@"\b(in|inside|within) (the|all|each|every|that|this) (\S+ ){0,2}(toolbox|container|pod|VM)s?(?=[.:]?$)",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ContainerLabelRegex();
 
-    [GeneratedRegex(@"^(option|alternative|variant|method|approach|plan) ([a-z]|\d+)\b",
+    [GeneratedRegex(@"\b((exec|rsh|shell) into|(get|open|start) (a|an interactive) shell)\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex AlternativeHeadingRegex();
+    private static partial Regex ShellLabelRegex();
 
-    [GeneratedRegex(@"^(in |on |for )?(dev|development|test|testing|qa|uat|staging|stage|prod|production|live)( environment| cluster)?$",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex EnvironmentHeadingRegex();
+    [GeneratedRegex(@"^(exit|logout)\s*(#|$)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex TrailingExitRegex();
+
+    [GeneratedRegex(@"\b(kubectl|oc|virsh|virtctl|docker|podman|crictl)\b", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ContainerToolRegex();
+
+    [GeneratedRegex(@"\b[Oo]n `?(?<host>[a-z][a-z.-]{0,60}\d[\w-]{0,60})`?:?$", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex HostLabelRegex();
 
     [GeneratedRegex(@"^(sudo|su)\b", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex SwitchUserRegex();

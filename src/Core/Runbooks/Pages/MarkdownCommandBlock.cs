@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
-using Markdig.Syntax;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
@@ -10,10 +9,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <param name="IsRollback">Whether the block is the rollback of the previous block.</param>
 internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string Script, IReadOnlyList<RawField> Fields, bool IsRollback)
 {
-    private const string Prompt = "$ ";
     private const string RollbackMarker = "rollback";
-
-    private static readonly string[] ShellLanguages = ["sh", "bash", "shell", "zsh", "console"];
 
     // Step fields that cannot be set in a comment, because Markdown runbooks express them in another way.
     private static readonly string[] ExcludedFields = ["command", "shell", "ask", "answers", "by", "id", "outputs", "use", "with", "steps",
@@ -28,22 +24,22 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
             .SelectMany(f => f.Value is RawList list ? list.Items.OfType<RawScalar>().Select(s => s.Text) : [(f.Value as RawScalar)?.Text ?? ""]),
     ];
 
-    public static List<string> GetLines(FencedCodeBlock block) => [.. block.Lines.Lines.Take(block.Lines.Count).Select(l => l.Slice.ToString())];
+    public required ShellTranscript Transcript { get; init; }
 
-    /// <summary>Parses a fenced code block as commands. Returns null if the block is only text.</summary>
-    /// <param name="allowUntagged">Whether to accept a block that has no language tag but contains <c>$</c> prompts.</param>
-    public static MarkdownCommandBlock? FromCodeBlock(FencedCodeBlock block, RunbookProblemCollector problems, bool allowUntagged = false)
+    /// <summary>The errors in the step fields. They matter only if the block becomes a step.</summary>
+    public required IReadOnlyList<RunbookProblem> Problems { get; init; }
+
+    /// <summary>Whether the block's language is a shell or a terminal session.</summary>
+    public bool IsMarkedShell { get; init; }
+
+    /// <summary>Whether the author wrote <c>run</c> after the language, to state that the block is a step as written.</summary>
+    public bool IsMarkedRun { get; init; }
+
+    /// <summary>Parses the lines of a code block as commands.</summary>
+    public static MarkdownCommandBlock Parse(List<string> content, int firstLine)
     {
-        var lines = GetLines(block);
-        var hasPrompts = lines.Exists(l => l.StartsWith(Prompt, StringComparison.Ordinal));
-        if (!ShellLanguages.Contains(block.Info) && !(allowUntagged && hasPrompts && block.Info is null or ""))
-            return null;
-        var mark = new SourcePosition(block.Line + 2, 1);
-        // If the block has prompts, only the text after a prompt is a command. The other lines are sample output.
-        if (hasPrompts)
-            lines = [.. ExtractPromptCommands(lines)];
-        else if (block.Info == "console")
-            return null;
+        var (mark, transcript, problems) = (new SourcePosition(firstLine, 1), new ShellTranscript(content, firstLine), new RunbookProblemCollector());
+        var lines = transcript.Lines;
         var fields = new List<RawField>();
         var (index, isRollback) = (0, false);
         for (; index < lines.Count && FieldCommentRegex().Match(lines[index]) is { Success: true } option; index++)
@@ -60,34 +56,22 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
         }
 
         var script = string.Join('\n', lines.Skip(index)).Trim('\n');
-        return script.Trim().Length == 0 && !isRollback
-            ? null
-            : new MarkdownCommandBlock(mark with { Line = mark.Line + index }, script, fields, isRollback);
+        return new(mark with { Line = mark.Line + index }, script, fields, isRollback)
+        {
+            Transcript = transcript,
+            Problems = problems.ToSortedList(),
+        };
     }
 
     /// <summary>
     /// Returns the manual rollback instructions from a plain text block that starts with <c># rollback</c>, or null for any other block.
     /// </summary>
-    public static string? GetManualRollbackText(FencedCodeBlock block) =>
-        block.Info is null or "" or "text" && GetLines(block) is [var first, .. var rest]
-            && FieldCommentRegex().Match(first) is { Success: true } option
+    public static string? GetManualRollbackText(List<string> lines) =>
+        lines is [var first, .. var rest] && FieldCommentRegex().Match(first) is { Success: true } option
         && option.Groups["name"].Value == RollbackMarker && !option.Groups["value"].Success
         && string.Join('\n', rest).Trim() is { Length: > 0 } instructions
             ? instructions
             : null;
-
-    /// <summary>Returns the commands that follow <c>$</c> prompts, including comments and lines continued with a backslash.</summary>
-    private static IEnumerable<string> ExtractPromptCommands(List<string> lines)
-    {
-        var isContinued = false;
-        foreach (var line in lines)
-        {
-            var isPrompt = line.StartsWith(Prompt, StringComparison.Ordinal);
-            if (isPrompt || isContinued || line.StartsWith("# ", StringComparison.Ordinal))
-                yield return isPrompt ? line[Prompt.Length..] : line;
-            isContinued = (isPrompt || isContinued) && line.EndsWith('\\');
-        }
-    }
 
     private static void ParseFieldComment(string yaml, SourcePosition position, List<RawField> fields, RunbookProblemCollector problems)
     {

@@ -5,32 +5,40 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>Heuristics that recognize common wording and commands in Markdown runbooks.</summary>
 internal static partial class MarkdownRunbookHeuristics
 {
-    /// <summary>
-    /// Returns the first command that opens an interactive shell on another host, as another user or in a container, or null.
-    /// </summary>
-    public static string? FindShellOpeningCommand(string script) =>
-        GetTruncatedLines(script).FirstOrDefault(
-            l => OpensShellRegex().IsMatch(l) || (SshCommandRegex().Match(l) is { Success: true } ssh && !ssh.Groups["command"].Success));
+    /// <summary>Returns whether a command opens an interactive shell on another host, as another user or in a container.</summary>
+    public static bool OpensShell(string line) =>
+        (OpensShellRegex().IsMatch(line) && !RunsContainerCommand(line))
+        || (SshCommandRegex().Match(line) is { Success: true } ssh && !ssh.Groups["command"].Success);
+
+    // `kubectl exec -it POD -- COMMAND` returns when its command ends, unless that command is a shell.
+    private static bool RunsContainerCommand(string line) =>
+        ContainerCommandRegex().Match(line) is { Success: true } match && match.Groups["command"].Value is var command
+        && (!ShellProgramRegex().IsMatch(command) || InlineCodeOptionRegex().IsMatch(command));
+
+    private static bool StartsInteractiveClient(string line, string containerCommand) =>
+        OpensShellRegex().IsMatch(line) && ClientProgramRegex().IsMatch(containerCommand) && !InlineCodeOptionRegex().IsMatch(containerCommand);
 
     /// <summary>Returns the reason that a script cannot run as an automated step, or null if it can.</summary>
     public static string? GetManualOnlyReason(string script)
     {
-        foreach (var line in GetTruncatedLines(script))
+        foreach (var line in GetCommandLines(script))
         {
-            if (FindShellOpeningCommand(line) is not null || InteractiveCommandRegex().IsMatch(line))
+            var containerCommand = ContainerCommandRegex().Match(line).Groups["command"].Value;
+            if (OpensShell(line) || InteractiveCommandRegex().IsMatch(line) || InteractiveCommandRegex().IsMatch(containerCommand)
+                || RequiresTerminalRegex().IsMatch(line) || StartsInteractiveClient(line, containerCommand))
                 return "it wants a terminal";
-            if (NonTerminatingCommandRegex().IsMatch(line))
+            if (NonTerminatingCommandRegex().IsMatch(line) || NonTerminatingCommandRegex().IsMatch(containerCommand))
                 return "it does not end by itself";
-            if (PrintsSecretRegex().IsMatch(line))
+            if (PrintsSecretRegex().IsMatch(line) || (OpensShellRegex().IsMatch(line) && PrintsSecretRegex().IsMatch(containerCommand)))
                 return "it prints a secret";
         }
 
         return null;
     }
 
-    /// <summary>Returns the text before a command, on one line, if it states a condition. Otherwise returns null.</summary>
-    public static string? ExtractCondition(string precedingText) =>
-        ConditionalPhraseRegex().IsMatch(precedingText) ? precedingText.ReplaceLineEndings(" ").TrimEnd(':') : null;
+    /// <summary>Returns whether the text before a command makes it conditional, or introduces it as an example or a rollback.</summary>
+    public static bool NeedsConfirmation(string precedingText) =>
+        ConditionalPhraseRegex().IsMatch(precedingText) || ExamplePhraseRegex().IsMatch(precedingText) || DescribesRollback(precedingText);
 
     /// <summary>Returns whether the text before a command describes a rollback.</summary>
     public static bool DescribesRollback(string precedingText) => RollbackPhraseRegex().IsMatch(precedingText);
@@ -54,8 +62,31 @@ internal static partial class MarkdownRunbookHeuristics
     // Truncate lines before matching, because regex time grows faster than line length. Typed commands are shorter than this.
     private const int MaxLineLength = 500;
 
-    private static IEnumerable<string> GetTruncatedLines(string script) =>
-        script.Split('\n').Select(l => l.Trim()).Select(l => l.Length > MaxLineLength ? l[..MaxLineLength] : l);
+    /// <summary>Returns the lines of a script without comments. Lines that end with a backslash are joined.</summary>
+    public static IEnumerable<string> GetCommandLines(string script) =>
+        script.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n').Select(l => l.Trim()).Where(l => l is not ("" or ['#', ..]))
+            .Select(l => l.Length > MaxLineLength ? l[..MaxLineLength] : l);
+
+    [GeneratedRegex(
+        @"\b(kubectl|oc)\b.*?\s(exec|run|debug|rsh)\s(.*?\s)?--\s+(?<command>\S.*)"
+            + @"|\b(docker|podman)\s+exec\s+(-[uew]\s+\S+\s+|-\S+\s+)*[^\s-]\S*\s+(?<command>\S.*)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ContainerCommandRegex();
+
+    [GeneratedRegex(@"(^|[\s/])((ba|a|da|z)?sh|su|sudo|chroot|nsenter)([\s'""]|$)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ShellProgramRegex();
+
+    [GeneratedRegex(
+        @"(^|[\s/])(psql|mysql|mariadb|redis-cli|mongo|mongosh|python3?|node|sqlite3|irb|console|shell)([\s'""]|$)",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ClientProgramRegex();
+
+    [GeneratedRegex(@"\s(-[A-Za-z]{0,3}[ce]|--command|--eval|--execute)[\s=](?!\s*['""]?(\S*/)?(ba)?sh['""]?\s*$)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex InlineCodeOptionRegex();
+
+    // Unlike kubectl, Docker refuses to allocate a terminal if its input is not one.
+    [GeneratedRegex(@"\b(docker|podman)\b.*\s(exec|run)\s(.*\s)?(-it|-ti)\b|^read\s+(-\w+\s+)*-\w*[ps]\b|^git\s+(rebase\s+-i|add\s+-p)\b",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex RequiresTerminalRegex();
 
     [GeneratedRegex(@"\bsudo\b(\s+(-[EHn]+\s+)*(-u\s*|--user[= ])(?<account>[a-z_][\w-]*))?", RegexOptions.ExplicitCapture, 1000)]
     public static partial Regex SudoRegex();
@@ -64,8 +95,9 @@ internal static partial class MarkdownRunbookHeuristics
     public static partial Regex RemoteSudoRegex();
 
     [GeneratedRegex(
-        @"\b(docker|podman|kubectl|oc)\b.*\s(exec|run|attach)\s(.*\s)?(-it|-ti|-t|--tty)\b|\boc\s+(debug|rsh)\b|\bkubectl\s+debug\b"
-            + @"|^(sudo\s+)?su\b(?!.*\s(-c|--command)\b)|\bchroot\s+\S+\s*$|\b(nsenter|machinectl shell|cf ssh|vagrant ssh)\b|\bsudo\s+(-i|-s|su)\b|\bgcloud\b.*\bssh\b",
+        @"\b(docker|podman|kubectl|oc)\b.*\s(exec|run|attach)\s(.*\s)?(-it|-ti|-t|--tty)\b|\b(kubectl|oc)\s+(-n\s+\S+\s+)?(debug|rsh)\b"
+            + @"|\bdocker[- ]compose\s(.*\s)?(exec|run)\s.*[\s/](ba)?sh$"
+            + @"|^(sudo\s+)?su\b(?!.*\s(-c|--command)\b)|\bchroot\s+\S+\s*$|\b(nsenter|machinectl shell|cf ssh|vagrant ssh|virtctl (console|ssh)|ssm start-session|pct enter)\b|\bsudo\s+(-i|-s|su)\b|\bgcloud\b.*\bssh\b",
         RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex OpensShellRegex();
 
@@ -89,11 +121,16 @@ internal static partial class MarkdownRunbookHeuristics
         RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex PrintsSecretRegex();
 
-    [GeneratedRegex(@"^(\W*)(or|alternatively|otherwise|if|only|unless|else|instead|in case|when)\b|\b(only if|if you|or run|or use)\b",
+    [GeneratedRegex(
+        @"^(\W*)(or|alternatively|otherwise|if|only|unless|else|instead|in case|when|optional(ly)?)\b|\b(only if|if you|or run|or use|if (needed|necessary|required|applicable))\b"
+            + @"|[.!]\s+(if|otherwise|alternatively|unless|in case|optionally)\b([^.]|\.\S)*\.?$|\(if |\b(an|another) alternative\b|\byou (can|could|may) also\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ConditionalPhraseRegex();
 
-    [GeneratedRegex(@"\b(roll(ing)? ?back|undo|revert|restore the|take .* back)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\b(examples?|e\.g\b|for instance)([^.]|\.\S){0,100}\W{0,5}$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ExamplePhraseRegex();
+
+    [GeneratedRegex(@"\b(roll(ing)? ?back|undo|revert|back out|take .* back)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex RollbackPhraseRegex();
 
     // Matches placeholder-like words, excluding `$NAME`, `NAME=`, HTTP methods and SQL keywords.

@@ -11,10 +11,13 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// </summary>
 internal static class MarkdownRunbookParser
 {
+    /// <summary>The front matter field that declares the sections to be the steps of one procedure.</summary>
+    public const string SequentialField = "sequential";
+
     private const string FrontMatterDelimiter = "---";
 
     // Limits the work, which is quadratic because steps are compared with each other. A runbook has at most 200 steps anyway.
-    private const int MaxBlocks = 1000;
+    public const int MaxBlocks = 1000;
 
     // Track precise source positions and enable no extensions to CommonMark, so that parsing matches what GitHub displays.
     private static readonly MarkdownPipeline Pipeline = new MarkdownPipelineBuilder().UsePreciseSourceLocation().Build();
@@ -33,13 +36,16 @@ internal static class MarkdownRunbookParser
     }
 
     /// <summary>Returns whether the front matter has a <c>runbook</c> key. The runbook does not have to be valid.</summary>
-    public static bool IsRunbook(string text)
+    public static bool IsRunbook(string text) => ReadRunbookFields(text) is not null;
+
+    /// <summary>Returns the value of the <c>runbook</c> key in the front matter, or null.</summary>
+    public static RawNode? ReadRunbookFields(string text)
     {
         text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
         if (!IsMarkdownDocument(text))
-            return false;
+            return null;
         var frontMatter = text[FrontMatterDelimiter.Length..text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)];
-        return RunbookDialect.ReadYaml(frontMatter, new RunbookProblemCollector()) is RawMap site && site["runbook"] is not null;
+        return RunbookDialect.ReadYaml(frontMatter, new RunbookProblemCollector()) is RawMap site ? site["runbook"] : null;
     }
 
     /// <summary>
@@ -67,7 +73,7 @@ internal static class MarkdownRunbookParser
     }
 
     private static bool HasTooManyBlocks(MarkdownDocument document) =>
-        document.Descendants().Count(b => b is HeadingBlock or FencedCodeBlock or ListBlock { IsOrdered: true }) > MaxBlocks;
+        document.Descendants().Count(b => b is HeadingBlock or CodeBlock or ListBlock { IsOrdered: true }) > MaxBlocks;
 
     /// <summary>Parses a Markdown runbook. On failure, records at least one problem and returns null.</summary>
     public static RawNode? ParseRunbook(string text, RunbookProblemCollector problems)
@@ -89,15 +95,15 @@ internal static class MarkdownRunbookParser
         try
         {
             var parsed = Markdown.Parse(body, Pipeline);
-            if (HasTooManyBlocks(parsed))
+            if (HasTooManyBlocks(parsed) || MarkdownPageReader.Read(body, parsed, runbookFields, problems) is not { } page)
             {
                 problems.Add(
                     runbookFields.Mark, "steps", $"The Markdown runbook has more than {MaxBlocks} headings, code blocks and numbered lists.");
                 return null;
             }
 
-            var builder = new MarkdownStepBuilder(body, runbookFields, problems);
-            builder.ReadDocument(parsed);
+            var builder = new MarkdownStepBuilder(runbookFields, problems);
+            builder.AddSteps(page);
             return BuildRunbookNode(runbookFields, frontMatter, builder, problems);
         }
         catch (ArgumentException)
@@ -113,11 +119,15 @@ internal static class MarkdownRunbookParser
             problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a Markdown runbook, use `id` instead."
                 : "In a Markdown runbook, steps are defined "
                 + "by headings and lists.");
-        if (builder.Steps.Count == 0)
-            problems.Add(runbookFields.Mark, "steps", "The Markdown runbook has no steps. Add a code block marked sh, or a numbered list.");
+        if (runbookFields[SequentialField] is { } sequential and not RawScalar { Scalar: ScalarKind.Boolean })
+            problems.Add(sequential.Mark, SequentialField, $"Expected true or false, but found {sequential.KindDescription}.");
+        if (builder.Steps.Count == 0 && !problems.HasProblems)
+            problems.Add(runbookFields.Mark, "steps", "The Markdown runbook has no steps. Add a code block marked sh, or a numbered list. "
+                + "`cavra runbook check` shows why blocks are ignored.");
         if (problems.HasProblems)
             return null;
-        var fields = runbookFields.Fields.Where(f => f.Name != "inputs").Select(f => f.Name == "id" ? f with { Name = "runbook_id" } : f).ToList();
+        var fields = runbookFields.Fields.Where(f => f.Name is not ("inputs" or SequentialField or MarkdownEntryPointReader.Field))
+            .Select(f => f.Name == "id" ? f with { Name = "runbook_id" } : f).ToList();
         if (builder.GetInputs(runbookFields.Mark) is { } inputs)
             fields.Add(new RawField(inputs.Mark, "inputs", inputs));
         void AddFieldIfMissing(string name, RawNode? value)

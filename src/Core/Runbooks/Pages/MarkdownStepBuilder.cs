@@ -1,37 +1,35 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Markdig.Syntax;
+using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>Converts the body of a Markdown runbook to steps, in document order.</summary>
-/// <param name="text">The Markdown source, from which prose is copied verbatim.</param>
+/// <summary>Converts the classified blocks of a Markdown runbook to steps.</summary>
 /// <param name="runbook">The runbook fields from the front matter.</param>
 /// <param name="problems">Collects errors.</param>
-internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, RunbookProblemCollector problems)
+internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblemCollector problems)
 {
-    private const int MaxNameLength = 200;
     private const string MissingRollbackMessage =
         "add the rollback command for the previous block, or delete this block and add # irreversible: true at the top of the previous block";
 
-    /// <summary>The enclosing headings, each with its level and the condition that applies to the steps under it.</summary>
-    private readonly Stack<(int Level, string? When)> _conditionStack = new();
+    /// <summary>The step ID of each question that has been added.</summary>
+    private readonly Dictionary<MarkdownQuestion, string> _questionIds = [];
+
+    /// <summary>The prose between each question heading and its first answer.</summary>
+    private readonly Dictionary<MarkdownQuestion, string> _questionProse = [];
     private readonly MarkdownValueResolver _values = new(runbook);
     private readonly MarkdownDirectoryTracker _directories = new();
 
     /// <summary>The hosts of the most recent command, which its rollback also runs on.</summary>
     private string _lastHosts = "";
-    private MarkdownAmbiguityDetector _ambiguities = new([]);
-
-    /// <summary>The paragraph before the next command, and the condition generated from that paragraph, if any.</summary>
-    private (string Text, string? Holds) _precedingText = ("", null);
     private readonly List<string> _prose = [];
 
     /// <summary>The manual items of a numbered list that were collected since the last command.</summary>
-    private readonly List<(SourcePosition Mark, string Text)> _manualItems = [];
-    private (string Name, SourcePosition Mark) _heading = ("Step", SourcePosition.Start);
-    private (int Level, string Id, SourcePosition Mark, string Name, string[] Answers)? _question;
+    private readonly List<MarkdownBlock> _manualItems = [];
+
+    /// <summary>The <c>when</c> expression that selects the current entry point, if the runbook has entry points.</summary>
+    private string? _entryPointCondition;
     private int _idCounter;
 
     /// <summary>The text of the first heading.</summary>
@@ -45,137 +43,135 @@ internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, R
     /// <summary>Returns the runbook's inputs, both declared and inferred from placeholders.</summary>
     public RawList? GetInputs(SourcePosition mark) => _values.GetInputs(mark);
 
-    private string CurrentCondition => string.Join(" && ", _conditionStack.Reverse().Select(o => o.When).OfType<string>());
+    /// <summary>The <c>when</c> expression of the step that is being added.</summary>
+    private string CurrentCondition { get; set; } = "";
 
-    public void ReadDocument(MarkdownDocument document)
+    public void AddSteps(MarkdownPage page)
     {
-        foreach (var field in document.Descendants<FencedCodeBlock>()
-            .SelectMany(b => MarkdownCommandBlock.FromCodeBlock(b, new RunbookProblemCollector())?.Fields ?? []))
+        var active = page.Blocks.Where(b => b.Kind != MarkdownBlockKind.Ignored).ToList();
+        foreach (var field in active.SelectMany(b => b.Code?.Fields ?? []))
             _values.DeclareInputsForField(field);
-        var headings = document.OfType<HeadingBlock>().ToList();
-        _ambiguities = new([.. headings.Select(h => (h.Level, GetHeadingText(h)))]);
-        foreach (var block in document)
-        {
-            if (block is HeadingBlock heading)
-                ProcessHeading(heading, headings);
-            else if (block is ListBlock { IsOrdered: true } list)
-                ProcessNumberedList(list);
-            else
-                ProcessBlock(block, _heading.Name);
-        }
-
-        FlushManualItems();
+        foreach (var problem in active.SelectMany(b => b.Code?.Problems ?? []))
+            problems.Add(new(problem.Line, problem.Column), problem.Path, problem.Message);
+        foreach (var block in active.Where(b => b.Kind == MarkdownBlockKind.Unclear))
+            problems.Add(block.Mark, "steps", $"{char.ToUpperInvariant(block.Reason![0])}{block.Reason[1..]}.", ImportOpenPoints.ErrorCode);
+        if (active.Find(b => b.Kind == MarkdownBlockKind.Heading) is { } title)
+            Title = RawNodeFactory.CreateString(title.Mark, TruncateName(title.Text));
+        ReadIntroduction(page);
+        if (page.EntryPoints.IsEmpty)
+            AddBlocks(page.Blocks);
+        else
+            AddEntryPoints(page, runbook[MarkdownEntryPointReader.Field]!.Mark);
     }
 
-    private void ProcessHeading(HeadingBlock heading, List<HeadingBlock> headings)
+    private void ReadIntroduction(MarkdownPage page)
     {
-        FlushManualItems();
-        var (name, mark) = (GetHeadingText(heading), new SourcePosition(heading.Line + 1, 1));
-        _precedingText = ("", null);
-        _ambiguities.EnterHeading(heading.Level, name);
-        if (Title is null)
-            Title = RawNodeFactory.CreateString(mark, TruncateName(name));
-        else if (Introduction is null && Steps.Count == 0 && _prose.Count > 0)
-            Introduction = RawNodeFactory.CreateString(mark, string.Join("\n\n", _prose));
-        while (_conditionStack.Count > 0 && _conditionStack.Peek().Level >= heading.Level)
-            _conditionStack.Pop();
-        if (_question is { } question && heading.Level > question.Level)
-        {
-            if (question.Answers.Length > 0 && _prose is var prose && Steps.All(s => new RawMapReader(s).GetString("id") != question.Id))
-                Steps.Add(CreateManualStep(question.Mark, question.Name, prose.Count > 0
-                    ? string.Join("\n\n", prose)
-                    : question.Name, question.Id, question.Answers));
-            if (question.Answers.Contains(name))
-                _conditionStack.Push((heading.Level, $"steps.{question.Id}.answer == '{name.Replace("'", "\\'", StringComparison.Ordinal)}'"));
-        }
-        else if (_question is { } endedQuestion && heading.Level <= endedQuestion.Level)
-        {
-            _question = null;
-        }
-
-        _heading = (name, mark);
-        _prose.Clear();
-        if (name.EndsWith('?') && GetAnswerHeadings(heading, headings) is { Length: > 0 } answers)
-            _question = (heading.Level, string.Create(CultureInfo.InvariantCulture, $"question{++_idCounter}"), mark, name, answers);
+        var blocks = page.Blocks.SkipWhile(b => b.Kind != MarkdownBlockKind.Heading).Skip(1).ToList();
+        var prose = blocks.TakeWhile(b => b.Kind is MarkdownBlockKind.Text or MarkdownBlockKind.Ignored).ToList();
+        var text = string.Join("\n\n", prose.Select(b => b.Prose).OfType<string>());
+        if (text.Length > 0 && blocks.ElementAtOrDefault(prose.Count) is { Kind: MarkdownBlockKind.Heading } next)
+            Introduction = RawNodeFactory.CreateString(next.Mark, MarkdownText.Truncate(text, 8000));
     }
 
-    /// <summary>Returns the answers to a question heading, which are the names of its direct subheadings.</summary>
-    private string[] GetAnswerHeadings(HeadingBlock question, List<HeadingBlock> headings)
+    /// <summary>Adds the steps of each entry point. A section that several entry points share is repeated for each of them.</summary>
+    private void AddEntryPoints(MarkdownPage page, SourcePosition mark)
     {
-        var subheadings = headings.Skip(headings.IndexOf(question) + 1).TakeWhile(h => h.Level > question.Level).ToList();
-        return subheadings.Count == 0 ? []
-            : [.. subheadings.Where(h => h.Level == subheadings[0].Level).Select(GetHeadingText).Distinct(StringComparer.Ordinal)];
+        _values.DeclareInput(MarkdownEntryPointReader.InputName, MarkdownEntryPointReader.CreateInput(mark, page.EntryPoints));
+        foreach (var entryPoint in page.EntryPoints.TakeWhile(_ => Steps.Count <= RunbookSchemaDefinition.MaxSteps))
+        {
+            var stepCount = Steps.Count;
+            _entryPointCondition = $"inputs.{MarkdownEntryPointReader.InputName} == {QuoteString(entryPoint.Name)}";
+            _questionIds.Clear();
+            _values.ForgetVariables();
+            AddBlocks(entryPoint.Sections.Distinct().SelectMany(section => page.Blocks.Where(b => b.Section.IsWithin(section))));
+            if (Steps.Count == stepCount && !problems.HasProblems)
+                problems.Add(mark, MarkdownEntryPointReader.Field, $"The entry point \"{entryPoint.Name}\" has no steps. Remove it, or add a step.");
+        }
     }
 
-    private void ProcessNumberedList(ListBlock list)
+    private void AddBlocks(IEnumerable<MarkdownBlock> blocks)
     {
-        foreach (var item in list.OfType<ListItemBlock>())
+        foreach (var block in blocks)
         {
-            if (!item.OfType<FencedCodeBlock>().Any(b => MarkdownCommandBlock.FromCodeBlock(b, new RunbookProblemCollector()) is not null))
-            {
-                if (item.OfType<FencedCodeBlock>()
-                    .FirstOrDefault(b => MarkdownCommandBlock.GetManualRollbackText(b) is not null) is { } rollbackBlock)
-                {
-                    // A manual rollback applies only to its own list item, so make that item a separate step.
-                    FlushManualItems();
-                    var (before, after) = (text[item.Span.Start..rollbackBlock.Span.Start], text[(rollbackBlock.Span.End + 1)..(item.Span.End + 1)]);
-                    _manualItems.Add((new SourcePosition(item.Line + 1, 1), (before.Trim() + "\n\n" + after.Trim()).Trim()));
-                    FlushManualItems();
-                    TryAddManualRollback(rollbackBlock);
-                    continue;
-                }
-
-                _manualItems.Add((new SourcePosition(item.Line + 1, 1), GetSourceText(item)));
+            // A code block inside a manual item is part of the item's text.
+            if (block is { Kind: MarkdownBlockKind.Ignored, Prose: null })
                 continue;
+            if (_manualItems is [var first, ..] && first.ItemGroup != block.ItemGroup)
+                FlushManualItems();
+            if (block.Kind == MarkdownBlockKind.Heading && block.Section.Parent?.Question is { } question)
+                _questionProse.TryAdd(question, string.Join("\n\n", _prose));
+            if (block.Kind == MarkdownBlockKind.Heading || block.StartsItem)
+                _prose.Clear();
+            if (block.Prose is { } prose)
+                _prose.Add(prose);
+            else if (block.Kind != MarkdownBlockKind.Heading)
+                AddBlock(block);
+        }
+
+        FlushManualItems();
+    }
+
+    private void AddBlock(MarkdownBlock block)
+    {
+        if (block.Code is not { } code)
+        {
+            if (block.Kind == MarkdownBlockKind.Rollback)
+                AddManualRollback(block);
+            else
+                _manualItems.Add(block);
+        }
+        else if (code.IsRollback)
+        {
+            if (block.Kind == MarkdownBlockKind.Rollback)
+                AddRollbackCommand(code);
+        }
+        else
+        {
+            ApplyConditions(block);
+            if (block.Kind == MarkdownBlockKind.Manual)
+                AddManualStepForBlock(code, block.Name, block.Reason!);
+            else
+                AddCommandStep(code, block.Name);
+        }
+    }
+
+    /// <summary>Sets the current condition for a block, and adds the questions that it depends on and that have not been asked yet.</summary>
+    private void ApplyConditions(MarkdownBlock block)
+    {
+        CurrentCondition = _entryPointCondition ?? "";
+        foreach (var (question, answer) in block.Conditions)
+        {
+            if (!_questionIds.TryGetValue(question, out var id))
+            {
+                _questionIds[question] = id = string.Create(CultureInfo.InvariantCulture, $"question{++_idCounter}");
+                Steps.Add(CreateQuestionStep(question, id, block));
             }
 
-            FlushManualItems();
-            _prose.Clear();
-            var name = item.OfType<ParagraphBlock>().FirstOrDefault() is { } first ? GetFirstSentence(GetSourceText(first)) : _heading.Name;
-            foreach (var block in item)
-                ProcessBlock(block, name);
-            _precedingText = ("", null);
+            CurrentCondition += $"{(CurrentCondition.Length == 0 ? "" : " && ")}steps.{id}.answer == {QuoteString(answer)}";
         }
-
-        // Flush now, so that a command after the list is a separate step from the list's last item.
-        FlushManualItems();
     }
 
-    private void ProcessBlock(Block block, string name)
+    private RawMap CreateQuestionStep(MarkdownQuestion question, string id, MarkdownBlock block)
     {
-        if (block is FencedCodeBlock code && MarkdownCommandBlock.FromCodeBlock(code, problems) is { } commands)
-        {
-            FlushManualItems();
-            if (commands.IsRollback)
-                AddRollbackCommand(commands);
-            else if (MarkdownRunbookHeuristics.GetManualOnlyReason(commands.Script) is { } manualReason)
-                AddManualStepForBlock(commands, name, manualReason);
-            else
-                AddConditionalCommandStep(commands, name);
-            return;
-        }
-
-        if (block is ParagraphBlock)
-            _precedingText = (GetSourceText(block), null);
-        if (block is not FencedCodeBlock textBlock || !TryAddManualRollback(textBlock))
-            _prose.Add(GetSourceText(block));
+        var mark = new SourcePosition(question.Line, 1);
+        if (!question.Answers.IsEmpty)
+            return CreateManualStep(mark, question.Text,
+                _questionProse.GetValueOrDefault(question) is { Length: > 0 } prose ? prose : question.Text, id, [.. question.Answers]);
+        var next = block.Code is { } code
+            ? $"```sh\n{_directories.PrependDirectoryChanges(code.Script, GetHostsKey(code), CurrentCondition)}\n```"
+            : block.Text;
+        return question.IsFromParagraph
+            ? CreateManualStep(block.Mark, MarkdownText.GetFirstSentence(question.Text),
+                $"{question.Text}\n\nIs this so? Then the next step runs:\n\n{next}", id, ["yes", "no"])
+            : CreateManualStep(mark, question.Text, string.Join("\n\n", [question.Text, .. _prose, "Its first step is:", next]), id, ["yes", "no"]);
     }
 
-    /// <summary>
-    /// Attaches a <c># rollback</c> text block as the rollback of the previous step. Returns false unless the block directly follows a
-    /// simple manual step.
-    /// </summary>
-    private bool TryAddManualRollback(FencedCodeBlock block)
-    {
-        if (MarkdownCommandBlock.GetManualRollbackText(block) is not { } instructions || _prose.Count > 0 || _manualItems.Count > 0
-            || Steps is not [.., var lastStep] || lastStep["ask"] is null
-            || lastStep["answers"] is not null || lastStep["outputs"] is not null || lastStep["rollback"] is not null)
-            return false;
-        var mark = new SourcePosition(block.Line + 1, 1);
-        AddFieldToLastStep(
-            lastStep, "rollback", RawNodeFactory.CreateMap(mark, ("ask", RawNodeFactory.CreateString(mark, TruncateText(instructions, 8000)))));
-        return true;
-    }
+    private static string QuoteString(string text) =>
+        $"'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "\\'", StringComparison.Ordinal)}'";
+
+    /// <summary>Attaches a <c># rollback</c> text block to the manual step that it follows.</summary>
+    private void AddManualRollback(MarkdownBlock block) => AddFieldToLastStep(
+        Steps[^1], "rollback", RawNodeFactory.CreateMap(block.Mark, ("ask", RawNodeFactory.CreateString(block.Mark, MarkdownText.Truncate(block.Text, 8000)))));
 
     private void AddFieldToLastStep(RawMap step, string name, RawNode value) =>
         Steps[^1] = step with { Fields = [.. step.Fields, new RawField(value.Mark, name, value)] };
@@ -185,42 +181,17 @@ internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, R
     {
         _prose.Add($"By hand, because {reason}:\n\n```sh\n{block.Script}\n```");
         Steps.Add(CreateManualStep(block.Mark, name, string.Join("\n\n", _prose), null, []));
-        _ambiguities.TrackShellChanges(block.Script);
         _directories.TrackDirectoryChanges(block.Script, GetHostsKey(block), CurrentCondition);
         _prose.Clear();
     }
 
-    /// <summary>
-    /// If the preceding text states a condition, adds a yes/no question for the operator and returns a <c>when</c> expression for its
-    /// answer. Otherwise returns null.
-    /// </summary>
-    private string? GetOrAddConditionQuestion(MarkdownCommandBlock block)
-    {
-        if (_precedingText.Holds is null && MarkdownRunbookHeuristics.ExtractCondition(_precedingText.Text) is { } condition)
-        {
-            var id = string.Create(CultureInfo.InvariantCulture, $"question{++_idCounter}");
-            var ask = $"{_precedingText.Text}\n\nIs this so? Then the next step runs:\n\n```sh\n{_directories.PrependDirectoryChanges(block.Script, GetHostsKey(block), CurrentCondition)}\n```";
-            Steps.Add(CreateManualStep(block.Mark, GetFirstSentence(condition), ask, id, ["yes", "no"]));
-            _precedingText.Holds = $"steps.{id}.answer == 'yes'";
-        }
-
-        return _precedingText.Holds;
-    }
-
-    private void AddConditionalCommandStep(MarkdownCommandBlock block, string name)
-    {
-        ReportUnsetVariable(block);
-        // Use a level deeper than any heading, so that the condition applies only to this block.
-        _conditionStack.Push((int.MaxValue, GetOrAddConditionQuestion(block)));
-        AddCommandStep(block, name);
-        _conditionStack.Pop();
-    }
-
     private void AddCommandStep(MarkdownCommandBlock block, string name)
     {
+        ReportUnsetVariable(block);
         var hosts = _lastHosts = GetHostsKey(block);
-        if (_ambiguities.FindAmbiguity(_precedingText.Text, hosts.Length > 0, block.Fields.Any(f => f.Name == "become")) is { } ambiguity)
-            problems.Add(block.Mark, "steps", $"{char.ToUpperInvariant(ambiguity[0])}{ambiguity[1..]}.", ImportOpenPoints.ErrorCode);
+        if (!block.IsMarkedRun && _directories.IsDirectoryConditional(block.Script, hosts, CurrentCondition))
+            problems.Add(block.Mark, "steps", "The working directory is unclear because an earlier `cd` is conditional. Start this block with "
+                + "`cd /...`, or mark it ```sh run if the directory does not matter.", ImportOpenPoints.ErrorCode);
         var fullScript = _directories.PrependDirectoryChanges(block.Script, hosts, CurrentCondition);
         _directories.TrackDirectoryChanges(block.Script, hosts, CurrentCondition);
         if (_directories.IsPathTooLong(hosts))
@@ -239,7 +210,7 @@ internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, R
             [
                 ("name", RawNodeFactory.CreateString(block.Mark, MakeUniqueStepName(name))),
                 ("id", RawNodeFactory.CreateString(block.Mark, id)),
-                ("description", _prose.Count == 0 ? null : RawNodeFactory.CreateString(block.Mark, TruncateText(string.Join("\n\n", _prose), 2000))),
+                ("description", _prose.Count == 0 ? null : RawNodeFactory.CreateString(block.Mark, MarkdownText.Truncate(string.Join("\n\n", _prose), 2000))),
                 .. CreateCommandFields(block.Mark, script),
                 ("outputs", assignedNames.Count == 0
                     ? null
@@ -295,7 +266,7 @@ internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, R
         var (words, text) = AdHocRunbookBuilder.ParseCommandText(script);
         return words is not null
             ? [("command", RawNodeFactory.CreateList(mark, words.Select(w => RawNodeFactory.CreateString(mark, w))))]
-            : [("command", RawNodeFactory.CreateString(mark, text)), ("shell", RawNodeFactory.CreateTrue(mark))];
+            : [("command", RawNodeFactory.CreateString(mark, MarkdownPlaceholderParser.RequoteTemplates(text))), ("shell", RawNodeFactory.CreateTrue(mark))];
     }
 
     /// <summary>Combines the pending consecutive manual list items into one manual step.</summary>
@@ -303,10 +274,11 @@ internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, R
     {
         if (_manualItems.Count == 0)
             return;
-        var (mark, first) = _manualItems[0];
+        var first = _manualItems[0];
+        ApplyConditions(first);
         var list = string.Join("\n\n", _manualItems.Select(m => m.Text));
-        var name = _manualItems.Count == 1 ? GetFirstSentence(ListItemNumberRegex().Replace(first, "")) : _heading.Name;
-        Steps.Add(CreateManualStep(mark, name, _prose.Count == 0 ? list : string.Join("\n\n", _prose) + "\n\n" + list, null, []));
+        var name = _manualItems.Count == 1 ? MarkdownText.GetFirstSentence(ListItemNumberRegex().Replace(first.Text, "")) : first.Section.Name;
+        Steps.Add(CreateManualStep(first.Mark, name, _prose.Count == 0 ? list : string.Join("\n\n", _prose) + "\n\n" + list, null, []));
         _manualItems.Clear();
         _prose.Clear();
     }
@@ -318,40 +290,20 @@ internal sealed partial class MarkdownStepBuilder(string text, RawMap runbook, R
             mark,
             ("name", RawNodeFactory.CreateString(mark, MakeUniqueStepName(name))),
             ("id", id is null ? null : RawNodeFactory.CreateString(mark, id)),
-            ("ask", RawNodeFactory.CreateString(mark, TruncateText(instructions, 8000))),
+            ("ask", RawNodeFactory.CreateString(mark, MarkdownText.Truncate(instructions, 8000))),
             ("answers", answers.Length == 0 ? null : RawNodeFactory.CreateList(mark, answers.Select(a => RawNodeFactory.CreateString(mark, a)))),
             ("when", when.Length == 0 ? null : RawNodeFactory.CreateString(mark, when)));
     }
 
     private string MakeUniqueStepName(string name)
     {
+        name = name.Length == 0 ? "Step" : name;
         var duplicates = Steps.Count(
             s => new RawMapReader(s).GetString("name") is { } other && (other == name || other.StartsWith(name + " (", StringComparison.Ordinal)));
         return duplicates == 0 ? TruncateName(name) : TruncateName(string.Create(CultureInfo.InvariantCulture, $"{name} ({duplicates + 1})"));
     }
 
-    private string GetHeadingText(HeadingBlock heading) => ToPlainText(GetSourceText(heading).TrimStart('#').Trim());
-
-    private string GetSourceText(Block block) => text.Substring(block.Span.Start, block.Span.Length).Trim();
-
-    private static string TruncateText(string value, int maxLength) => value.Length <= maxLength ? value : value[..(maxLength - 4)] + " ...";
-
-    private static string TruncateName(string name) => TruncateText(name, MaxNameLength);
-
-    /// <summary>Removes Markdown formatting from a heading or sentence, and splits <c>{{</c> so that it is not parsed as a template.</summary>
-    private static string ToPlainText(string markdown) =>
-        InlineMarkupRegex().Replace(markdown, m => m.Groups["link"].Success ? m.Groups["link"].Value : "")
-            .Replace("{{", "{ {", StringComparison.Ordinal).Replace('\n', ' ').Trim();
-
-    private static string GetFirstSentence(string markdown)
-    {
-        var plain = ToPlainText(markdown);
-        var end = plain.IndexOf(". ", StringComparison.Ordinal);
-        return TruncateName((end < 0 ? plain : plain[..end]).TrimEnd('.', ':'));
-    }
-
-    [GeneratedRegex(@"\[(?<link>[^\]]*)\]\([^)]*\)|[`*]", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex InlineMarkupRegex();
+    private static string TruncateName(string name) => MarkdownText.Truncate(name, MarkdownText.MaxNameLength);
 
     [GeneratedRegex(@"^\d+[.)]\s+", RegexOptions.None, 1000)]
     private static partial Regex ListItemNumberRegex();

@@ -34,7 +34,7 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     public void DeclareInputsForField(RawField field)
     {
         var texts = field.Value is RawList list ? list.Items.OfType<RawScalar>().Select(i => i.Text) : [(field.Value as RawScalar)?.Text ?? ""];
-        foreach (var name in texts.SelectMany(t => PlaceholderRegex().Matches(t)).Select(GetPlaceholderName))
+        foreach (var name in texts.SelectMany(MarkdownPlaceholderParser.FindBracketed).Select(p => p.Name))
         {
             if (_inputs.Add(name))
                 _inferredInputs.Add(RawNodeFactory.CreateMap(
@@ -44,6 +44,15 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
                     ("required", RawNodeFactory.CreateTrue(field.Mark))));
         }
     }
+
+    public void DeclareInput(string name, RawNode declaration)
+    {
+        _inputs.Add(name);
+        _inferredInputs.Add(declaration);
+    }
+
+    /// <summary>Forgets the variables of earlier blocks, because they belong to another entry point and do not run.</summary>
+    public void ForgetVariables() => _variableSources.Clear();
 
     /// <summary>For each placeholder name, the step that prompts for it and the condition under which that step runs.</summary>
     private readonly Dictionary<string, (string Step, string When)> _promptedValues = new(StringComparer.Ordinal);
@@ -55,7 +64,7 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     /// <summary>Returns the placeholder names that are not inputs and have not yet been prompted for under this condition.</summary>
     public IReadOnlyList<string> FindUnresolvedPlaceholders(IEnumerable<string> texts, string when) =>
     [
-        .. texts.SelectMany(t => PlaceholderRegex().Matches(t)).Select(m => GetPlaceholderName(m)).Distinct(StringComparer.Ordinal)
+        .. texts.SelectMany(MarkdownPlaceholderParser.FindBracketed).Select(p => p.Name).Distinct(StringComparer.Ordinal)
             .Where(n => !_inputs.Contains(n)
                 && !(_promptedValues.TryGetValue(n, out var known) && when.StartsWith(known.When, StringComparison.Ordinal))),
     ];
@@ -78,8 +87,8 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     }
 
     /// <summary>Replaces each placeholder with a template for an input or a prompted value.</summary>
-    public string ConvertPlaceholders(string text) => PlaceholderRegex().Replace(text, placeholder =>
-        GetPlaceholderName(placeholder) is var name && _promptedValues.TryGetValue(name, out var known) && !_inputs.Contains(name)
+    public string ConvertPlaceholders(string text) => MarkdownPlaceholderParser.Replace(text, name =>
+        _promptedValues.TryGetValue(name, out var known) && !_inputs.Contains(name)
             ? $"{{{{steps.{known.Step}.{name}}}}}"
             : $"{{{{inputs.{name}}}}}");
 
@@ -113,32 +122,12 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
         return prologue + script;
     }
 
-    /// <summary>Returns the distinct angle-bracket placeholders in the text, including their brackets.</summary>
-    public static IReadOnlyList<string> GetPlaceholders(string text) =>
-        [.. PlaceholderRegex().Matches(text).Select(m => m.Value).Distinct(StringComparer.Ordinal)];
-
-    /// <summary>Returns the position and name of each placeholder. Dashes in names are replaced with underscores.</summary>
-    public static IReadOnlyList<(int Index, int Length, string Name)> GetPlaceholderSpans(string text) =>
-        [.. PlaceholderRegex().Matches(text).Select(m => (m.Index, m.Length, GetPlaceholderName(m)))];
-
-    /// <summary>Replaces each placeholder with its bare name, so that the text can be parsed as shell code.</summary>
-    public static string StripPlaceholderBrackets(string text) => PlaceholderRegex().Replace(text, GetPlaceholderName);
-
     private static IEnumerable<string> GetReferencedVariables(string script) =>
         VariableReferenceRegex().Matches(script).Where(m => m.Groups["name"].Success).Select(m => m.Groups["name"].Value)
             .Distinct(StringComparer.Ordinal);
 
     private static bool IsAssignedInScript(string script, string name) => Regex.IsMatch(
         script, $@"(^|[\s;(&|]){name}=|\b(read|for|export|local)\b[^\n;]*\b{name}\b", RegexOptions.Multiline | RegexOptions.NonBacktracking);
-
-    private static string GetPlaceholderName(Match placeholder) => placeholder.Groups["name"].Value.Replace('-', '_');
-
-    /// <summary>
-    /// Matches a placeholder in angle brackets. Does not match a here-document, or a redirection, whose operator is followed by a space or
-    /// another symbol.
-    /// </summary>
-    [GeneratedRegex(@"(?<!<)<(?<name>[A-Za-z][A-Za-z0-9_-]{0,63})>", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PlaceholderRegex();
 
     [GeneratedRegex("^(export )?(?<name>[A-Z][A-Z0-9_]*)=", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
     private static partial Regex AssignmentRegex();

@@ -11,7 +11,7 @@ public sealed class MarkdownCommandScannerTests
     [Theory]
     [InlineData("```sh\ndf -h /data\n```", PageFindingKind.Reads, null)]
     [InlineData("```bash\nkubectl -n <namespace> get pod <pod>\n```", PageFindingKind.Reads, null)]
-    [InlineData("```\n$ df -h\nFilesystem  Size\n/dev/sda1   10G\n```", PageFindingKind.Reads, null)]
+    [InlineData("```\n$ df -h\nFilesystem  Size\n/dev/sda1   10G\n```", PageFindingKind.Reads, "mark its code block")]
     [InlineData("```sh\ndf -h | sort \\\n  | tail -3\n```", PageFindingKind.Reads, null)]
     [InlineData("```sh\ntail -n 20 web.log | cut -d ' ' -f 2\n```", PageFindingKind.Reads, null)]
     [InlineData("```sh\nAPP=$(kubectl get pod -o name)\n```", PageFindingKind.Reads, null)]
@@ -47,9 +47,13 @@ public sealed class MarkdownCommandScannerTests
     [InlineData("```promql\nup == 0\n```")]
     [InlineData("```\n> flushall\nOK\n```")]
     [InlineData("> ```sh\n> reboot\n> ```")]
-    [InlineData("Run `reboot` and see.")]
     [InlineData("    reboot")]
     [InlineData("<pre>reboot</pre>")]
+    public void Scan_CodeBlockThatCannotRun_IsText(string markdown) =>
+        MarkdownCommandScanner.Scan($"# Page\n\n{markdown}\n").ShouldHaveSingleItem().Kind.ShouldBe(PageFindingKind.Text);
+
+    [Theory]
+    [InlineData("Run `reboot` and see.")]
     [InlineData("- reboot")]
     public void Scan_NonCommandText_ReturnsNoFindings(string markdown) => MarkdownCommandScanner.Scan($"# Page\n\n{markdown}\n").ShouldBeEmpty();
 

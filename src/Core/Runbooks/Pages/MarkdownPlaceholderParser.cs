@@ -1,0 +1,90 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs;
+
+namespace Cavra.Actors.Runbooks.Pages;
+
+/// <summary>Finds the values in a command that the reader of a Markdown document is expected to replace.</summary>
+internal static partial class MarkdownPlaceholderParser
+{
+    /// <summary>Returns the placeholders in angle brackets, such as <c>&lt;pod&gt;</c> and <c>&lt;name of the queue&gt;</c>.</summary>
+    public static IEnumerable<MarkdownPlaceholder> FindBracketed(string text)
+    {
+        var elements = ClosingTagRegex().Matches(text).Select(m => m.Groups["name"].Value).ToHashSet(StringComparer.Ordinal);
+        return BracketedRegex().Matches(text).Where(m => m.Groups["name"].Success && !elements.Contains(m.Groups["name"].Value))
+            .Select(m => new MarkdownPlaceholder(ToIdentifier(m.Groups["name"].Value), m.Index, m.Value));
+    }
+
+    /// <summary>Returns the bracketed placeholders, and likely placeholders such as <c>POD_NAME</c> or <c>your-bucket</c>.</summary>
+    public static ImmutableArray<MarkdownPlaceholder> FindAll(string script) =>
+    [
+        .. FindBracketed(script).Concat(GuessedRegex().Matches(script).Where(m => m.Groups["word"].Success).Select(CreateGuess)).OrderBy(p => p.Index),
+    ];
+
+    /// <summary>Returns the first placeholder that consists of a single word, or null.</summary>
+    public static string? FindSingleWord(string text) => SingleWordRegex().Match(text) is { Success: true } match ? match.Value : null;
+
+    /// <summary>Replaces each bracketed placeholder with the text that <paramref name="getValue"/> returns for its name.</summary>
+    public static string Replace(string text, Func<string, string> getValue)
+    {
+        var (result, position) = (new StringBuilder(), 0);
+        foreach (var placeholder in FindBracketed(text))
+        {
+            result.Append(text, position, placeholder.Index - position).Append(getValue(placeholder.Name));
+            position = placeholder.Index + placeholder.Text.Length;
+        }
+
+        return result.Append(text, position, text.Length - position).ToString();
+    }
+
+    /// <summary>Moves each template out of single quotes, where the shell would not expand the variable that holds its value.</summary>
+    public static string RequoteTemplates(string script)
+    {
+        var templates = InputTemplateParser.Parse(script).OfType<TemplatePart.InputReference>().ToList();
+        if (templates.Count == 0 || ShebangInterpreter.FromScript(script) is { IsShell: false })
+            return script;
+        var contexts = ShellScriptParser.GetQuotingContexts(script, templates.Select(t => t.Index));
+        var result = new StringBuilder(script);
+        foreach (var template in templates.Where(t => contexts[t.Index] == ShellQuotingContext.SingleQuoted).Reverse())
+            result.Insert(template.Index + template.Length, "\"'").Insert(template.Index, "'\"");
+        return result.ToString();
+    }
+
+    private static MarkdownPlaceholder CreateGuess(Match match)
+    {
+        var name = ToIdentifier(match.Groups["variable"] is { Success: true } variable ? variable.Value : match.Groups["word"].Value).Trim('_');
+        return new(name.Length == 0 ? "value" : name.ToLowerInvariant(), match.Groups["word"].Index, match.Groups["word"].Value);
+    }
+
+    private static string ToIdentifier(string text)
+    {
+        var name = SeparatorRegex().Replace(text, "_");
+        return name[..Math.Min(name.Length, 64)];
+    }
+
+    private const string SingleWord = "[A-Za-z][A-Za-z0-9_-]{0,63}";
+
+    [GeneratedRegex("(?<!<)<" + SingleWord + ">", RegexOptions.None, 1000)]
+    private static partial Regex SingleWordRegex();
+
+    // Skips comment lines. A phrase must not be a pair of redirections, as in `<in >out`, `<in 2>/dev/null` or `<in.txt>out.txt`.
+    [GeneratedRegex(
+        @"^[ \t]*#.*|(?<!<)<((?<name>" + SingleWord + @")>|(?<name>[A-Za-z][A-Za-z0-9 _.,/|:()-]{0,100}[A-Za-z0-9)])(?<! \d)>(?![\w&]))",
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    private static partial Regex BracketedRegex();
+
+    // The first alternatives skip comments, bracketed placeholders, quoted text, and commands whose arguments are often variable names.
+    [GeneratedRegex(
+        @"(^|[ \t])#.*|<[^<>\n]{1,110}>|\b(e?grep|unset|read|for|printenv|echo|printf|local|declare|readonly)\b[^|;&\n]*|\bexport [\w ]{1,200}$|'[^'\n]*'"
+            + @"|""[^""\n ]* [^""\n]*""|\b(?<variable>\w{1,64})=(?<word>\.\.\.)(?![\w/.])"
+            + @"|(?<![\w${.%-])(?<word>([A-Z]{1,20}[_-]){0,5}(X?NAME|NAMESPACE|HOSTNAME|USERNAME|ADDRESS)|([A-Z]{1,20}_){1,5}(ID|IP|HOST|SERVER|USER|PASSWORD|FILE|PATH|URL)"
+            + @"|(YOUR|your)[-_][\w-]+|(CHANGE|REPLACE)_?ME|\{[a-z]{1,20}( [a-z]{1,20}){1,10}\}|/dev/(sd|vd|nvme)X\w*|/path/to/[\w./-]*)(?![\w=:-])",
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    private static partial Regex GuessedRegex();
+
+    [GeneratedRegex(@"</(?<name>[\w.-]+)>", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ClosingTagRegex();
+
+    [GeneratedRegex("-|[^A-Za-z0-9_-]+", RegexOptions.None, 1000)]
+    private static partial Regex SeparatorRegex();
+}

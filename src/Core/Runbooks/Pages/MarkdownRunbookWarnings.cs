@@ -1,0 +1,63 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Runbooks.Pages;
+
+/// <summary>Finds differences between what a Markdown runbook says and what its runs do.</summary>
+public static partial class MarkdownRunbookWarnings
+{
+    private const int MaxListedLines = 10;
+
+    /// <summary>
+    /// Returns the warnings for a stored runbook. Runs use the steps that were stored with it, which an earlier release may have read
+    /// differently.
+    /// </summary>
+    public static ImmutableArray<string> ForStoredRunbook(RunbookDocument document)
+    {
+        if (!MarkdownRunbookParser.IsRunbook(document.Source) || RunbookLoader.LoadStored(document.CanonicalJson).Runbook is not { } stored)
+            return [];
+        return FindDifference(stored, RunbookLoader.Load(document.Source, RunbookFormat.Markdown)) is { } difference
+            ? [$"{document.RunbookId} was saved by a release that read its Markdown differently. This run uses the saved steps. {difference} Review "
+                + "the document with `cavra runbook check`, and save it again."]
+            : [.. FindIgnoredCommands(document.Source).Select(warning => warning.Message)];
+    }
+
+    /// <summary>Returns a warning if a runbook has commands that do not run. Blocks that are marked <c>ignore</c> do not count.</summary>
+    public static IEnumerable<RunbookProblem> FindIgnoredCommands(string text)
+    {
+        if (!MarkdownRunbookParser.IsRunbook(text) || MarkdownPageReader.Read(text) is not { } page)
+            return [];
+        var lines = page.Blocks.Where(b => b is { Kind: MarkdownBlockKind.Ignored, Command: not null }).Select(b => b.Line).ToList();
+        return lines.Count == 0 ? [] :
+        [
+            new(lines[0], 1, "", $"The commands on {(lines.Count == 1 ? "line" : "lines")} {string.Join(", ", lines.Take(MaxListedLines))}"
+                + $"{(lines.Count > MaxListedLines ? " and others" : "")} are not part of the plan. `cavra runbook check` shows why."),
+        ];
+    }
+
+    private static string? FindDifference(Runbook stored, RunbookLoadResult current)
+    {
+        if (current.Runbook is not { } runbook)
+            return $"This release would reject line {current.Problems[0].Line}: {current.Problems[0].Message}";
+        var (before, after) = (DescribeSteps(stored), DescribeSteps(runbook));
+        var same = before.Zip(after).TakeWhile(pair => pair.First == pair.Second).Count();
+        return same < after.Count ? $"This release would plan step {same + 1} (line {current.StepLines[same]}) differently."
+            : same < before.Count ? $"This release would end the run before step {same + 1}."
+            : null;
+    }
+
+    /// <summary>Describes what each step does. Names, descriptions and generated step IDs do not affect that.</summary>
+    private static List<string> DescribeSteps(Runbook runbook)
+    {
+        var ids = runbook.Steps.Select(s => s.StepId).ToList();
+        return [.. runbook.Steps.Select(step => StepReferenceRegex().Replace(
+            string.Join('\0', [
+                step.When, string.Join(' ', step.Hosts), .. step.Ask?.Answers ?? step.Command.Argv, "",
+                .. step.Rollback is { Ask: null } rollback ? rollback.Command.Argv : [],
+            ]),
+            reference => string.Create(CultureInfo.InvariantCulture, $"#{ids.IndexOf(reference.Value)}")))];
+    }
+
+    [GeneratedRegex(@"(?<=\bsteps\.)\w+", RegexOptions.None, 1000)]
+    private static partial Regex StepReferenceRegex();
+}
