@@ -117,8 +117,12 @@ internal static class RetentionCommands
 
     private static (Option<int?> Run, Option<string?> Ticket) CreateHoldTargetOptions() => (
         new("--run") { Description = "Run ID", HelpName = "ID" },
-        new("--ticket", "-t") { Description = "Ticket ID. A hold on a ticket covers all runs for that ticket, including "
-            + "future runs.", HelpName = "TICKET" });
+        new("--ticket", "-t")
+        {
+            Description = "Ticket ID. A hold on a ticket covers all runs for that ticket, including "
+            + "future runs.",
+            HelpName = "TICKET"
+        });
 
     private static void RequireExactlyOneTarget(int? sessionId, string? ticket)
     {

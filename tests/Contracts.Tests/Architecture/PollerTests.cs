@@ -44,6 +44,6 @@ public sealed class PollerTests
     [Fact]
     public void TestCode_OutsidePoller_HasNoPollingTimers() =>
         SourceTree.FindOccurrences(
-            SourceTree.ListFiles("tests").Where(file => Path.GetFileName(file) is not ("Poller.cs" or "PollerTests.cs" or "StepHolder.cs")),
+            SourceTree.ListFiles("tests").Where(file => Path.GetFileName(file) is not ("Poller.cs" or "PollerTests.cs" or "StepHoldingWorkerStandIn.cs")),
             "new PeriodicTimer(").ShouldBeEmpty();
 }
