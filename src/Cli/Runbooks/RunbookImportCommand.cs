@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Importers;
+using Cavra.Actors.Importers.Ansible;
 using Cavra.Actors.Importers.Awx;
 using Cavra.Actors.Runbooks.Model;
 
@@ -25,10 +26,12 @@ internal static partial class RunbookImportCommand
             Description = "Output file, or output directory for an AWX export (default: standard output)",
             HelpName = "FILE",
         };
+        var connector = new Option<string?>("--connector") { Description = "Run an Ansible playbook unchanged instead of converting its tasks" };
+        connector.AcceptOnlyFromAmong("ansible");
         var command = new Command("import",
             "Convert a Rundeck, Ansible or AWX file to a runbook\n"
                 + "This command does not connect to a server. Anything that cannot be converted is listed on standard error.\n"
-                + "Exit codes: 0 (fully imported), 1 (import failed), 2 (usage error), 3 (partially imported).") { file, id, target };
+                + "Exit codes: 0 (fully imported), 1 (import failed), 2 (usage error), 3 (partially imported).") { file, id, target, connector };
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
         {
@@ -37,23 +40,51 @@ internal static partial class RunbookImportCommand
                 throw new CliFailureException(
                     $"{runbookId} is not a valid runbook ID. Use rb- followed by letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
             var text = Encoding.UTF8.GetString(ReadSourceFile(context, path));
-            if (TranslateImportErrors(path, () => AwxExportImporter.ImportIfExport(path, text, context.Time.GetUtcNow())) is { } folder)
+            var location = parsed.GetValue(connector) is null ? null : LocatePlaybook(context.CurrentDirectory, path, parsed.GetValue(target));
+            if (location is null
+                && TranslateImportErrors(path, () => AwxExportImporter.ImportIfExport(path, text, context.Time.GetUtcNow())) is { } folder)
                 return ImportedFolderWriter.WriteFilesAndPrintNextSteps(context, path, folder, parsed.GetValue(target), parsed.GetValue(id));
-            var imported = TranslateImportErrors(path, () => ImportedRunbook.FromSourceFile(path, text, parsed.GetValue(id)));
+            var imported = TranslateImportErrors(path, () => ImportedRunbook.FromSourceFile(path, text, parsed.GetValue(id), location));
             if (parsed.GetValue(target) is { } name)
                 WriteNewFile(context, name, imported.Text);
             else
                 context.Out.Write(context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(imported.Text) : imported.Text);
-            PrintMissingParts(context, path, imported.MissingParts);
-            if (imported.MissingParts.Count(m => m.IsOpenPoint) is > 0 and var openCount)
-                context.Error.WriteLine(
-                    $"{path}: {openCount} of these items affect{(openCount == 1 ? "s" : "")} what runs. Resolve and delete the entries under "
-                        + $"{ImportOpenPoints.Field} before you save the runbook.");
-            foreach (var referencedJob in imported.UsedRunbookIds)
-                context.Error.WriteLine($"{path}: uses {referencedJob}, which was not checked. Import and save that job first.");
+            PrintNotes(context, path, imported);
             return imported.MissingParts.Count == 0 ? ExitCodes.Ok : PartialImportExitCode;
         });
         return command;
+    }
+
+    /// <summary>
+    /// Finds the directory that Ansible runs in: the nearest one with an <c>ansible.cfg</c> between the playbook and the current directory,
+    /// or else the playbook's own.
+    /// </summary>
+    private static PlaybookLocation LocatePlaybook(string currentDirectory, string path, string? output)
+    {
+        var playbook = Path.GetFullPath(path, currentDirectory);
+        var (own, top) = (Path.GetDirectoryName(playbook)!, Path.TrimEndingDirectorySeparator(currentDirectory) + Path.DirectorySeparatorChar);
+        var candidate = own;
+        while (!File.Exists(Path.Combine(candidate, "ansible.cfg")) && candidate.StartsWith(top, StringComparison.Ordinal))
+            candidate = Path.GetDirectoryName(candidate)!;
+        var folder = File.Exists(Path.Combine(candidate, "ansible.cfg")) ? candidate : own;
+        var runbookDirectory = output is null ? currentDirectory : Path.GetDirectoryName(Path.GetFullPath(output, currentDirectory));
+        return new(
+            Path.GetRelativePath(runbookDirectory ?? currentDirectory, folder).Replace('\\', '/'),
+            Path.GetRelativePath(folder, playbook).Replace('\\', '/'));
+    }
+
+    private static void PrintNotes(CliContext context, string path, ImportedRunbook imported)
+    {
+        if (imported.IsConvertedPlaybook)
+            context.Error.WriteLine(TerminalTextEscaper.EscapeLine(
+                $"{path}: Cavra can run this playbook unchanged with connector: ansible. To get that runbook, add --connector ansible."));
+        PrintMissingParts(context, path, imported.MissingParts);
+        if (imported.MissingParts.Count(m => m.IsOpenPoint) is > 0 and var openCount)
+            context.Error.WriteLine(
+                $"{path}: {openCount} of these items affect{(openCount == 1 ? "s" : "")} what runs. Resolve and delete the entries under "
+                    + $"{ImportOpenPoints.Field} before you save the runbook.");
+        foreach (var referencedJob in imported.UsedRunbookIds)
+            context.Error.WriteLine($"{path}: uses {referencedJob}, which was not checked. Import and save that job first.");
     }
 
     /// <summary>Prints the parts that could not be imported to standard error.</summary>

@@ -140,6 +140,7 @@ internal sealed partial class DraftYamlWriter
         {
             _text.Append("    connector: ansible\n");
             WriteField("    ", "folder", folder);
+            if (step.Inventory is { } inventory) WriteField("    ", "inventory", inventory);
         }
 
         if (step.Hosts != hosts || step.Rollout != rollout) WriteHostsAndRollout("    ", step.Hosts, step.Rollout);

@@ -14,26 +14,39 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
     /// <summary>The maximum size of a file to import, in bytes.</summary>
     internal const int MaxBytes = 8 << 20;
 
+    /// <summary>Whether the tasks of an Ansible playbook were converted, although the playbook could also run unchanged.</summary>
+    internal bool IsConvertedPlaybook { get; private init; }
+
     /// <summary>Converts a file to a runbook, detecting its format from the content.</summary>
     /// <param name="file">The file name, used in titles and comments.</param>
     /// <param name="id">The runbook ID, or null to derive it from the title.</param>
+    /// <param name="location">The location of a playbook to run unchanged, or null to convert the file's steps.</param>
     /// <exception cref="ImportException">The file cannot be converted to a runbook.</exception>
-    internal static ImportedRunbook FromSourceFile(string file, string text, string? id = null)
+    internal static ImportedRunbook FromSourceFile(string file, string text, string? id = null, PlaybookLocation? location = null)
     {
         try
         {
-            var draft = ParseDraft(file, text.ReplaceLineEndings("\n"));
+            text = text.ReplaceLineEndings("\n");
+            var draft = location is null ? ParseDraft(file, text) : ParseUnchangedPlaybook(text, location);
             draft.Id = id ?? CreateIdFromTitle(draft.Title);
             InputDefaultNormalizer.NormalizeDefaults(draft);
             var yaml = DraftRepairer.RepairAndSerialize(draft);
             var uses = draft.Steps.Select(s => s.UsedRunbookId).OfType<string>().Distinct(StringComparer.Ordinal);
-            return new ImportedRunbook(yaml, [.. draft.MissingParts.OrderBy(m => m.Line)], [.. uses]);
+            return new ImportedRunbook(yaml, [.. draft.MissingParts.OrderBy(m => m.Line)], [.. uses])
+            {
+                IsConvertedPlaybook = draft.IsConvertedPlaybook,
+            };
         }
         catch (RegexMatchTimeoutException)
         {
             throw new ImportException(ImportException.TooLarge, 0, "parsing the file timed out; split the file and import each part");
         }
     }
+
+    private static RunbookDraft ParseUnchangedPlaybook(string text, PlaybookLocation location) =>
+        ImportDialect.Read(text) is RawList plays && AnsiblePlaybookImporter.IsPlaybook(plays)
+            ? UnchangedPlaybookImporter.Import(plays, location)
+            : throw new ImportException(ImportException.UnknownFormat, 1, "--connector ansible requires an Ansible playbook (a list of plays)");
 
     private static RunbookDraft ParseDraft(string file, string text)
     {

@@ -23,6 +23,9 @@ internal sealed class RunbookDraft(string source, string file, string title)
 
     internal string? Description { get; set; }
 
+    /// <summary>Whether the steps were converted from the tasks of an Ansible playbook.</summary>
+    internal bool IsConvertedPlaybook { get; set; }
+
     internal List<DraftInput> Inputs { get; } = [];
 
     internal List<DraftStep> Steps { get; } = [];
@@ -191,6 +194,9 @@ internal sealed class DraftStep(int line, string name)
     /// The playbook folder of an Ansible step. When it is set, <see cref="Arguments"/> holds the arguments for the Ansible connector.
     /// </summary>
     internal string? PlaybookFolder { get; init; }
+
+    /// <summary>The selector for the hosts that an Ansible step can see in addition to its own, or null.</summary>
+    internal string? Inventory { get; init; }
 
     /// <summary>The question that a manual step asks instead of running a command, or null.</summary>
     internal string? Question { get; init; }

@@ -49,6 +49,7 @@ internal static class AnsiblePlaybookImporter
         var title = plays.Items.OfType<RawMap>().Select(p => p.GetText("name")).FirstOrDefault(n => n is not null);
         var draft = new RunbookDraft(
             $"Imported from the Ansible playbook {Path.GetFileName(file)}.", Path.GetFileName(file), title ?? Path.GetFileNameWithoutExtension(file));
+        draft.IsConvertedPlaybook = true;
         var variables = new AnsibleVariableResolver(draft);
         foreach (var node in plays.Items)
         {

@@ -6,6 +6,9 @@ namespace Cavra.Actors.Importers.Awx;
 /// <summary>Holds all inventories of an AWX export and resolves the hosts that a job template targets.</summary>
 internal sealed class AwxInventoryResolver
 {
+    /// <summary>The maximum number of hosts that a step's <c>inventory</c> field can select.</summary>
+    private const int MaxVisibleHosts = 1000;
+
     private readonly List<AwxInventory> _inventories = [];
     private readonly Dictionary<AwxInventory, AwxHost?> _conflictingHosts = [];
     private readonly Dictionary<RunbookDraft, (string Input, AwxHostScope Scope)> _limitInputs = [];
@@ -55,6 +58,17 @@ internal sealed class AwxInventoryResolver
         if (scope is not null && template.IsFieldTruthy("ask_limit_on_launch")) _limitInputs[draft] = (name, scope);
         return $"{{{{inputs.{name}}}}}";
     }
+
+    /// <summary>
+    /// Returns the selector for a template's whole inventory if its step runs on only some of those hosts, or null. In AWX, a limit does not
+    /// remove hosts from <c>groups</c> and <c>hostvars</c>.
+    /// </summary>
+    internal string? FindVisibleHosts(RawMap template, string stepHosts) =>
+        !template.IsFieldTruthy("ask_inventory_on_launch") && AwxKey.FromReference(template["inventory"]) is { } key
+        && _inventories.Find(i => i.Key.Matches(key)) is { IsComputed: false, IsLocal: false, Hosts.Count: > 0 and <= MaxVisibleHosts } inventory
+        && stepHosts != $"group={inventory.GroupName}"
+            ? $"group={inventory.GroupName}"
+            : null;
 
     /// <summary>
     /// Converts a schedule's <c>limit</c> to an input assignment. Returns null if the template does not prompt for a limit or the limit is

@@ -47,6 +47,7 @@ internal static class AwxJobTemplateImporter
             Arguments = playbook.Arguments,
             Credentials = playbook.Credentials,
             Hosts = hosts,
+            Inventory = export.Inventories.FindVisibleHosts(template, hosts),
             // Use a single wave, because Ansible runs each task on all hosts before it starts the next task.
             Rollout = new DraftRollout(AtOnce: "100%"),
             BecomeUser = template.IsFieldTruthy("become_enabled") ? "root" : null,

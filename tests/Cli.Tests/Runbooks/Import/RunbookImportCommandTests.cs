@@ -38,9 +38,46 @@ public sealed class RunbookImportCommandTests
 
         cli.Out.ShouldContain("TO DO: Role common");
         cli.Error.ShouldBe(
-            "site.yml:2: not imported: the role common; hint: import the role's tasks and copy the steps here, "
+            "site.yml: Cavra can run this playbook unchanged with connector: ansible. To get that runbook, add --connector ansible.\n"
+            + "site.yml:2: not imported: the role common; hint: import the role's tasks and copy the steps here, "
                 + "or run the playbook unchanged with connector: ansible\n"
             + "site.yml: 1 of these items affects what runs. Resolve and delete the entries under open_points before you save the runbook.\n");
+    }
+
+    [Fact]
+    public async Task RunbookImport_AnsibleConnector_RunsThePlaybookUnchangedWithPromptsAsInputs()
+    {
+        using var cli = new CliTestHarness();
+        Directory.CreateDirectory(Path.Combine(cli.Folder, "ops", "playbooks"));
+        cli.WriteFile("ops/ansible.cfg", "");
+        cli.WriteFile("ops/playbooks/site.yml", """
+            - {hosts: localhost, vars_prompt: [{name: release, prompt: Which release, private: false}]}
+            - {hosts: db, roles: [database]}
+            - {hosts: web, roles: [common]}
+            """);
+
+        (await cli.RunAsync("runbook", "import", "ops/playbooks/site.yml", "--connector", "ansible")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldBe("""
+            # Runs the Ansible playbook site.yml unchanged.
+            runbook_id: rb-site
+            title: site
+            inputs:
+              - name: release
+                required: true
+                description: Which release
+            hosts: "group=db|web"
+            rollout: {at_once: 100%}
+
+            steps:
+              - name: Run site.yml
+                connector: ansible
+                folder: ops
+                command: [playbooks/site.yml, "-e", "release={{inputs.release}}"]
+                timeout: "1h"
+
+            """);
+        (await cli.RunAsync("runbook", "import", "ops/ansible.cfg", "--connector", "ansible")).ShouldBe(1, cli.Error);
     }
 
     [Fact]

@@ -24,6 +24,7 @@ steps:
   - name: Deploy shop
     connector: ansible
     folder: shop-playbooks
+    inventory: group=inventory_production
     become: root
     command: [deploy.yml, "--diff", "-v", "--tags", "app,config", "--skip-tags", slow, "-e", "release={{inputs.release}}", "-e", "{\"workers\": {{inputs.workers}}}", "-e", "colour={{inputs.colour}}", "-e", "@/run/cavra/credentials/cred-db-pass", "-e", channel=stable, "-e", "{\"retries\": 3}", "-e", "{\"keep\": [\"app\",\"log\"]}"]
     timeout: "15m"
