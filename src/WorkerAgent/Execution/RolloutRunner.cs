@@ -33,12 +33,7 @@ internal sealed class RolloutRunner(
     {
         var stopwatch = Stopwatch.StartNew();
         var hosts = step.Hosts.ToDictionary(host => host.Name, StringComparer.Ordinal);
-        var rollout = step.Planned?.Rollout ?? new Rollout(1, 1, 0);
-        if (step.IsRollback)
-            rollout = rollout with { StopAfter = int.MaxValue, Canary = 0 };
-        if (!_isMultiHostProcess)
-            rollout = rollout with { AtOnce = Math.Min(rollout.AtOnce, MaxConcurrentHosts) };
-        var schedule = RolloutSchedule.Create([.. step.Hosts.Select(host => host.Name)], rollout);
+        var schedule = CreateSchedule(step, _isMultiHostProcess);
         while (!schedule.IsComplete)
         {
             var updates = ImmutableArray.CreateBuilder<HostProgress>();
@@ -70,6 +65,17 @@ internal sealed class RolloutRunner(
         await _progressReportTask.ContinueWith(
             static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return AggregateResults(schedule, cancellationToken) with { ExecutionMs = stopwatch.ElapsedMilliseconds };
+    }
+
+    /// <summary>Creates the schedule for one attempt of a step or of its rollback.</summary>
+    internal static RolloutSchedule CreateSchedule(StepExecution step, bool isMultiHostProcess)
+    {
+        var rollout = step.Planned?.Rollout ?? new Rollout(1, 1, 0);
+        if (step.IsRollback)
+            rollout = rollout with { StopAfter = int.MaxValue, Canary = 0 };
+        if (!isMultiHostProcess)
+            rollout = rollout with { AtOnce = Math.Min(rollout.AtOnce, MaxConcurrentHosts) };
+        return RolloutSchedule.Create([.. step.Hosts.Select(host => host.Name)], rollout);
     }
 
     private void StartHosts(ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken)

@@ -116,6 +116,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         {
             Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
             Hosts = lines?.Hosts ?? [],
+            Waves = lines is null ? [] : RolloutRunner.CreateSchedule(step, isMultiHostProcess: true).GetWaves(),
             PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
                 : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
         };

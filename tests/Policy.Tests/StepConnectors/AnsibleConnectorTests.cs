@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
@@ -22,6 +23,8 @@ public sealed class AnsibleConnectorTests
 
     [Theory]
     [InlineData("site.yml --limit web-1", "Use hosts instead")]
+    [InlineData("site.yml -i ../hosts", "'../hosts' is not an inventory in the step's folder")]
+    [InlineData("site.yml -i web-1,", "To select hosts, use the hosts field")]
     [InlineData("site.yml -f 5", "rollout.at_once")]
     [InlineData("site.yml --become", "Use become instead")]
     [InlineData("site.yml -u root", "users and credentials of the inventory hosts")]
@@ -137,6 +140,56 @@ public sealed class AnsibleConnectorTests
                 + "\"deep\": \"{{ cavra_of_hosts_1[inventory_hostname][\\\"deep\\\"] }}\"}\n",
             "{\"same\": !unsafe \"1\"}\n",
         ]);
+    }
+
+    [Theory]
+    [InlineData("site.yml", false)]
+    [InlineData("site.yml -i production", true)]
+    public void InventoryOption_RequiresUpgradedServersAndWorkers(string command, bool isRequired)
+    {
+        var words = command.Split(' ');
+        var loaded = RunbookLoader.Load(
+            $"runbook_id: rb-x\ntitle: X\nsteps: [{{name: X, connector: ansible, folder: x, hosts: all, command: [{string.Join(", ", words)}]}}]");
+        var capabilities = new AnsibleConnector().GetRequiredCapabilities(CreateCall(new StepCommand { Argv = [.. words] }).Step);
+
+        loaded.Problems.ShouldBeEmpty();
+        (loaded.RequiredFormat.Level == FormatLevel.Seventh, capabilities.Contains("ansible-inventory-option")).ShouldBe((isRequired, isRequired));
+    }
+
+    [Fact]
+    public void CreateLaunch_OtherWaves_AreReachableUnlessTheyUseCertificates()
+    {
+        var call = CreateCall(new StepCommand { Argv = ["site.yml"] });
+        var balancer = WebHost with { Name = "lb-1", Address = "192.0.2.2" };
+        var database = WebHost with { Name = "db-1", Address = "192.0.2.3", Certificate = true };
+
+        var launch = new AnsibleConnector().CreateLaunch(call with { Step = call.Step with { Hosts = [WebHost, balancer, database] } });
+
+        launch.Network.ShouldBe(["192.0.2.1:22", "192.0.2.2:22"]);
+        launch.Files.Single(f => f.Name == "other-waves").Text.ShouldBe(" db-1  192.0.2.3 ");
+    }
+
+    /// <summary>The output is in the format of ansible-core 2.19 and later.</summary>
+    [Theory]
+    [InlineData(false, StepOutcome.NotRun)]
+    [InlineData(true, StepOutcome.Failed)]
+    public void ClassifyFailure_ErrorWithOrigin_NamesThePositionAndTheMessage(bool hasStarted, StepOutcome outcome)
+    {
+        const string Output = """
+            [WARNING]: Found variable using reserved name 'port'.
+            Origin: /tmp/cavra-playbook/folder/vars.yml:1:1
+
+            [ERROR]: conflicting action statements: ping, raw
+            Origin: /tmp/cavra-playbook/folder/site.yml:3:7
+
+            3     - name: Both
+                    ^ column 7
+            """;
+
+        var failure = new AnsibleConnector().ClassifyFailure(
+            CreateCall(new StepCommand { Argv = ["site.yml"] }), new ConnectorExitResult(4, true, null, Output) { HasHostStatus = hasStarted });
+
+        failure.ShouldBe(new ConnectorFailure(outcome, StepReason.ExitCode, "site.yml:3:7: conflicting action statements: ping, raw"));
     }
 
     private static ConnectorCall CreateCall(StepCommand command) => new(

@@ -4,6 +4,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -92,9 +93,11 @@ public static partial class RunbookLoader
     {
         var problems = new RunbookProblemCollector();
         var parsed = ParseAndValidate(canonicalJson, RunbookFormat.Json, StoredRunbookSchemaDefinition.Runbook, problems);
-        return problems.HasProblems
-            ? new RunbookLoadResult(null, problems.ToSortedList())
-            : new RunbookLoadResult(parsed!.Value.Runbook, []) { RequiredFormat = parsed.Value.Newest };
+        if (problems.HasProblems)
+            return new RunbookLoadResult(null, problems.ToSortedList());
+        var (runbook, _, fieldFormat) = parsed!.Value;
+        var playbookFormat = AnsibleConnector.GetRequiredFormat(runbook);
+        return new RunbookLoadResult(runbook, []) { RequiredFormat = playbookFormat.Level > fieldFormat.Level ? playbookFormat : fieldFormat };
     }
 
     /// <summary>Validates a document without resolving the runbooks that it uses.</summary>

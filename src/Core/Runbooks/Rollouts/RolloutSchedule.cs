@@ -31,6 +31,13 @@ public sealed record RolloutSchedule
     /// <summary>Creates a schedule in which no host has started.</summary>
     public static RolloutSchedule Create(ImmutableArray<string> hosts, Rollout rollout) => new(hosts, rollout);
 
+    /// <summary>Returns the hosts that start together if each batch finishes before the next one starts.</summary>
+    public ImmutableArray<ImmutableArray<string>> GetWaves() =>
+    [
+        .. Hosts.Take(Rollout.Canary).Chunk(Rollout.AtOnce).Concat(Hosts.Skip(Rollout.Canary).Chunk(Rollout.AtOnce))
+            .Select(wave => wave.ToImmutableArray()),
+    ];
+
     /// <summary>Returns the updated schedule and the next host to start. The host is null if none can start now.</summary>
     public (RolloutSchedule After, string? Host) StartNextHost()
     {

@@ -114,6 +114,9 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
     /// <summary>The hosts that one process handles, for a connector that supports several hosts per process.</summary>
     public ImmutableArray<PlannedHost> Hosts { get; init; } = [];
 
+    /// <summary>The host names of each process of this attempt, in order, including <see cref="Hosts"/>. Empty if there is no batch.</summary>
+    public ImmutableArray<ImmutableArray<string>> Waves { get; init; } = [];
+
     /// <summary>
     /// The command for each entry of <see cref="Hosts"/>, if it uses per-host outputs of earlier steps. A default array means that all
     /// hosts share one command.

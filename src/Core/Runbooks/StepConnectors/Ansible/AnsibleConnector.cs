@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -17,6 +18,9 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>The capability of a worker that supports SSH certificate login for playbooks.</summary>
     private const string CertificateCapability = "ansible-certificates";
 
+    /// <summary>The capability of a worker that accepts <c>--inventory</c> in a playbook's command.</summary>
+    private const string InventoryOptionCapability = "ansible-inventory-option";
+
     /// <summary>
     /// The maximum timeout of a step that logs in with certificates, because each certificate allows any command until the step ends.
     /// </summary>
@@ -32,7 +36,10 @@ public sealed class AnsibleConnector : StepConnector
 
     /// <summary>The embedded helper scripts that run with Ansible in the sandbox.</summary>
     private static readonly string[] HelperFiles =
-        ["start", "ssh", "cavra.py", "cavra_diff.py", "cavra_progress.py", "cavra_setup.py", "cavra_vault.py"];
+    [
+        "start", "ssh", "cavra.py", "cavra_checks.py", "cavra_diff.py", "cavra_inventory.py", "cavra_progress.py", "cavra_requirements.py",
+        "cavra_setup.py", "cavra_vault.py", "cavra_waves.py",
+    ];
 
     /// <inheritdoc/>
     public override string Name => "ansible";
@@ -69,11 +76,24 @@ public sealed class AnsibleConnector : StepConnector
             IsOptional = true,
         },
         new(CertificateCapability) { RequiredProgram = "ansible-playbook", IsOptional = true },
+        new(InventoryOptionCapability) { RequiredProgram = "ansible-playbook", IsOptional = true },
     ];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
-        UsesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
+    {
+        ImmutableArray<string> capabilities = UsesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
+        return PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
+            ? capabilities.Add(InventoryOptionCapability)
+            : capabilities;
+    }
+
+    /// <summary>Returns the format level that a runbook needs because its playbook commands have options that older servers reject.</summary>
+    internal static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
+        runbook.EnumerateAllSteps().Select(s => s.Step).Any(step => StepConnectorRegistry.FindByName(step.Connector) is AnsibleConnector
+            && PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command))
+            ? new(FormatLevel.Seventh, "--inventory")
+            : default;
 
     /// <summary>
     /// Warns approvers that the step's certificates allow any command. With other connectors, a certificate allows only the approved
@@ -179,7 +199,7 @@ public sealed class AnsibleConnector : StepConnector
         {
             Argv =
             [
-                "/bin/sh", $"{ConnectorLaunch.FilesDirectory}/start", call.Nonce, folder.Path, "--forks", forks, .. become, .. playbook.Options,
+                "/bin/sh", $"{ConnectorLaunch.FilesDirectory}/start", call.Nonce, folder.Path, forks, .. become, .. playbook.Options,
                 .. variables.SelectMany(v => new[] { "-e", v.Text[0] == '@' ? v.Text : $"@{ConnectorLaunch.FilesDirectory}/{v.Name}" }),
                 .. playbook.Playbooks,
             ],
@@ -188,7 +208,8 @@ public sealed class AnsibleConnector : StepConnector
                 .. HelperFiles.Select(name => new ConnectorFile(name, ReadHelperFile(name))),
                 new("inventory.yml", AnsibleInventoryWriter.BuildInventoryYaml(call.Step.Hosts, knownHosts)),
                 new("others", string.Concat(access.BlockedNames.Select(name => $" {name} "))),
-                new("limit", string.Concat(call.Hosts.Select(h => h.Name + "\n"))),
+                new("other-waves", string.Concat(access.UnreachableStepHostNames.Select(name => $" {name} "))),
+                .. CreateRunFiles(call, playbook),
                 .. SshClientConfigBuilder.BuildMultiHostFiles(
                     call.Step.Hosts, routes, persistConnections: call.Hosts.Length <= MaxPersistentConnections),
                 .. variables.Index().Where(v => v.Item.Text[0] != '@').Select(v => new ConnectorFile(v.Item.Name, hostVariables.Count == 0
@@ -202,6 +223,24 @@ public sealed class AnsibleConnector : StepConnector
             WithheldCredentials = access.JumpHostKeys,
             ReportsPerHostStatus = true,
         };
+    }
+
+    /// <summary>Returns the files that tell the helper scripts which part of the step this process runs. Each has one entry per line.</summary>
+    private static ConnectorFile[] CreateRunFiles(ConnectorCall call, PlaybookCommandLine playbook)
+    {
+        var waves = call.Waves.IsEmpty ? [[.. call.Hosts.Select(h => h.Name)]] : call.Waves;
+        var rollback = call.Step.Rollback is { } planned ? PlaybookCommandLine.Parse(planned.Command.Argv, out _) : null;
+        return
+        [
+            CreateListFile("hosts", call.Step.Hosts.Select(h => h.Name)),
+            CreateListFile("limit", call.Hosts.Select(h => h.Name)),
+            CreateListFile("waves", waves.Select(wave => string.Join(' ', wave))),
+            CreateListFile("inventories", playbook.Inventories),
+            CreateListFile("rollback", rollback is null ? [] : rollback.Options.Concat(rollback.Playbooks)),
+        ];
+
+        static ConnectorFile CreateListFile(string name, IEnumerable<string> entries) =>
+            new(name, string.Concat(entries.Select(entry => entry.ReplaceLineEndings(" ") + "\n")));
     }
 
     /// <inheritdoc/>

@@ -59,8 +59,10 @@ internal static class AnsibleInventoryWriter
     {
         var yaml = new StringBuilder("ansible_host: ").Append(AnsibleVariableFormatter.FormatLiteralString(address))
             .Append(CultureInfo.InvariantCulture,
-                $", ansible_port: {host.Port}, ansible_user: {AnsibleVariableFormatter.FormatLiteralString(host.User)}")
-            .Append(CultureInfo.InvariantCulture, $", ansible_become_method: {(host.BecomeMethod == BecomeMethod.Doas ? "doas" : "sudo")}");
+                $", ansible_port: {host.Port}, ansible_user: {AnsibleVariableFormatter.FormatLiteralString(host.User)}");
+        // sudo is Ansible's default. As a variable, it would override the become_method of a play or task.
+        if (host.BecomeMethod == BecomeMethod.Doas)
+            yaml.Append(", ansible_become_method: doas");
         if (host.BecomeCredential is { } credentialId)
             yaml.Append(", ansible_become_password: ")
                 .Append(AnsibleVariableFormatter.QuoteString($"{{{{ lookup('file', '{ConnectorLaunch.CredentialsDirectory}/{credentialId}') }}}}"));

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
@@ -15,9 +16,10 @@ public sealed partial record PlaybookCommandLine
     private static readonly string[] ValueOptions = ["--tags", "-t", "--skip-tags", "--start-at-task", "--vault-id", "--vault-password-file",
         "--vault-pass-file"];
     private static readonly string[] VariableOptions = ["--extra-vars", "-e"];
+    private static readonly string[] InventoryOptions = ["--inventory", "--inventory-file", "-i"];
     private static readonly (string[] Options, string Instead)[] DisallowedOptions =
     [
-        (["--inventory", "--inventory-file", "-i", "--limit", "-l"], "hosts"),
+        (["--limit", "-l"], "hosts"),
         (["--forks", "-f"], "rollout.at_once"),
         (["--become", "-b", "--become-user", "--become-method"], "become"),
         (["--user", "-u", "--private-key", "--key-file", "--ask-pass", "-k", "--ask-become-pass", "-K", "--connection", "-c"],
@@ -34,6 +36,9 @@ public sealed partial record PlaybookCommandLine
     /// </summary>
     public ImmutableArray<string> Variables { get; private init; } = [];
 
+    /// <summary>The inventories in the step's folder that provide groups and variables. They never select the hosts to run on.</summary>
+    public ImmutableArray<string> Inventories { get; private init; } = [];
+
     /// <summary>Whether an option specifies an Ansible Vault password.</summary>
     public bool HasVaultPassword => Options.Any(o => o.StartsWith("--vault-", StringComparison.Ordinal));
 
@@ -49,7 +54,7 @@ public sealed partial record PlaybookCommandLine
                 call = call.WithPlaybook(option, ref problem);
             else if (FlagOptions.Contains(option) && value is null)
                 call = call with { Options = call.Options.Add(option) };
-            else if (!ValueOptions.Contains(option) && !VariableOptions.Contains(option))
+            else if (!ValueOptions.Contains(option) && !VariableOptions.Contains(option) && !InventoryOptions.Contains(option))
                 problem = FormatUnsupportedOptionError(option);
             else if (value is null && i + 1 == arguments.Count)
                 problem = $"{option} needs a value.";
@@ -58,8 +63,14 @@ public sealed partial record PlaybookCommandLine
         }
 
         problem ??= call.Playbooks.IsEmpty ? UsageMessage : call.Variables.Select(ValidateVariable).FirstOrDefault(p => p is not null);
+        problem ??= call.Inventories.Where(path => !IsInFolder(path) || path.Contains(',', StringComparison.Ordinal))
+            .Select(path => $"'{path}' is not an inventory in the step's folder. To select hosts, use the hosts field.").FirstOrDefault();
         return problem is null ? call : null;
     }
+
+    /// <summary>Returns whether any of the commands names an inventory. The commands may contain templates.</summary>
+    internal static bool HasInventoryOption(params StepCommand?[] commands) =>
+        commands.Any(command => command is { Shell: false } && command.Argv.Any(word => InventoryOptions.Contains(SplitOption(word).Option)));
 
     /// <summary>
     /// Returns an error message if one argument appears to set several variables, because Cavra would treat it as a single variable.
@@ -72,13 +83,16 @@ public sealed partial record PlaybookCommandLine
 
     private PlaybookCommandLine WithPlaybook(string playbook, ref string? problem)
     {
-        if (playbook.Length == 0 || playbook[0] == '/' || playbook.Split('/').Contains(".."))
+        if (!IsInFolder(playbook))
             problem = $"'{playbook}' is not a playbook in the step's folder.";
         return this with { Playbooks = Playbooks.Add(playbook) };
     }
 
-    private PlaybookCommandLine WithOption(string option, string value) => VariableOptions.Contains(option)
-        ? this with { Variables = Variables.Add(value) }
+    private static bool IsInFolder(string path) => path.Length > 0 && path[0] != '/' && !path.Split('/').Contains("..");
+
+    private PlaybookCommandLine WithOption(string option, string value) =>
+        VariableOptions.Contains(option) ? this with { Variables = Variables.Add(value) }
+        : InventoryOptions.Contains(option) ? this with { Inventories = Inventories.Add(value) }
         : this with { Options = Options.Add($"{(option == "-t" ? "--tags" : option)}={value}") };
 
     private static (string Option, string? Value) SplitOption(string argument) =>
@@ -90,7 +104,8 @@ public sealed partial record PlaybookCommandLine
         Array.Find(DisallowedOptions, e => e.Options.Contains(option)) is { Instead: { } instead }
             ? $"{option} is not allowed in the command. Use {instead} instead."
             : $"{option} is not a supported option. Supported options: "
-                + $"{string.Join(", ", ValueOptions.Concat(VariableOptions).Concat(FlagOptions).Where(o => o.StartsWith("--", StringComparison.Ordinal)))}.";
+                + string.Join(", ", ValueOptions.Concat(VariableOptions).Concat(InventoryOptions).Concat(FlagOptions)
+                    .Where(o => o.StartsWith("--", StringComparison.Ordinal))) + ".";
 
     private static string? ValidateVariable(string text) => text switch
     {

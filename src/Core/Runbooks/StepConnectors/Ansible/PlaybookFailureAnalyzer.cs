@@ -9,29 +9,44 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 /// </summary>
 internal static partial class PlaybookFailureAnalyzer
 {
-    private const string ErrorPrefix = "ERROR! ";
+    /// <summary>The start of the warning in which cavra_requirements.py lists missing roles and collections.</summary>
+    private const string MissingRequirementsPrefix = "[WARNING]: Not installed: ";
 
     /// <summary>Builds the failure for a playbook that did not start on any host, using Ansible's error output.</summary>
     public static ConnectorFailure CreateStartupFailure(ConnectorExitResult end)
     {
         var lines = end.ConnectorOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        // For a YAML syntax error, the details are on the line after the heading.
-        var detailIndex = Array.FindIndex(lines, l => l.StartsWith("Syntax Error while loading YAML", StringComparison.Ordinal)) + 1;
+        // For a YAML syntax error or a missing file, the details are on the line after the heading.
+        var detailIndex = Array.FindIndex(lines, l => l.StartsWith("Syntax Error while loading YAML", StringComparison.Ordinal)
+            || l == "ERROR! Unable to retrieve file contents") + 1;
         var message = detailIndex > 0 && detailIndex < lines.Length ? lines[detailIndex]
-            : Array.Find(lines, l => l.StartsWith(ErrorPrefix, StringComparison.Ordinal))?[ErrorPrefix.Length..]
+            : FindErrorMessage(end.ConnectorOutput)
             ?? end.LastOutputLine ?? $"Ansible exited with code {end.ExitCode}";
-        var location = ErrorLocationRegex().Match(end.ConnectorOutput) is { Success: true } match
+        // Warnings before the error can have positions of their own.
+        var location = ErrorLocationRegex().Match(end.ConnectorOutput, ErrorLineRegex().Match(end.ConnectorOutput).Index) is { Success: true } match
             ? $"{match.Groups["file"].Value}:{match.Groups["line"].Value}:{match.Groups["column"].Value}: "
             : "";
-        var advice = message.Contains("no vault secrets", StringComparison.Ordinal)
-            ? $". Add the Ansible Vault password to the step as a credential, and pass --vault-password-file {ConnectorLaunch.CredentialsDirectory}/ID"
-            : "";
-        return new(StepOutcome.NotRun, StepReason.ExitCode, location + message.TrimEnd('.') + advice);
+        return new(StepOutcome.NotRun, StepReason.ExitCode, location + AddAdvice(message.TrimEnd('.'), lines));
+    }
+
+    private static string? FindErrorMessage(string output) =>
+        ErrorLineRegex().Match(output) is { Success: true } match ? match.Groups["message"].Value.Trim() : null;
+
+    private static string AddAdvice(string message, string[] lines)
+    {
+        if (message.Contains("no vault secrets", StringComparison.Ordinal))
+            return $"{message}. Add the Ansible Vault password to the step as a credential, and pass --vault-password-file "
+                + $"{ConnectorLaunch.CredentialsDirectory}/ID";
+        var requirements = Array.Find(lines, line => line.StartsWith(MissingRequirementsPrefix, StringComparison.Ordinal));
+        // Drop the search path and the generic hint, so that the list fits into a host's result.
+        return requirements is not null && MissingContentRegex().Match(message) is { Success: true } missing
+            ? $"{missing.Value}. Not installed: {requirements[MissingRequirementsPrefix.Length..].TrimEnd('.')}"
+            : message;
     }
 
     /// <summary>Returns the error that ended Ansible after it had started tasks, or null if it printed none.</summary>
     public static ConnectorFailure? FindFatalError(ConnectorExitResult end) =>
-        end.ConnectorOutput.Split('\n').Any(line => line.StartsWith(ErrorPrefix, StringComparison.Ordinal))
+        ErrorLineRegex().IsMatch(end.ConnectorOutput)
             ? CreateStartupFailure(end) with { Outcome = StepOutcome.Failed }
             : null;
 
@@ -53,7 +68,16 @@ internal static partial class PlaybookFailureAnalyzer
         return new(StepOutcome.NotRun, StepReason.ExitCode, $"no play in {plays} matches {host.Name}: {groupSummary}");
     }
 
-    [GeneratedRegex("The error appears to be in '(/tmp/[^/']+/folder/)?(?<file>[^'\n]+)': line (?<line>[0-9]+), column (?<column>[0-9]+)",
+    // Ansible 2.19 replaced "ERROR!" with "[ERROR]:", and "The error appears to be in" with "Origin:".
+    [GeneratedRegex(@"^(ERROR!|\[ERROR\]:) (?<message>.+)", RegexOptions.ExplicitCapture | RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex ErrorLineRegex();
+
+    [GeneratedRegex("^(couldn't resolve module/action '[^']+'|the role '[^']+' was not found)",
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex MissingContentRegex();
+
+    [GeneratedRegex("The error appears to be in '(/tmp/[^/']+/folder/)?(?<file>[^'\n]+)': line (?<line>[0-9]+), column (?<column>[0-9]+)"
+        + "|Origin: (/tmp/[^/]+/folder/)?(?<file>[^:\n]+):(?<line>[0-9]+):(?<column>[0-9]+)",
         RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex ErrorLocationRegex();
 }

@@ -9,6 +9,9 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 /// </summary>
 internal sealed class PlaybookNetworkAccess(ConnectorCall call)
 {
+    /// <summary>The size of the largest step in which every wave can reach all hosts. Each process resolves every host that it can reach.</summary>
+    private const int MaxHostsReachableFromEveryWave = 250;
+
     private readonly ImmutableArray<PlannedHost> _reachable = FindReachableHosts(call);
 
     /// <summary>The hosts that are reached directly, without a jump host, as <c>host:port</c>.</summary>
@@ -33,17 +36,23 @@ internal sealed class PlaybookNetworkAccess(ConnectorCall call)
         .Concat(JumpHosts.SelectMany(host => new[] { host.Name, host.Address }))
         .Except(call.Step.Hosts.SelectMany(host => new[] { host.Name, host.Address }), StringComparer.Ordinal);
 
+    /// <summary>The names and addresses of the step's hosts that only another wave can connect to.</summary>
+    public IEnumerable<string> UnreachableStepHostNames => call.Step.Hosts.SelectMany(host => new[] { host.Name, host.Address })
+        .Except(_reachable.SelectMany(host => new[] { host.Name, host.Address }), StringComparer.Ordinal);
+
     private IEnumerable<PlannedHost> JumpHosts => call.Step.Hosts.SelectMany(host => host.ConnectionChain.Skip(1));
 
     /// <summary>
-    /// Returns the hosts of the current batch, plus any other host of the step that is on their jump path or directly behind a host on that
-    /// path.
+    /// Returns the hosts of the current batch, plus the other hosts of the step, to which tasks can be delegated. In a large step, those
+    /// are only the hosts on the batch's jump path or directly behind a host on that path.
     /// </summary>
     private static ImmutableArray<PlannedHost> FindReachableHosts(ConnectorCall call)
     {
         var pathHosts = call.Hosts.SelectMany(host => host.ConnectionChain).Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
         // Exclude certificate hosts, because certificates are issued only for the current batch.
-        var others = call.Step.Hosts.Where(host => !host.Certificate && (pathHosts.Contains(host.Name) || pathHosts.Contains(host.Jump?.Name ?? "")));
+        var others = call.Step.Hosts.Where(host => !host.Certificate).Where(host => call.Step.Hosts.Length <= MaxHostsReachableFromEveryWave
+            ? host.ConnectionChain.All(hop => !hop.Certificate || pathHosts.Contains(hop.Name))
+            : pathHosts.Contains(host.Name) || pathHosts.Contains(host.Jump?.Name ?? ""));
         return [.. call.Hosts.Concat(others).DistinctBy(host => host.Name, StringComparer.Ordinal)];
     }
 

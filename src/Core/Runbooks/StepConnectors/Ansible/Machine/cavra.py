@@ -10,13 +10,14 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from ansible import context
+from ansible import constants, context
 from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 
 from cavra_diff import describe_masked, render_diff
 from cavra_progress import PlaybookProgress
 from cavra_vault import masker
+from cavra_waves import waves
 
 DOCUMENTATION = """
 name: cavra
@@ -38,6 +39,10 @@ INDENT = " " * 12
 RANDOM_NAME = re.compile(r"(?<=/ansible-local-)\w+(?:/tmp\w{8})?|(?<=/ansible-tmp-)[\d.]+-[\d-]+|(?<=_payload_)\w{8}(?=/)")
 RANDOM_PLACEHOLDER = "XXXXXXXX"
 CONNECTION_CLOSED = re.compile(r"(Shared c|C)onnection to \S+ closed")
+# Ansible 2.19 reworded these messages.
+COMMAND_FAILED = re.compile(r"non-zero return code|The command exited with a non-zero return code\.")
+MODULE_FAILED = re.compile(r"MODULE FAILURE|Module result deserialization failed")
+VAULT_ADVICE = "Add the Ansible Vault password to the step as a credential, and pass --vault-password-file /run/cavra/credentials/ID"
 # The worker closes this pipe when the step is to stop.
 STOP_PIPE = 3
 
@@ -54,6 +59,8 @@ class CallbackModule(CallbackBase):
         self._mark = os.environ["CAVRA_MARK"]
         self._problem: dict[str, str] = {}
         self._meant: dict[str, str] = {}
+        self._wave = dict.fromkeys(waves.current_hosts)
+        self._has_delegated_from_localhost = False
         self._progress = PlaybookProgress()
         self._remaining_playbooks = list(context.CLIARGS["args"])
         self._last_failure = ""
@@ -81,7 +88,8 @@ class CallbackModule(CallbackBase):
         manager = play.get_variable_manager()
         # As the play was written: `serial` has it begin again for the next hosts.
         for host in manager._inventory.get_hosts(play.hosts):
-            self._meant.setdefault(host.name, play.get_name())
+            if host.name in self._wave:
+                self._meant.setdefault(host.name, play.get_name())
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self._stop_when_asked()
@@ -90,7 +98,7 @@ class CallbackModule(CallbackBase):
         self._stop_when_asked()
 
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
-        self._tell(host.get_name(), busy=True)
+        self._report_activity(host, task, busy=True)
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._remember_temporary_path(result)
@@ -134,23 +142,37 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         # Ansible calls this after each playbook of the command. The last report for a host counts.
+        if not waves.has_matched_host:
+            # The worker reports a playbook that targets none of the step's hosts as an error.
+            return
         aborted = self._progress.find_aborted_hosts()
-        for host in dict.fromkeys([*self._meant, *sorted(aborted)]):
+        has_local_failure = any(count and host not in self._wave for host, count in [*stats.failures.items(), *stats.dark.items()])
+        for host in self._wave:
             count = stats.summarize(host)
             tasks = sum(count[kind] for kind in ("ok", "failures", "unreachable", "skipped", "rescued", "ignored"))
             recap = " ".join(f"{kind}={number}" for kind, number in count.items() if number or kind in ("ok", "changed"))
+            is_unfinished = host in aborted or has_local_failure or (not tasks and self._progress.has_remaining_plays())
             if tasks:
                 self._tell(host, text=recap + "\n")
             if count["unreachable"] or count["failures"]:
                 self._tell(host, end="unreachable" if count["unreachable"] else "failed", detail=self._problem.get(host, ""))
-            elif not tasks:
+            elif not tasks and not self._has_delegated_from_localhost and (is_unfinished or self._remaining_playbooks):
                 self._tell(host, end="waiting", detail=self._last_failure and f",{self._last_failure}")
-            elif host in aborted:
+            elif is_unfinished:
                 self._tell(host, end="failed", detail=f"Ansible aborted the playbook on this host{self._last_failure}")
             elif self._remaining_playbooks:
                 self._tell(host, end="failed", detail=f"Ansible did not complete {self._remaining_playbooks[0]}{self._last_failure}")
             else:
-                self._tell(host, end="ok", detail=recap)
+                self._tell(host, end="ok", detail=recap if tasks else "the playbook has no tasks for this host")
+
+    def _report_activity(self, host: Any, task: Any, **event: Any) -> None:
+        """Reports that a task started or ended. A task for localhost affects the hosts only if it is delegated."""
+        if host.name in self._wave:
+            self._tell(host.name, **event)
+        elif task.delegate_to and task.delegate_to not in constants.LOCALHOST:
+            self._has_delegated_from_localhost = True
+            for name in self._wave:
+                self._tell(name, **event)
 
     def _record_problem(self, result: Any, text: str) -> None:
         host = result._host.get_name()
@@ -180,7 +202,7 @@ class CallbackModule(CallbackBase):
         self._say(result, word, f"{name_of(result)}: {about}" if about else name_of(result))
         if not is_loop:
             self._details(result, found, word)
-        self._tell(result._host.get_name(), busy=False, ran=word != "unreachable")
+        self._report_activity(result._host, result._task, busy=False, ran=word != "unreachable")
 
     def _item(self, result: Any, word: str) -> None:
         found = result._result
@@ -204,7 +226,7 @@ class CallbackModule(CallbackBase):
                 self._lines(result, format_value(text))
 
     def _say(self, result: Any, word: str, text: str) -> None:
-        text = self._remove_random_names(text)
+        text = self._remove_random_names(text if result._host.name in self._wave else f"[{result._host.name}] {text}")
         masked = masker.mask(text)
         line = re.sub(r"\s*\n\s*", " ", masked) + ("" if masked == text else f" {describe_masked(text)}")
         self._send_text(result, f"{word:<12}{line}\n")
@@ -219,8 +241,12 @@ class CallbackModule(CallbackBase):
         self._send_text(result, "".join(f"{INDENT}{line}\n" for line in text.rstrip("\n").split("\n")))
 
     def _send_text(self, result: Any, text: str) -> None:
+        # Every host depends on the plays for localhost, so their output is a part of each host's output and preview.
+        for host in [result._host.name] if result._host.name in self._wave else self._wave:
+            self._send_host_text(host, text)
+
+    def _send_host_text(self, host: str, text: str) -> None:
         """Sends masked text. The worker redacts the omitted part before it computes the digest, which therefore reveals no credential."""
-        host = result._host.get_name()
         used = self._shown_length.get(host, 0)
         text = make_printable(text)
         limit = MAX_TEXT_LENGTH if used < MAX_HOST_LENGTH else MAX_LATE_TEXT_LENGTH
@@ -268,11 +294,13 @@ def name_of(result: Any) -> str:
 
 def reason_of(found: dict[str, Any]) -> str:
     text = found.get("msg") or found.get("censored") or "it gave no reason"
-    if found.get("rc") and text == "non-zero return code":
+    if found.get("rc") and COMMAND_FAILED.fullmatch(str(text)):
         # What people look for is what the command said last.
         said = (found.get("stderr") or found.get("stdout") or "").split("\n")
         text = f"exit code {found['rc']}" + "".join(f": {line}" for line in said[-1:] if line)
-    elif str(text).startswith("MODULE FAILURE"):
+    elif "no vault secrets" in str(text).lower():
+        text = f"{str(text).rstrip('.')}. {VAULT_ADVICE}"
+    elif MODULE_FAILED.match(str(text)):
         # The module did not start or crashed. Ansible recognizes a refusal only from the original sudo, and only in English.
         errors = [line for line in str(found.get("module_stderr") or "").splitlines() if line.strip() and not CONNECTION_CLOSED.match(line)]
         text = f"the module failed: {errors[-1]}" if errors else text

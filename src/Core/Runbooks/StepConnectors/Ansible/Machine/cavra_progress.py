@@ -41,6 +41,9 @@ class PlaybookProgress:
         """Notes that the next play has no hosts."""
         del self._remaining_plays[:1]
 
+    def has_remaining_plays(self) -> bool:
+        return bool(self._remaining_plays)
+
     def find_aborted_hosts(self) -> set[str]:
         """Returns the hosts that have not run everything that the current playbook has for them."""
         if self._queue is None:

@@ -15,8 +15,11 @@ from ansible.utils.hashing import checksum
 
 sys.path.append(os.path.dirname(os.path.realpath(__file__)))
 
+from cavra_checks import install_checks  # noqa: E402
 from cavra_diff import CHECKSUMS, SKIPPED_KEYS  # noqa: E402
+from cavra_inventory import install_inventory  # noqa: E402
 from cavra_vault import masker  # noqa: E402
+from cavra_waves import waves  # noqa: E402
 
 DOCUMENTATION = """
 name: cavra_setup
@@ -42,6 +45,9 @@ class InventoryModule(BaseInventoryPlugin):
         mask_messages()
         add_details_to_diffs()
         accept_sudo_rs_prompt()
+        waves.install()
+        install_inventory()
+        install_checks()
 
 
 def mask_messages() -> None:
