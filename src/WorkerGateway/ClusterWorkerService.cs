@@ -4,6 +4,7 @@ using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.WorkerAgent.Assignments;
@@ -88,7 +89,7 @@ public sealed partial class ClusterWorkerService(
             throw new WorkerStartupException(
                 "CAVRA_WORKER__HOST_ACCESS must be none on a server with the worker role; run a standalone worker on that machine instead"
             );
-        return options with { PrivatePaths = [.. options.PrivatePaths, .. serverInfo.SecretFiles] };
+        return options with { PrivatePaths = [.. options.PrivatePaths, .. serverInfo.SecretFiles], PolicyLabel = WorkerPolicyLabel.Server };
     }
 
     [LoggerMessage(5315, LogLevel.Information, "Worker {WorkerId} is running as a cluster client; sandbox profiles: {Profiles}")]

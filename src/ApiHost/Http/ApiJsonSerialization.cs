@@ -68,6 +68,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Page<AccountCall>))]
 [JsonSerializable(typeof(PolicyTrialReport))]
 [JsonSerializable(typeof(PolicyCheck))]
+[JsonSerializable(typeof(PolicySuggestionResponse))]
 [JsonSerializable(typeof(PolicyInForce))]
 [JsonSerializable(typeof(Page<PolicyProposal>))]
 [JsonSerializable(typeof(ClusterStatus))]

@@ -17,6 +17,7 @@ internal static class PolicyCommands
         CreateCheckCommand(context),
         CreateTestCommand(context),
         PolicyTryCommand.Create(context),
+        PolicySuggestCommand.Create(context),
         PolicyProposalCommands.CreateShowPolicyCommand(context),
         PolicyProposalCommands.CreateProposeCommand(context),
         PolicyProposalCommands.CreateProposalCommand(context),

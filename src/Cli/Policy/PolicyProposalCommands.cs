@@ -38,17 +38,23 @@ internal static class PolicyProposalCommands
         return command.WithApiHandler(context, "admin", async call =>
         {
             var text = await PolicyCommands.ReadTextFileAsync(context, call.GetValue(file)!, call.CancellationToken);
-            var proposal = await call.Api.PostAsync(CollectionPath, json =>
-            {
-                json.WriteString("data", text);
-                json.WriteString("reason", call.GetValue(reason));
-            }, null, call.CancellationToken);
-            return call.Printer.PrintResponse(proposal, () =>
-            {
-                call.Printer.PrintLine($"{proposal.GetText("proposal_id")} is waiting for another admin to accept it");
-                call.Printer.PrintStatus(
-                    $"to accept it, another admin runs: {CliExecutable.Name} policy proposal accept {proposal.GetText("proposal_id")}");
-            });
+            return await ProposePolicyAsync(call, text, call.GetValue(reason));
+        });
+    }
+
+    /// <summary>Submits a policy as a proposal and prints how to accept it.</summary>
+    internal static async Task<int> ProposePolicyAsync(ApiCommandContext call, string text, string? reason)
+    {
+        var proposal = await call.Api.PostAsync(CollectionPath, json =>
+        {
+            json.WriteString("data", text);
+            json.WriteString("reason", reason);
+        }, null, call.CancellationToken);
+        return call.Printer.PrintResponse(proposal, () =>
+        {
+            call.Printer.PrintLine($"{proposal.GetText("proposal_id")} is waiting for another admin to accept it");
+            call.Printer.PrintStatus(
+                $"to accept it, another admin runs: {CliExecutable.Name} policy proposal accept {proposal.GetText("proposal_id")}");
         });
     }
 

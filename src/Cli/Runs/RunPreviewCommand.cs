@@ -26,7 +26,7 @@ internal static class RunPreviewCommand
             ("profile", plan.GetText("environment_profile")),
             ("sandbox", FormatSandbox([.. plan.GetItems("steps").Where(s => !StepDetailsPrinter.IsManualStep(s))])),
             ("approvals", plan.GetText("validation_mode")),
-            ("can start", plan.GetText("startable")),
+            ("can start", plan.IsTrue("awaits_worker") ? "not until an eligible worker connects" : plan.GetText("startable")),
             ("rollback", plan.GetText("point_of_no_return") is { Length: > 0 } lastStep ? $"not possible after step {lastStep}" : ""));
         foreach (var problem in plan.GetItems("problems"))
         {

@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Sessions;
 
@@ -8,7 +9,8 @@ namespace Cavra.Actors.CommandAnalysis;
 /// unquoted argument lists, never on a joined string.
 /// </summary>
 /// <param name="isOnHosts">Whether the command runs on inventory hosts, where sudo and doas switch to another user.</param>
-internal sealed class CommandAnalyzer(bool isOnHosts)
+/// <param name="tools">The programs whose read-only use the policy declares.</param>
+internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<DeclaredTool> tools = default)
 {
     private const int MaxDepth = 12;
     private const int MaxVariants = 256;
@@ -42,13 +44,17 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     private readonly List<AnalyzedCommand> _variants = [];
     private int _triedVariants;
     private int _depth;
+
+    // Whether to leave constant variables unresolved.
+    private bool _isAsWritten;
     private string? _account;
 
     /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
     public static CommandAnalysisResult Analyze(
-        StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null)
+        StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null,
+        ImmutableArray<DeclaredTool> tools = default)
     {
-        var analyzer = new CommandAnalyzer(isOnHosts);
+        var analyzer = new CommandAnalyzer(isOnHosts, tools);
         if (account is not null)
         {
             // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
@@ -61,7 +67,11 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         return analyzer.CollectFacts(command);
     }
 
-    public static CommandAnalysisResult Analyze(StepCommand command) => new CommandAnalyzer(isOnHosts: false).CollectFacts(command);
+    /// <summary>Analyzes a command as written. Every variable stays a dynamic word, even if it is constant.</summary>
+    public static CommandAnalysisResult Analyze(StepCommand command) =>
+        new CommandAnalyzer(isOnHosts: false) { _isAsWritten = true }.CollectFacts(command);
+
+    public static bool IsShell(string program) => Shells.Contains(program);
 
     /// <summary>Builds the sudo arguments that run the command as the given user.</summary>
     public static IEnumerable<string> BuildBecomeArguments(string account, StepCommand command) =>
@@ -103,7 +113,8 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         _functions.UnionWith(parsed.Functions);
         if (parsed.Error is not null)
             ReportOpaque(OpaqueCommandKinds.Unreadable, parsed.Error);
-        foreach (var command in parsed.Commands)
+        var resolved = _isAsWritten ? null : ResolveConstants(script, isBash, parsed);
+        foreach (var (index, command) in parsed.Commands.Index())
         {
             foreach (var target in command.Writes)
                 _commands.Add(new AnalyzedCommand
@@ -118,7 +129,8 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             if (command.Words.Count == 0 || command.Words[0].Text is ShellScriptParser.TestPseudoProgram or ShellScriptParser.ArithmeticPseudoProgram)
                 continue;
             var firstIndex = _commands.Count;
-            AddCommand(command.Words, CommandOrigin.Script, inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined);
+            var words = resolved is not null && ShouldUseConstants(command.Words, resolved[index].Words) ? resolved[index].Words : command.Words;
+            AddCommand(words, CommandOrigin.Script, inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined);
             foreach (var found in _commands.Skip(firstIndex).Where(c => c.AppearsReadOnly && parsed.AssignedValues.Count > 0))
                 AddMutatingVariants(found, parsed);
         }
@@ -139,7 +151,8 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
                 var text = value.Text.StartsWith(name + "=", StringComparison.Ordinal) ? value.Text[(name.Length + 1)..] : value.Text;
                 List<ShellWord> arguments = [.. command.Arguments];
                 arguments[index] = new ShellWord(text);
-                if (!word.Splits && !ReadOnlyCommandCatalog.AppearsReadOnly(command.Program, arguments, out _))
+                if (!word.Splits && !ReadOnlyCommandCatalog.AppearsReadOnly(command.Program, arguments, out _)
+                    && !DeclaredTool.IsDeclaredRead(tools, command.Program, arguments))
                     _variants.Add(
                         command with { Arguments = arguments, AppearsReadOnly = false, Subcommand = Subcommand.Parse(command.Program, arguments) });
             }
@@ -192,7 +205,8 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             Origin = origin,
             IsFunction = isFunction,
             Sql = sql,
-            AppearsReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts),
+            AppearsReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts)
+                || DeclaredTool.IsDeclaredRead(tools, program, arguments),
             Hosts = program == "curl" && hosts.Count == 0 ? [.. subcommand.Operands.Select(o => o.Text)] : hosts,
             Writes = WrittenFileAnalyzer.FindWrittenFiles(program, arguments),
             Subcommand = subcommand,

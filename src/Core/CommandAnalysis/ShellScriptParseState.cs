@@ -25,6 +25,9 @@ internal sealed class ShellScriptParseState
     /// <summary>The values of the reserved variables that the script's input prologue sets.</summary>
     public Dictionary<string, string> ReservedVariables { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The variables whose references are replaced with a constant, or null to replace none.</summary>
+    public IReadOnlyDictionary<string, string>? Constants { get; init; }
+
     /// <summary>The quoting context of each requested template position in the outermost script.</summary>
     public Dictionary<int, ShellQuotingContext> TemplateContexts { get; } = [];
 

@@ -20,9 +20,9 @@ internal static class ShellScriptParser
     /// <summary>Returns whether the named shell supports <c>[[</c> and <c>((</c>.</summary>
     public static bool SupportsBashSyntax(string? program) => program is "bash" or "rbash" or "zsh" or "ksh" or "mksh";
 
-    public static ParsedScript Parse(string script, bool isBash = false)
+    public static ParsedScript Parse(string script, bool isBash = false, IReadOnlyDictionary<string, string>? constants = null)
     {
-        var state = new ShellScriptParseState { IsBash = isBash };
+        var state = new ShellScriptParseState { IsBash = isBash, Constants = constants };
         var error = ReadScriptOrGetError(script, state);
         // The reader treats a carriage return as whitespace but a shell does not, so the block structure is unreliable if the script has
         // one.

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.CommandAnalysis.Proof;
 
 namespace Cavra.Actors.CommandAnalysis;
 
@@ -207,6 +208,8 @@ internal sealed partial class ShellScriptReader
     {
         if (quoted && _state.ReservedVariables.TryGetValue(name, out var value))
             word.Text.Append(value);
+        else if (_state.Constants?.GetValueOrDefault(name) is { } constant && (quoted || ConstantVariableFinder.IsSingleWord(constant)))
+            word.Text.Append(constant);
         else
             RecordVariableUse(word, name, !quoted);
     }

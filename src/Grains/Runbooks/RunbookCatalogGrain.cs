@@ -241,7 +241,8 @@ internal sealed partial class RunbookCatalogGrain(
             policyData.Revision,
             request.Actor.Person,
             subjects.Version,
-            GetPlanOrigin(entry.Document) is { Signed: true }
+            GetPlanOrigin(entry.Document) is { Signed: true },
+            CanDeferReadChecks: format is null or { Level: >= FormatLevel.Seventh }
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var canCachePlan = secondEvaluator is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
@@ -259,6 +260,7 @@ internal sealed partial class RunbookCatalogGrain(
             Mode = request.ValidationMode,
             ApproveOnce = request.ApproveOnce,
             IsReadOnly = request.OnlyReads,
+            CanDeferReadChecks = key.CanDeferReadChecks,
             InputsJson = request.InputsJson,
             Policy = policyData,
             Credentials = _credentials,

@@ -2,6 +2,8 @@ using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -19,7 +21,7 @@ namespace Cavra.Actors.Grains.Workers;
 [Reentrant]
 internal sealed partial class AgentWorkerGrain(
     IWorkerStore store, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
-    LocalWorkerChannelRegistry? localChannels = null)
+    LocalWorkerChannelRegistry? localChannels = null, PolicyDataProvider? policy = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
     private WorkerStatus _status = WorkerStatus.None;
@@ -209,7 +211,7 @@ internal sealed partial class AgentWorkerGrain(
         var decision = ApplyObservation(new WorkerCommand.UseSlot(frame.SessionId, frame.AssignmentId, isCancel, AdvanceToCurrentTime()));
         if (_channel is not null && decision.IsAccepted)
         {
-            SendFrame(localChannels?.ResolveChannel(_channel) ?? _channel, frame);
+            SendFrame(localChannels?.ResolveChannel(_channel) ?? _channel, AttachPolicy(frame));
             return Task.FromResult(true);
         }
 
@@ -218,6 +220,13 @@ internal sealed partial class AgentWorkerGrain(
             NotifySession(frame.SessionId, frame.AssignmentId, lost: true);
         return Task.FromResult(false);
     }
+
+    /// <summary>Adds the tenant's active policy to an assignment if the worker follows it and it is not the default policy.</summary>
+    private SessionFrame AttachPolicy(SessionFrame frame) =>
+        frame is AssignFrame assignment && _status.Registration?.Labels.GetValueOrDefault(WorkerPolicyLabel.Name) == WorkerPolicyLabel.Accepted
+        && policy?.GetForTenant(assignment.TenantId) is { } active && active.Revision != PolicyData.Default.Revision
+            ? assignment with { Policy = active.Text }
+            : frame;
 
     public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) =>
         Task.FromResult(_lastHeartbeat.At > since && !_lastHeartbeat.Held.Contains(assignment));

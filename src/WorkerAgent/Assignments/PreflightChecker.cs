@@ -72,7 +72,8 @@ internal sealed class PreflightChecker(
 
     private static PreflightCheck CheckEachStep(string name, ImmutableArray<PlannedStep> steps, Func<PlannedStep, string?> getProblem)
     {
-        foreach (var step in steps)
+        // The plan does not validate a step that the inputs skip, and the step never runs.
+        foreach (var step in steps.Where(step => step.Omitted is null))
             if (getProblem(step) is { } reason)
                 return new PreflightCheck(name, false, $"step {step.Number}: {reason}");
         return new PreflightCheck(name, true, null);

@@ -1,7 +1,7 @@
-using Cavra.Actors.Policy;
+using System.Collections.Concurrent;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -11,42 +11,33 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 /// Re-evaluates a step against the worker's own policy data before it runs, and also enforces the decision in the plan. If either denies
 /// the step, it does not run. An approval cannot override a denial, and one approval is not enough if this worker's policy requires two.
 /// </summary>
-public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data) : IStepPolicy
+/// <param name="data">The worker's own policy.</param>
+/// <param name="followsServer">Whether a policy that the server sends with an assignment replaces the worker's own.</param>
+public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool followsServer = false) : IStepPolicy
 {
+    private const int MaxCachedPolicies = 64;
+
+    private readonly ConcurrentDictionary<string, PolicyData> _receivedPolicies = new(StringComparer.Ordinal);
+
     private readonly StepResultMemoizer<StepPolicyContext> _refusals = new(static (step, context) =>
-        PerHostOutputResolver.GetDistinctCommandVariants(step).Select(variant => EvaluateStep(variant, context))
-            .FirstOrDefault(refusal => refusal is not null));
+        WorkerPolicyChecker.FindDenialReason(step, context.Data, context.Profile, context.Mode, context.IsRollback));
 
     /// <inheritdoc/>
     public string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback) =>
-        _refusals.GetOrCompute(
-            step, new(data.GetForTenant(assignment.TenantId), assignment.EnvironmentProfile, assignment.ValidationMode, isRollback));
+        _refusals.GetOrCompute(step, new(GetPolicy(assignment), assignment.EnvironmentProfile, assignment.ValidationMode, isRollback));
 
-    private static string? EvaluateStep(PlannedStep step, StepPolicyContext context)
+    private PolicyData GetPolicy(AssignFrame assignment)
     {
-        var (data, profile, mode, isRollback) = context;
-        var planned = isRollback ? step.RollbackDecision ?? step.Decision : step.Decision;
-        if (planned.Verdict == Verdict.Deny)
-            return planned.Reason;
-        var question = isRollback ? PolicyQuestion.ForRollback(step, profile) : PolicyQuestion.ForStep(step, profile);
-        if (question is null)
-            return $"step {step.Number} has no rollback";
-        var decision = PolicyEvaluator.Evaluate(question, data);
-        if (decision.Verdict == Verdict.Deny)
-            return decision.Reason;
-        if (!isRollback && PolicyQuestion.ForPreview(step, profile) is { } preview
-            && PolicyEvaluator.Evaluate(preview, data) is { Verdict: Verdict.Deny } denied)
-            return $"the preview of step {step.Number} is denied: {denied.Reason}";
-        if (step.Decision.Rules.Any(rule => rule.Id == RuleHit.ReadOnlyRuleId) && !ReadOnlyStepAnalyzer.IsReadOnly(question, data))
-            return $"step {step.Number} was approved automatically as read-only, but this worker cannot prove that its "
-                + $"{(isRollback ? "rollback" : "command")} is read-only. Start a new run to request approval.";
-        // Approving a step also approves its rollback. A rollback that needs one approval is allowed without it, unless it runs as another
-        // user.
-        var isUnapproved = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.RunsAsAnotherUser;
-        var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnapproved
-            : DecisionStrictnessComparer.IsStricterThanApproved(decision, step, mode);
-        return exceeds ? $"this worker's policy requires more approval than was given: {decision.Reason}" : null;
+        if (!followsServer || assignment.Policy is not { } text)
+            return data.GetForTenant(assignment.TenantId);
+        if (_receivedPolicies.Count > MaxCachedPolicies)
+            _receivedPolicies.Clear();
+        return _receivedPolicies.GetOrAdd(text, ParseReceivedPolicy);
     }
+
+    private static PolicyData ParseReceivedPolicy(string text) =>
+        PolicyData.LoadAllowingWarnings(text, out var problems, "the accepted policy") ?? PolicyData.CreateDenyAll(
+            text, $"This worker cannot read the accepted policy (line {problems[0].Line}: {problems[0].Message}). Upgrade the worker.");
 
     private sealed record StepPolicyContext(PolicyData Data, EnvironmentProfile Profile, ValidationMode? Mode, bool IsRollback);
 }

@@ -170,7 +170,8 @@ internal sealed partial class WorkerServerConnection(
                 .Empty.Add(AgentRegistration.MaxWaitingLabel, options.MaxWaiting.ToString(CultureInfo.InvariantCulture))
                 .Add(FormatLevel.Label, FormatLevel.Newest.ToString(CultureInfo.InvariantCulture))
                 .Add(PlanFormatVersion.Label, PlanFormatVersion.Current)
-                .Add(AgentRegistration.ResumesLabel, "true"),
+                .Add(AgentRegistration.ResumesLabel, "true")
+                .AddRange(options.PolicyLabel is { } policy ? [KeyValuePair.Create(WorkerPolicyLabel.Name, policy)] : []),
             Version = options.Version,
             Sandbox = profiles,
         };

@@ -4,6 +4,7 @@ using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Assignments;
@@ -93,6 +94,8 @@ internal sealed class LeasedCredentialSource(
             if (leaseManager.GetDatabaseUser(lease) is { } user)
                 files.Add(new CredentialFile(use.Id + ".username", user.Memory));
             redactor.RegisterSecret(use.Id, value.GetSpan());
+            if (use.PathEnv is { } pathName)
+                variables.Add(new SecretVariable(pathName, Encoding.UTF8.GetBytes($"{ConnectorLaunch.CredentialsDirectory}/{use.Id}")));
             if (use.Env is not { } name)
                 continue;
             if (value.GetSpan().Contains((byte)0))

@@ -27,6 +27,9 @@ public sealed record WorkerAgentOptions
     /// <summary>The environments in which the worker may run steps.</summary>
     public ImmutableArray<TargetEnvironment> Environments { get; init; } = [TargetEnvironment.Dev];
 
+    /// <summary>The policy that the worker reports to enforce (see <c>WorkerPolicyLabel</c>), or null to report none.</summary>
+    public string? PolicyLabel { get; init; }
+
     /// <summary>The network segment that the worker is in.</summary>
     public string Segment { get; init; } = "local";
 

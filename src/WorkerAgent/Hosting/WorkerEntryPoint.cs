@@ -1,5 +1,6 @@
 using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Telemetry.Tracing;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
@@ -69,10 +70,15 @@ internal static partial class WorkerEntryPoint
             ? new HttpOrchestratorClient(
                 settings.Options.Name, settings.ApiUrls, certificates.CreateTlsClientOptions(), settings.PingInterval, OnInvalidFrame)
             : GrainOrchestratorClient.Create(settings, certificates, OnInvalidFrame);
-        var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(settings.PolicyDataPath, TimeProvider.System));
+        var ownPolicy = PolicyDataProvider.Open(settings.PolicyDataPath, TimeProvider.System);
+        var policyLabel = ownPolicy.FilePath is not null ? WorkerPolicyLabel.ForFile(ownPolicy.Current)
+            : settings.FollowsAcceptedPolicy ? WorkerPolicyLabel.Accepted
+            : WorkerPolicyLabel.Default;
+        var policy = new WorkerStepPolicyEvaluator(ownPolicy, followsServer: policyLabel == WorkerPolicyLabel.Accepted);
         // Handle signals before the first sandbox probe starts. Otherwise a signal could kill the process and orphan that sandbox.
         using var signals = new ShutdownSignalListener();
-        var startTask = WorkerRuntime.StartAsync(settings.Options, server, policy, TimeProvider.System, loggerFactory);
+        var options = settings.Options with { PolicyLabel = policyLabel };
+        var startTask = WorkerRuntime.StartAsync(options, server, policy, TimeProvider.System, loggerFactory);
         if (await Task.WhenAny(startTask, signals.FirstSignal) != startTask)
             return await WorkerProcessTerminator.KillSandboxesAndExitAsync(settings.Options.DataFolder);
         var worker = await startTask;

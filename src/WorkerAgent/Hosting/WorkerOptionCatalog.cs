@@ -58,6 +58,8 @@ public static class WorkerOptionCatalog
             "none, read or services",
             "The access that steps with `connector: host` have to the worker's machine."
         ),
+        new("CAVRA_WORKER__POLICY", "--policy", "local", "local or accepted",
+            "The policy that the worker enforces: its own, or the server's active policy. `CAVRA_POLICY__DATA` takes precedence."),
         new("CAVRA_WORKER__LOG", "--log", "", "a path", "The log file. Default: standard output."),
         new(
             "CAVRA_OUTPUT__LIMIT",

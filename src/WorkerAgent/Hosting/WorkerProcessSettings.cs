@@ -27,6 +27,7 @@ internal sealed record WorkerProcessSettings
         ["--max-concurrency"] = "Worker:Max_Concurrency",
         ["--max-waiting"] = "Worker:Max_Waiting",
         ["--host-access"] = "Worker:Host_Access",
+        ["--policy"] = "Worker:Policy",
         ["--log"] = "Worker:Log",
     };
 
@@ -50,6 +51,9 @@ internal sealed record WorkerProcessSettings
     /// <summary>Policy data (<c>CAVRA_POLICY__DATA</c>); null uses the data shipped with this build.</summary>
     internal string? PolicyDataPath { get; init; }
 
+    /// <summary>Whether the worker enforces the policy that the server sends. <see cref="PolicyDataPath"/> takes precedence.</summary>
+    internal bool FollowsAcceptedPolicy { get; init; }
+
     internal string? LogPath { get; init; }
 
     /// <summary>The source of the logging settings.</summary>
@@ -71,6 +75,8 @@ internal sealed record WorkerProcessSettings
           --max-concurrency N     maximum concurrent runs, 1 to 256 (default: {{{GetDefaultValue("--max-concurrency")}}})
           --host-access LEVEL     what steps can access on this machine: none, read (disks, processes, logs),
                                   or services (also restart units) (default: {{{GetDefaultValue("--host-access")}}})
+          --policy SOURCE         policy that the worker enforces: local (its own), or accepted (the server's active policy)
+                                  (default: {{{GetDefaultValue("--policy")}}})
           --config FILE           JSON settings file, e.g. {"Worker": {"Segment": "vpc-a"}, "Output": {"Limit": 1048576}}
           --log FILE              JSON log file (default: standard output)
           --bench-noop-executor   skip step execution, to benchmark a local development instance
@@ -120,6 +126,12 @@ internal sealed record WorkerProcessSettings
             LogPath = settings["Worker:Log"] is { } log ? ResolvePath(log, currentFolder) : null,
             Configuration = settings,
             PolicyDataPath = settings["Policy:Data"] is { Length: > 0 } policy ? ResolvePath(policy, currentFolder) : null,
+            FollowsAcceptedPolicy = settings["Worker:Policy"] switch
+            {
+                null or "local" => false,
+                "accepted" => true,
+                var other => throw new WorkerStartupException($"--policy (CAVRA_WORKER__POLICY): '{other}' is not valid. Use local or accepted"),
+            },
             Options = gateways.IsEmpty ? options : GatewayAccessRestrictor.ApplyRestrictions(options, gateways.Select(gateway => gateway.Port), key),
         };
     }

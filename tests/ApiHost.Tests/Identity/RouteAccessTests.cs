@@ -118,6 +118,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["POST /api/v1/hooks/{id}/secret"] = "{}",
         ["DELETE /api/v1/hooks/{id}"] = null,
         ["GET /api/v1/policy"] = null,
+        ["POST /api/v1/policy/suggest"] = """{"runbook_id":"rb-none","environment_profile":"dev-flex"}""",
         ["POST /api/v1/policy/check"] = """{"data":"version: 1"}""",
         ["GET /api/v1/policy/proposals"] = null,
         ["GET /api/v1/policy/proposals/{id}"] = null,

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using System.Threading.Channels;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
@@ -84,6 +85,16 @@ internal sealed class TestWorker : IAsyncDisposable
         var tls = CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow));
         return await RegisterAndConnectAsync(host, id, tls, protocol, CreateRegistration(concurrency, hasSsh, capabilities));
     }
+
+    /// <summary>Connects a staging worker that reports which policy it enforces.</summary>
+    public static Task<TestWorker> ConnectWithPolicyAsync(TestApiServer host, string id, string tenant, string policy) => RegisterAndConnectAsync(
+        host, id, CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow)), "cavra.agent.batch.v1", new
+        {
+            capabilities = new[] { "shell" },
+            network_segment = "local",
+            environments = new[] { "staging" },
+            labels = new { policy, format = $"{FormatLevel.Newest}" },
+        });
 
     /// <summary>Connects a worker again with the same ID and certificate.</summary>
     public static Task<TestWorker> ReconnectAsync(TestApiServer host, TestWorker previous) =>

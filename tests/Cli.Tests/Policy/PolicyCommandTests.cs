@@ -19,6 +19,25 @@ public sealed class PolicyCommandTests
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(0);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task PolicySuggest_MissingEntry_PrintsItAndProposesOnlyOnRequest(bool shouldPropose)
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST /api/v1/policy/suggest",
+                """{"runbook_id":"rb-x","addition":"allow:\n  - {programs: [zfs]}\n","data":"version: 1","problems":["No rollback."]}""")
+            .AddResponse("POST /api/v1/policy/proposals", """{"proposal_id":"pol-1"}""");
+        using var cli = new CliTestHarness(api);
+        string[] options = shouldPropose ? ["--propose"] : [];
+
+        (await cli.RunAsync(["policy", "suggest", "rb-x", "--profile", "prod-standard", .. options])).ShouldBe(1);
+
+        cli.Out.ShouldStartWith("allow:\n  - {programs: [zfs]}\n");
+        cli.Out.Contains("pol-1 is waiting", StringComparison.Ordinal).ShouldBe(shouldPropose);
+        cli.Error.ShouldContain("problem: No rollback.");
+    }
+
     [Fact]
     public async Task PolicyTest_UnexpectedVerdict_PrintsCaseAndReason()
     {

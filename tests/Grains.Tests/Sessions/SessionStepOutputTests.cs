@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepData;
@@ -34,6 +35,25 @@ public class SessionStepOutputTests
         var command = SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!);
         command.Command.Argv.ShouldBe(["kill", "4711"]);
         command.Values.ShouldBe([new NamedValue("steps.find.pid", "4711")]);
+    }
+
+    [Theory]
+    [InlineData(ReadAssumption.Proven, "4711", true)]
+    [InlineData(ReadAssumption.Proven, "--format=%G?", false)]
+    [InlineData(ReadAssumption.Apparent, "--format=%G?", true)]
+    public void DeferredRead_ValueIsKnown_RunsOnlyIfAssumptionHolds(ReadAssumption assumption, string value, bool isRun)
+    {
+        var read = Step(2) with
+        {
+            Command = new() { Argv = ["git", "log", "steps.find.pid"] },
+            Template = new StepTemplate { Command = new() { Argv = ["git", "log", "{{steps.find.pid}}"] }, Needs = ["steps.find.pid"] },
+            ReadAssumption = assumption,
+        };
+        var scenario = new SessionScenario(Plan(FindPidStep, read)) { Policy = PolicyData.Default }.AssignWorker();
+
+        scenario.ReportFrame(CreateResultWithPid(scenario, value));
+
+        (scenario.Current.Run?.Key.Step == 2).ShouldBe(isRun);
     }
 
     /// <summary>

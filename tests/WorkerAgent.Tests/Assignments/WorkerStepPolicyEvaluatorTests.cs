@@ -71,6 +71,28 @@ public sealed class WorkerStepPolicyEvaluatorTests : IDisposable
             refusal.ShouldNotBeNull().ShouldContain(expected);
     }
 
+    [Theory]
+    [InlineData(true, "\ntools: [{program: ceph, reads: [status]}]\n", null)]
+    [InlineData(false, "\ntools: [{program: ceph, reads: [status]}]\n", "not on the allow-list")]
+    [InlineData(true, "\nfuture: 1\n", "cannot read the accepted policy")]
+    public void GetDenialReason_AssignmentWithPolicy_UsesItOnlyIfWorkerFollowsServer(bool followsServer, string addition, string? expected)
+    {
+        var step = OrchestratorStandIn.CreateStep(1, "ceph status");
+        var assignment = OrchestratorStandIn.CreateAssignment(1, step) with
+        {
+            EnvironmentProfile = EnvironmentProfile.StagingStandard,
+            Policy = PolicyData.Default.Text + addition,
+        };
+
+        var refusal = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(null, TimeProvider.System), followsServer)
+            .GetDenialReason(assignment, step, isRollback: false);
+
+        if (expected is null)
+            refusal.ShouldBeNull();
+        else
+            refusal.ShouldNotBeNull().ShouldContain(expected);
+    }
+
     [Fact]
     public void GetDenialReason_DeniedPreview_DeniesStep()
     {

@@ -271,6 +271,14 @@ public sealed class WorkerRuntimeSessionTests : WorkerTestBase
     }
 
     [Fact]
+    public async Task Preflight_DeniedStepIsSkippedByInputs_Passes()
+    {
+        await StartWorkerAsync();
+        var step = OrchestratorStandIn.CreateStep(1, "rm -rf /") with { Omitted = "its condition is false" };
+        (await Orchestrator.AssignSessionAsync(OrchestratorStandIn.CreateAssignment(1, step))).Ok.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Sessions_SeveralAssigned_RunConcurrently()
     {
         await StartWorkerAsync();

@@ -30,8 +30,8 @@ public sealed partial class StepCredentialLeaseTests(RealVaultFixture vault) : W
         Orchestrator.GrantLeases = run => GrantLocalCredential(run, "cred-a", Secret);
         await StartWorkerAsync();
         var step = CreateStep(
-            "stat -c '%a %s' /run/cavra/credentials/cred-a; test \"$PGPASSWORD\" = \"$(cat /run/cavra/credentials/cred-a)\" && echo same; echo \"it is $PGPASSWORD\"; while [ ! -e go ]; do sleep 0.05; done",
-            new CredentialUse("cred-a", "PGPASSWORD", 300)
+            "stat -c '%a %s' /run/cavra/credentials/cred-a; test \"$PGPASSWORD\" = \"$(cat \"$PASSWORD_FILE\")\" && echo same; echo \"it is $PGPASSWORD\"; while [ ! -e go ]; do sleep 0.05; done",
+            new CredentialUse("cred-a", "PGPASSWORD", 300) { PathEnv = "PASSWORD_FILE" }
         );
         var (assignment, command) = await AssignAndSendFirstStepAsync(step);
         await Orchestrator.WaitForFrameAsync<StepStartedFrame>();

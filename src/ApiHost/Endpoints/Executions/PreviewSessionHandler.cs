@@ -13,7 +13,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
 internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
-    VaultPreflightChecker vaultPreflight, TimeProvider time)
+    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, TimeProvider time)
 {
     /// <summary>
     /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
@@ -62,8 +62,8 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
             if (request is { Draft: null, Command: null }
                 && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
                 warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored));
-            await ApiResponseWriter.WriteJsonAsync(
-                context, StatusCodes.Status200OK, PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings));
+            var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await workerAcceptance.ApplyAsync(sheet, plan, actor.Tenant));
         }
     }
 }

@@ -14,6 +14,9 @@ internal sealed record PreviewSheet(
     /// <summary>Whether the run can start.</summary>
     public bool Startable => Problems.IsEmpty;
 
+    /// <summary>Whether no connected worker is eligible for the run, so that it would wait in the queue. Default: false.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool AwaitsWorker { get; init; }
+
     /// <summary>The repository that this runbook version came from. Null if a user saved the version directly.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunbookOrigin? RunbookOrigin { get; init; }
 

@@ -10,6 +10,7 @@ internal static class SessionEndpointExtensions
         .AddSingleton<RequestSessionResolver>()
         .AddSingleton<CreateSessionHandler>()
         .AddSingleton<PreviewSessionHandler>()
+        .AddSingleton<WorkerAcceptanceChecker>()
         .AddSingleton<SessionCommandRequestHandler>()
         .AddSingleton<SessionQueryHandler>()
         .AddSingleton<SessionEventListHandler>()

@@ -57,6 +57,7 @@ internal sealed class LocalInstallation(CliContext context, LocalInstanceSetting
                 "--segment", "local",
                 "--max-concurrency", "4",
                 "--host-access", "read",
+                "--policy", context.GetVariable("CAVRA_WORKER__POLICY") ?? "accepted",
                 "--log", Path.Combine(Data.LogsDirectory, string.Create(CultureInfo.InvariantCulture, $"worker-{number}.log")),
             ],
             GetStderrFilePath(string.Create(CultureInfo.InvariantCulture, $"worker-{number}")))

@@ -4,7 +4,7 @@ namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>The credentials that a step declares, as its command sees them.</summary>
 /// <param name="Files">The credential file paths. Empty for a step on inventory hosts.</param>
-/// <param name="Variables">The environment variables that hold credentials.</param>
+/// <param name="Variables">The environment variables that hold credentials or their paths.</param>
 internal sealed record DeclaredCredentials(ImmutableArray<string> Files, ImmutableArray<string> Variables)
 {
     /// <summary>The directory in which the sandbox exposes each credential as a file.</summary>
@@ -16,7 +16,13 @@ internal sealed record DeclaredCredentials(ImmutableArray<string> Files, Immutab
 
     public static DeclaredCredentials Create(ImmutableArray<CredentialUse> uses, bool isOnHosts) => uses.IsDefaultOrEmpty ? None : new(
         isOnHosts ? [] : [.. uses.Select(use => $"{SandboxFolder}/{use.Id}")],
-        [.. uses.Select(use => use.Env).OfType<string>()]);
+        [.. uses.SelectMany(use => new[] { use.Env, use.PathEnv }).OfType<string>()])
+    {
+        PathVariables = [.. uses.Where(use => use.PathEnv is not null).Select(use => new NamedValue(use.PathEnv!, $"{SandboxFolder}/{use.Id}"))],
+    };
+
+    /// <summary>The variables that hold the path of a credential's file, with that path.</summary>
+    public ImmutableArray<NamedValue> PathVariables { get; init; } = [];
 
     public bool IsDeclaredFile(ShellWord path) => !path.Dynamic && Files.Contains(path.Text);
 

@@ -17,14 +17,17 @@ internal sealed class ReadOnlyCommandVerifier
     private const int MaxNameLength = 40;
 
     private readonly DeclaredCredentials _credentials;
+    private readonly ImmutableArray<DeclaredTool> _tools;
     private readonly List<string> _provenPrograms = [];
     private string? _failureReason;
 
-    private ReadOnlyCommandVerifier(DeclaredCredentials credentials) => _credentials = credentials;
+    private ReadOnlyCommandVerifier(DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools) =>
+        (_credentials, _tools) = (credentials, tools);
 
-    public static ReadOnlyProofResult VerifyCommand(StepCommand command, DeclaredCredentials credentials)
+    public static ReadOnlyProofResult VerifyCommand(
+        StepCommand command, DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools = default)
     {
-        var verifier = new ReadOnlyCommandVerifier(credentials);
+        var verifier = new ReadOnlyCommandVerifier(credentials, tools);
         try
         {
             if (credentials.Variables.FirstOrDefault(name => !ReadOnlyVariableRules.CanHoldCredential(name)) is { } variable)
@@ -121,6 +124,10 @@ internal sealed class ReadOnlyCommandVerifier
         else if (ReadOnlyBuiltinRules.CanChangeShellState(program) || program == "time")
         {
             throw new UnsupportedShellException($"{program} in a form that may change the shell or start a program");
+        }
+        else if (!hasInput && DeclaredTool.IsDeclaredRead(_tools, program, arguments))
+        {
+            proven.Add(program);
         }
         else
         {

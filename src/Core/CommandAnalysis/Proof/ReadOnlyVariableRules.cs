@@ -44,7 +44,7 @@ internal static class ReadOnlyVariableRules
         };
 
     /// <summary>Whether a step may receive a credential in this variable.</summary>
-    public static bool CanHoldCredential(string name) => name == "KUBECONFIG" || HasNoSpecialMeaning(name);
+    public static bool CanHoldCredential(string name) => name is "KUBECONFIG" or "PGPASSFILE" || HasNoSpecialMeaning(name);
 
     private static bool HasNoSpecialMeaning(string name)
     {

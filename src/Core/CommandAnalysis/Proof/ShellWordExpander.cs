@@ -81,6 +81,8 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
     {
         ShellWordPieceKind.Literal => [new ShellWord(piece.Text)],
         ShellWordPieceKind.Variable when piece.IsAssigned => GetAssignedValues(piece.Text),
+        ShellWordPieceKind.Variable when !_assignments.Contains(piece.Text)
+            && credentials.PathVariables.FirstOrDefault(path => path.Name == piece.Text) is { } path => [new ShellWord(path.Value)],
         ShellWordPieceKind.Variable when credentials.Variables.Contains(piece.Text) && !_assignments.Contains(piece.Text) =>
             [Unknown with { Dependencies = CredentialMarker }],
         ShellWordPieceKind.FileContent when credentials.Files.Contains(piece.Text) => [Unknown with { Dependencies = CredentialMarker }],

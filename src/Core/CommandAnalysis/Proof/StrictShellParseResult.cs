@@ -73,6 +73,9 @@ internal sealed class StrictShellParseResult
 
     public List<ShellVariableAssignment> Assignments { get; } = [];
 
+    /// <summary>Variables that the script may read before it assigns them.</summary>
+    public HashSet<string> ReadBeforeAssignment { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Variables that reach the environment of a program.</summary>
     public HashSet<string> Exported { get; } = new(StringComparer.Ordinal);
 

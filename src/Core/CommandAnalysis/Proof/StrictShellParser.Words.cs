@@ -136,8 +136,14 @@ internal sealed partial class StrictShellParser
         };
     }
 
-    private ShellWordPiece CreateVariablePiece(string name, bool isQuoted) =>
-        new(ShellWordPieceKind.Variable, name, isQuoted, _assigned.Contains(name));
+    private ShellWordPiece CreateVariablePiece(string name, bool isQuoted)
+    {
+        // Bash sets `_` to the last argument of each command, regardless of what the script assigned.
+        var isAssigned = name != "_" && _assigned.Contains(name);
+        if (!isAssigned)
+            _script.ReadBeforeAssignment.Add(name);
+        return new(ShellWordPieceKind.Variable, name, isQuoted, isAssigned);
+    }
 
     private string ReadVariableName()
     {

@@ -196,6 +196,13 @@ public sealed record PlannedStep
     /// </summary>
     [Id(53), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EnforceReadOnly { get; init; }
+
+    /// <summary>
+    /// How far the plan treats the step as read-only although it depends on earlier steps. This is checked again when their values are
+    /// known. Default: <c>none</c>.
+    /// </summary>
+    [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ReadAssumption ReadAssumption { get; init; }
 }
 
 /// <summary>A rollback command.</summary>
@@ -224,7 +231,15 @@ public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, Imm
 /// seconds.
 /// </summary>
 [GenerateSerializer, Alias("cavra.credential-use"), Immutable]
-public sealed record CredentialUse(string Id, string? Env, int TtlSeconds);
+public sealed record CredentialUse(string Id, string? Env, int TtlSeconds)
+{
+    /// <summary>The capability of a worker that supports <see cref="PathEnv"/>.</summary>
+    public const string PathCapability = "credential-paths";
+
+    /// <summary>The environment variable that receives the path of the credential's file. Default: none.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PathEnv { get; init; }
+}
 
 /// <summary>The conditions for success: the exit code, and a pattern that standard output must contain.</summary>
 [GenerateSerializer, Alias("cavra.step-expectation"), Immutable]

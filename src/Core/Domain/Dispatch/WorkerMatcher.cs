@@ -29,6 +29,10 @@ internal static class WorkerMatcher
                 : new("full", FormatInvariant($"is at capacity ({worker.CurrentLoad - worker.Waiting} of {worker.MaxConcurrency} runs)"))
         );
 
+    /// <summary>Like <see cref="FindUnmetRule"/>, but ignores the worker's current health and availability.</summary>
+    public static UnmetRule? FindUnmetRequirement(WorkerView worker, DispatchRequest request) =>
+        CheckTenantAndEngine(worker, request) ?? CheckRequirements(worker, request);
+
     /// <summary>Returns when a recently unhealthy worker becomes eligible again, or null if it is not in its cooldown.</summary>
     public static DateTimeOffset? GetCooldownEnd(WorkerView worker, DateTimeOffset now) =>
         worker.LastBadAt + UnhealthyCooldown is { } cooldownEnd && cooldownEnd > now ? cooldownEnd : null;

@@ -45,5 +45,6 @@ internal readonly record struct PlanReplyCacheKey(
     string PolicyRevision,
     string Requester,
     long DirectoryVersion,
-    bool IsSigned
+    bool IsSigned,
+    bool CanDeferReadChecks = true
 );

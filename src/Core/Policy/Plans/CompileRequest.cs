@@ -41,6 +41,9 @@ public sealed record CompileRequest
     /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Whether every server and worker checks a step's <see cref="PlannedStep.ReadAssumption"/>, so that the plan can rely on it.</summary>
+    public bool CanDeferReadChecks { get; init; } = true;
+
     /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
@@ -82,7 +85,7 @@ public sealed record CompileRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
-        return digest.WriteString(Requirements?.CacheKey).ComputeDigest();
+        return digest.WriteBoolean(CanDeferReadChecks).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }
 

@@ -66,6 +66,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Omitted = omitted,
         };
         planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
+        if (request is { CanDeferReadChecks: true, IsReadOnly: false })
+            planned = DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy);
         _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
         if (ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, request.Profile, request.Policy))
             _readOnlySteps.Add(number);
@@ -178,7 +180,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     /// </summary>
     private static ImmutableArray<CredentialUse> CollectCredentials(RunbookStep step, ImmutableArray<PlannedHost> hosts)
     {
-        var declared = step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl))).ToImmutableArray();
+        var declared = step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl)) { PathEnv = c.PathEnv })
+            .ToImmutableArray();
         if (hosts.IsDefaultOrEmpty)
             return declared;
         var needed = hosts.SelectMany(h => h.ConnectionChain).SelectMany(h => new[] { h.KeyCredential, h.BecomeCredential })

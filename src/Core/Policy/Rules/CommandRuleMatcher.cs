@@ -34,6 +34,7 @@ internal static class CommandRuleMatcher
         && (entry.Accounts.IsEmpty || RunsAsAnyAccount(entry.Accounts, command))
         && IsTrustedProgramPath(data, command.Path)
         && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command)))
+        && entry.Tool?.MatchesArguments(command.Arguments) != false
         && (entry.WritableFiles.IsEmpty
             || (command.Writes.Count > 0 && command.Writes.All(f => entry.WritableFiles.Any(p => MatchesNamePattern(p, f)))))
         && (entry.Subcommands.IsEmpty || (command.Subcommand.Verb is { Dynamic: false } word && entry.Subcommands.Contains(word.Text)))

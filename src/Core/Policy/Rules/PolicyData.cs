@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Reflection;
 using System.Security.Cryptography;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks;
@@ -47,6 +48,9 @@ internal sealed record AllowListEntry(
 
     /// <summary>The only files that the command may write. Empty allows any file.</summary>
     public ImmutableArray<string> WritableFiles { get; init; } = [];
+
+    /// <summary>For an entry from the <c>tools</c> section, the invocations that it allows.</summary>
+    public DeclaredTool? Tool { get; init; }
 
     /// <summary>The entry's line number in the policy file.</summary>
     public int Line { get; init; }
@@ -145,6 +149,11 @@ public sealed class PolicyData
     internal FrozenSet<string> DeniedHosts { get; init; } = FrozenSet<string>.Empty;
 
     internal ImmutableArray<AllowListEntry> AllowList { get; init; } = [];
+
+    internal ImmutableArray<DeclaredTool> Tools { get; init; } = [];
+
+    /// <summary>Whether the policy has a <c>tools</c> section, which servers and workers of earlier releases cannot read.</summary>
+    public bool DeclaresTools => !Tools.IsEmpty;
 
     internal ImmutableArray<CommandRule> Rules { get; init; } = [];
 

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks.Reading;
@@ -14,6 +15,7 @@ internal static class PolicyDataBinder
         var reader = new RawMapReader(root);
         var allowListLine = root.Fields.FirstOrDefault(f => f.Name == "allow")?.Mark.Line ?? 1;
         var unsatisfiable = new RunbookProblemCollector();
+        var toolEntries = reader.GetList("tools").OfType<RawMap>().Select((map, i) => BindToolEntry(map, $"tools[{i}]", problems)).ToList();
         return new PolicyData(revision)
         {
             Source = source,
@@ -22,7 +24,8 @@ internal static class PolicyDataBinder
             TrustedFolders = reader.GetStringList("trusted_folders"),
             ShellBuiltins = reader.GetStringList("shell_builtins").ToFrozenSet(StringComparer.Ordinal),
             DeniedHosts = reader.GetStringList("denied_hosts").ToFrozenSet(StringComparer.OrdinalIgnoreCase),
-            AllowList = [.. reader.GetList("allow").OfType<RawMap>().Select(BindAllowListEntry)],
+            AllowList = [.. reader.GetList("allow").OfType<RawMap>().Select(BindAllowListEntry), .. toolEntries],
+            Tools = [.. toolEntries.Select(entry => entry.Tool!)],
             Rules = BindCommandRules(reader, problems),
             Requirements = RequirementReader.Read(reader, problems, unsatisfiable),
             Emergencies = EmergencyRuleReader.Read(reader, problems, unsatisfiable),
@@ -69,6 +72,31 @@ internal static class PolicyDataBinder
             Accounts = reader.GetStringList("accounts"),
             IsReadOnly = reader.GetBoolean("reads"),
             WritableFiles = reader.GetStringList("writes"),
+            Line = map.Mark.Line,
+        };
+    }
+
+    /// <summary>Binds a declared tool as an allow list entry that is limited to the tool's read-only invocations.</summary>
+    private static AllowListEntry BindToolEntry(RawMap map, string path, RunbookProblemCollector problems)
+    {
+        var reader = new RawMapReader(map);
+        var patterns = reader.GetStringList("reads").Select(text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var tool = new DeclaredTool(reader.GetString("program")!, [.. patterns], reader.GetStringList("options"));
+        if (!DeclaredTool.CanDeclare(tool.Program))
+            problems.Add(map.Mark, path + ".program", $"{tool.Program} runs other commands or changes the shell. Declare the program that it runs.");
+        foreach (var pattern in tool.Patterns)
+        {
+            var text = string.Join(' ', pattern);
+            if (pattern.SkipLast(1).Contains(DeclaredTool.AnyOperands))
+                problems.Add(map.Mark, path + ".reads", $"In '{text}', ... must be the last word. Use * for a single operand.");
+            if (pattern.FirstOrDefault(word => tool.Options.Contains(word) || tool.Options.Contains(word + "=")) is { } option)
+                problems.Add(map.Mark, path + ".reads", $"'{text}' contains {option}, which is also in `options`. Remove it from one of them.");
+        }
+
+        return new AllowListEntry([tool.Program], [], StepShell: false, BindProfiles(reader))
+        {
+            IsReadOnly = true,
+            Tool = tool,
             Line = map.Mark.Line,
         };
     }

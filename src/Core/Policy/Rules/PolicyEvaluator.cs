@@ -42,7 +42,9 @@ public sealed record PolicyQuestion
     internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
 
     /// <summary>Finds every program that the command may start.</summary>
-    internal CommandAnalysisResult AnalyzeCommand() => CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms);
+    /// <param name="data">The policy whose declared tools count as read-only, or null to use only built-in knowledge.</param>
+    internal CommandAnalysisResult AnalyzeCommand(PolicyData? data = null) =>
+        CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms, data?.Tools ?? []);
 
     /// <summary>Creates the policy question for a planned step. The worker evaluates it again before running the step.</summary>
     public static PolicyQuestion ForStep(PlannedStep step, EnvironmentProfile profile) => new()
@@ -126,7 +128,7 @@ public static class PolicyEvaluator
         var hits = new List<(RuleEffect Effect, RuleHit Rule)>();
         if (data.DenyAllReason is { } problem)
             return BuildDecision(question.Profile, data, [(RuleEffect.Deny, new RuleHit(UnreadableRule, problem))]);
-        var facts = question.AnalyzeCommand();
+        var facts = question.AnalyzeCommand(data);
         foreach (var rule in data.Rules)
         {
             if (CommandRuleMatcher.FindMatch(rule, question, facts) is { } match)
@@ -160,12 +162,11 @@ public static class PolicyEvaluator
         return rule.Effect == RuleEffect.Deny ? $"{reason} This is rule {rule.Id} in {data.Source} (line {rule.Line})." : reason;
     }
 
-    private static void CheckAllowList(
-        PolicyQuestion question, CommandAnalysisResult facts, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
+    /// <summary>Returns the commands that the profile's allow list does not allow.</summary>
+    internal static IEnumerable<AnalyzedCommand> FindUnlistedCommands(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
-        var profile = EnvironmentProfileCatalog.GetRules(question.Profile);
-        if (!profile.AllowListOnly)
-            return;
+        if (!EnvironmentProfileCatalog.GetRules(question.Profile).AllowListOnly)
+            yield break;
         foreach (var command in facts.Commands.Where(c => c.Program != "(write)"))
         {
             var inScript =
@@ -175,6 +176,16 @@ public static class PolicyEvaluator
             // The same name is also used outside a function call, so report that use instead.
             if (command.IsFunction && facts.Commands.Any(c => c.Path == command.Path && !c.IsFunction))
                 continue;
+            yield return command;
+        }
+    }
+
+    private static void CheckAllowList(
+        PolicyQuestion question, CommandAnalysisResult facts, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
+    {
+        var profile = EnvironmentProfileCatalog.GetRules(question.Profile);
+        foreach (var command in FindUnlistedCommands(question, facts, data))
+        {
             var hit = (RuleEffect.Deny,
                 new RuleHit(AllowListRule,
                     $"{FormatDeniedCommand(command)} is not on the allow-list of {profile.Name}. {SuggestHowToAllow(data, question, command)}"));
@@ -191,6 +202,9 @@ public static class PolicyEvaluator
                 : "Steps on the worker run as unprivileged users. For a step on inventory hosts, set become: root.";
         if (data.AllowList.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
+        if (entry.Tool is not null && !command.AppearsReadOnly)
+            return $"The read-only subcommands and options of {command.Program} are listed under `tools` in {data.Source} (line {entry.Line}). "
+                + "Add this command there if it only reads, or to `allow` if it makes changes.";
         if (command.AppearsReadOnly && entry.IsReadOnly && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
             return $"The kubeconfig must be one of the step's credentials: list it under `credentials` and pass {ConnectorLaunch.CredentialsDirectory}/ID.";
         var unlistedHosts = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();

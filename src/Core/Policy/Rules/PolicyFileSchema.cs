@@ -25,6 +25,14 @@ internal static class PolicyFileSchema
         new FieldShape("writes", WordList),
         new FieldShape("profiles", Profiles));
 
+    private static readonly ValueShape ToolShape = new ObjectShape("A program and its read-only subcommands.",
+        new FieldShape("program", new TextShape("The program's name.", 128, "^[A-Za-z0-9_][A-Za-z0-9_.+-]*$", "a name without a directory"), true),
+        new FieldShape("reads", new ListShape("The read-only subcommands. * stands for one operand and a final ... for any number.",
+            new CommandArgumentShape("A subcommand.", 256), 1, 500), true),
+        new FieldShape("options", new ListShape("The options that these subcommands can have.",
+            new TextShape("An option.", 64, "^--?[A-Za-z0-9][A-Za-z0-9_-]*=?$", "an option such as -v, or --format= if it takes a value"), 1, 200)),
+        new FieldShape("profiles", Profiles));
+
     private static readonly ValueShape BlastRadiusCommand = new ObjectShape("A mutating command and its blast radius.",
         new FieldShape("programs", WordList, true),
         new FieldShape("arguments", WordList),
@@ -104,6 +112,7 @@ internal static class PolicyFileSchema
             )
         ),
         new FieldShape("allow", new ListShape("The allow-list.", AllowEntryShape, 0, 500), true),
+        new FieldShape("tools", new ListShape("Programs whose listed subcommands are allowed and treated as read-only.", ToolShape, 0, 500)),
         new FieldShape("rules", new ListShape("The command rules.", Rule, 0, 500), true),
         new FieldShape("requirements", new ListShape(
             "Approval requirements and restrictions based on the requester, target and time.", RequirementShape, 0, 100)),

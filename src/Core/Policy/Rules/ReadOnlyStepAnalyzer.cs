@@ -48,11 +48,11 @@ public static class ReadOnlyStepAnalyzer
     /// </summary>
     internal static bool IsRollbackUnnecessary(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         !IsUnprovable(step)
-            && GetFactsIfReadOnly((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(), data) is not null;
+            && GetFactsIfReadOnly((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data) is not null;
 
     /// <summary>Returns the analysis of the step's command if the step is proven to change nothing; otherwise null.</summary>
     private static CommandAnalysisResult? ProveStepReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        step.Become is null && !IsUnprovable(step) && AreOtherCommandsReadOnly(step, profile, data)
+        step is { Become: null, ReadAssumption: not ReadAssumption.Apparent } && !IsUnprovable(step) && AreOtherCommandsReadOnly(step, profile, data)
             ? ProveReadOnly(PolicyQuestion.ForStep(step, profile), data)
             : null;
 
@@ -63,17 +63,18 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>
     /// Returns whether the command text cannot serve as proof, because the author marked the step as mutating or the command is completed
-    /// at run time.
+    /// at run time and nothing checks it then (see <see cref="DeferredReadChecker"/>).
     /// </summary>
     private static bool IsUnprovable(PlannedStep step) =>
-        step is { Destructive: true } or { Irreversible: true } || step.Template is not null || !step.HostValues.IsDefaultOrEmpty;
+        step is { Destructive: true } or { Irreversible: true }
+        || (step.ReadAssumption == ReadAssumption.None && (step.Template is not null || !step.HostValues.IsDefaultOrEmpty));
 
     private static CommandAnalysisResult? ProveReadOnly(PolicyQuestion question, PolicyData data) =>
         ProveReadOnly(question.Command, question.Credentials, data);
 
     private static CommandAnalysisResult? ProveReadOnly(StepCommand command, DeclaredCredentials credentials, PolicyData data) =>
-        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command), data) is { } facts
-            && ReadOnlyCommandVerifier.VerifyCommand(command, credentials).FailureReason is null ? facts : null;
+        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command, isOnHosts: false, tools: data.Tools), data) is { } facts
+            && ReadOnlyCommandVerifier.VerifyCommand(command, credentials, data.Tools).FailureReason is null ? facts : null;
 
     private static CommandAnalysisResult? GetFactsIfReadOnly(CommandAnalysisResult facts, PolicyData data) =>
         facts.Opaque.Count == 0 && facts.Commands.All(c => IsReadOnlyInvocation(c, facts, data)) ? facts : null;

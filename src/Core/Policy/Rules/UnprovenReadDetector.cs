@@ -24,7 +24,8 @@ internal static class UnprovenReadDetector
     /// <summary>Explains why a step that looks like a read is not proven to be one. Returns null for other steps.</summary>
     public static RuleHit? ExplainUnprovenRead(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data) && PolicyQuestion.ForStep(step, profile) is var question
-        && ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials).FailureReason is { } reason && !question.RunsAsAnotherUser
+        && ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools).FailureReason is { } reason
+        && !question.RunsAsAnotherUser
             ? CreateRuleHit($"Step {step.Number}", reason)
             : null;
 
@@ -32,13 +33,13 @@ internal static class UnprovenReadDetector
 
     private static string? FindUnprovenReason(PolicyQuestion question, PolicyData data)
     {
-        var readCommands = question.AnalyzeCommand().Commands.Where(c => c is { AppearsReadOnly: true, IsFunction: false }).ToList();
+        var readCommands = question.AnalyzeCommand(data).Commands.Where(c => c is { AppearsReadOnly: true, IsFunction: false }).ToList();
         var readOnlyPrograms = readCommands.Where(c => IsLimitedToReads(c, question, data)).Select(c => c.Program)
             .Distinct(StringComparer.Ordinal).ToList();
         if (readOnlyPrograms.Count == 0)
             return null;
         // Only these programs must be proven. The rest of the script may make changes that other entries allow.
-        var proof = ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials);
+        var proof = ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools);
         return readOnlyPrograms.Exists(program => proof.Programs.Count(p => p == program) < readCommands.Count(c => c.Program == program))
             ? proof.FailureReason ?? "it starts a program indirectly"
             : null;

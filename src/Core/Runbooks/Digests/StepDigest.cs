@@ -67,6 +67,9 @@ public static class StepDigest
         digest.WriteNumber(step.Number).WriteString(step.Template?.Name ?? step.Name).WriteNumber((int)step.Phase).WriteNumber((int)step.BlastRadius)
             .WriteString(step.WorkingDirectory);
         digest.WriteList(step.Credentials, c => digest.WriteString(c.Id).WriteString(c.Env).WriteNumber(c.TtlSeconds));
+        // Write nothing for a step without path variables, so its digest matches the one from earlier releases.
+        if (step.Credentials.Any(c => c.PathEnv is not null))
+            digest.WriteString("credential-paths").WriteList(step.Credentials, c => digest.WriteString(c.PathEnv));
         digest.WriteStrings(step.Writable).WriteStrings(step.Network).WriteStrings(step.Targets);
         digest.WriteNumber(step.ActionBudget?.PerSeconds).WriteNumber(step.ActionBudget?.Max);
         WriteConnector(digest, step);

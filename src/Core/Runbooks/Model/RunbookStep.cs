@@ -96,4 +96,7 @@ public sealed record RollbackCommand(StepCommand Command, TimeSpan Timeout, Immu
 public sealed record StepCredential(string Id, string? Env, TimeSpan Ttl)
 {
     public static readonly TimeSpan MaxTtl = TimeSpan.FromMinutes(5);
+
+    /// <summary>The environment variable that receives the path of the credential's file, or null.</summary>
+    public string? PathEnv { get; init; }
 }

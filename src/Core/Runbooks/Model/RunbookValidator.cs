@@ -163,14 +163,20 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
             var credential = step.Credentials[i];
             if (!ids.Add(credential.Id))
                 AddError($"{path}.credentials[{i}]", $"The credential {credential.Id} is listed twice.");
-            if (credential.Env is not { } name)
-                continue;
-            if (!names.Add(name))
-                AddError($"{path}.credentials[{i}].env", $"The variable {name} is used twice.");
-            if (name is "PATH" or "HOME" or "IFS" or "ENV" or "BASH_ENV"
-                || name.StartsWith("LD_", StringComparison.Ordinal) || name.StartsWith("CAVRA_", StringComparison.Ordinal))
-                AddError($"{path}.credentials[{i}].env", $"The variable {name} is reserved and cannot be set.");
+            ValidateCredentialVariable($"{path}.credentials[{i}].env", credential.Env, names);
+            ValidateCredentialVariable($"{path}.credentials[{i}].path_env", credential.PathEnv, names);
         }
+    }
+
+    private void ValidateCredentialVariable(string path, string? name, HashSet<string> usedNames)
+    {
+        if (name is null)
+            return;
+        if (!usedNames.Add(name))
+            AddError(path, $"The variable {name} is used twice.");
+        if (name is "PATH" or "HOME" or "IFS" or "ENV" or "BASH_ENV"
+            || name.StartsWith("LD_", StringComparison.Ordinal) || name.StartsWith("CAVRA_", StringComparison.Ordinal))
+            AddError(path, $"The variable {name} is reserved and cannot be set.");
     }
 
     private void ValidateTemplates(string path, IReadOnlyList<string> texts, bool isScalar = false, StepConnector? connector = null)

@@ -65,8 +65,12 @@ internal static class StepFieldDefinitions
         new("retry", StepFieldSchemas.RetryShape, StepFieldSchemas.ReadRetry,
             StepFieldSchemas.WriteRetry) { GetDisplayValues = StepFieldSchemas.FormatRetry },
         new("credentials", new ListShape("The credentials that the step can use.", StepFieldSchemas.CredentialShape, 0, 16),
-            (s, read) => s.Credentials = [.. read.GetList("credentials").Select(StepFieldSchemas.ReadCredential).OfType<StepCredential>()],
-            (json, s) => json.WriteObjectArray("credentials", s.Credentials, StepFieldSchemas.WriteCredential)),
+            (s, read) => s.Credentials = !read.HasField("credentials") ? s.Credentials
+                : [.. read.GetList("credentials").Select(StepFieldSchemas.ReadCredential).OfType<StepCredential>()],
+            (json, s) => json.WriteObjectArray("credentials", s.Credentials, StepFieldSchemas.WriteCredential))
+        {
+            IsShared = true,
+        },
         new("expect", StepFieldSchemas.ExpectShape, StepFieldSchemas.ReadExpectation,
             StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
         new("on_failure", new ChoiceShape(
@@ -81,7 +85,7 @@ internal static class StepFieldDefinitions
             s => s.Writable, (s, v) => s.Writable = v) with { EffectDescription = "the writable paths" },
         StepField.CreateStringListField("network", new ListShape(
             "The network destinations that the step can connect to, as host:port.", new TextShape("host:port", 300), 0, 32, Unique: true),
-            s => s.Network, (s, v) => s.Network = v) with { EffectDescription = "the network destinations" },
+            s => s.Network, (s, v) => s.Network = v) with { IsShared = true, EffectDescription = "the network destinations" },
         StepField.CreateStringListField("targets",
             new ListShape("The resources that the step acts on, such as host:db-1. Cavra uses them to lock resources against "
             + "other runs and to rate-limit actions.",
@@ -224,6 +228,9 @@ internal static class StepFieldDefinitions
         var step = defaults with { };
         foreach (var field in All)
             field.Read(step, reader);
+        // Hosts use their own network settings, so the runbook-level destinations apply only to steps on the worker.
+        if (!reader.HasField("network") && StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true })
+            step.Network = [];
         return step;
     }
 

@@ -170,12 +170,17 @@ internal static class StepFieldSchemas
     private static readonly ValueShape CredentialIdShape =
         new TextShape("A credential ID.", 128, "^[A-Za-z0-9][A-Za-z0-9._-]*$", "letters, digits, dots, dashes and underscores");
 
-    public static readonly ValueShape CredentialShape = new UnionShape("A credential must be an ID, or an object with id, env and ttl.",
+    public static readonly ValueShape CredentialShape = new UnionShape("A credential must be an ID, or an object with id, env, path_env and ttl.",
         CredentialIdShape,
         new ObjectShape("A credential with options.",
             new FieldShape("id", CredentialIdShape, true),
             new FieldShape("env", new TextShape(
                 "The environment variable that contains the credential in the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
+            new FieldShape("path_env", new TextShape("The environment variable that contains the path of the credential's file, such as KUBECONFIG.",
+                128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name"))
+            {
+                MinFormatLevel = FormatLevel.Seventh,
+            },
             new FieldShape("ttl", new DurationShape(
                 "How long the step's lease on the credential is valid. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
 
@@ -183,7 +188,10 @@ internal static class StepFieldSchemas
     {
         RawScalar scalar => new(scalar.Text, null, StepCredential.MaxTtl),
         RawMap map when new RawMapReader(map) is var reader =>
-            new(reader.GetString("id") ?? "", reader.GetString("env"), reader.GetDuration("ttl") ?? StepCredential.MaxTtl),
+            new(reader.GetString("id") ?? "", reader.GetString("env"), reader.GetDuration("ttl") ?? StepCredential.MaxTtl)
+            {
+                PathEnv = reader.GetString("path_env"),
+            },
         _ => null,
     };
 
@@ -191,6 +199,7 @@ internal static class StepFieldSchemas
     {
         json.WriteString("id", credential.Id);
         json.WriteString("env", credential.Env);
+        json.WriteString("path_env", credential.PathEnv);
         json.WriteDuration("ttl", credential.Ttl);
     }
 
@@ -347,6 +356,7 @@ internal static class StepFieldSchemas
         step.Command = StepQuestion.CreatePlaceholderCommand(text);
         // Runbook-level defaults apply only to command steps.
         (step.Hosts, step.Connector, step.Targets, step.ActionBudget) = ([], StepConnectorRegistry.Default, [], null);
+        (step.Credentials, step.Network) = ([], []);
     }
 
     /// <summary>

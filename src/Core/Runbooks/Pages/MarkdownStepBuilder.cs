@@ -254,7 +254,11 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
 
     private void ReportUnsetVariable(MarkdownCommandBlock block)
     {
-        if (_values.FindUnsetVariable(block.Script) is { } unset)
+        // A credential sets its variables before the script starts. The block's own credentials replace those of the runbook.
+        var credentials = (block.Fields.FirstOrDefault(f => f.Name == "credentials")?.Value ?? runbook["credentials"]) as RawList;
+        var assignments = (credentials?.Items ?? []).Select(StepFieldSchemas.ReadCredential).SelectMany(c => new[] { c?.Env, c?.PathEnv })
+            .OfType<string>().Select(name => $"{name}=\n");
+        if (_values.FindUnsetVariable(string.Concat(assignments) + block.Script) is { } unset)
             problems.Add(block.Mark, "steps",
                 $"${unset} is not set before this block. Set it in an earlier block, or write <{unset.ToLowerInvariant()}> to prompt for it.");
     }

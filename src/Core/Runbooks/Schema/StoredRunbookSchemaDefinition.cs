@@ -47,9 +47,10 @@ internal static class StoredRunbookSchemaDefinition
     /// <summary>The schema of the whole stored runbook.</summary>
     public static readonly ObjectShape Runbook = new("A stored runbook.",
     [
-        .. RunbookSchemaDefinition.Runbook.Fields.Where(f => f != RunbookSchemaDefinition.ValuesField).Select(f =>
-            f.Shape is ListShape list && list.Item == RunbookSchemaDefinition.Step ? f with { Shape = list with { Item = Step } } : f
-        ),
+        // Runbook-level credentials and network destinations are stored in each step.
+        .. RunbookSchemaDefinition.Runbook.Fields.Where(f => f != RunbookSchemaDefinition.ValuesField && f.Name is not ("credentials" or "network"))
+            .Select(f =>
+                f.Shape is ListShape list && list.Item == RunbookSchemaDefinition.Step ? f with { Shape = list with { Item = Step } } : f),
         new FieldShape(
             EnvironmentValue.StoredField, new ListShape("Values by environment.", Value, 0, MaxArguments)) { MinFormatLevel = FormatLevel.Third },
         new FieldShape("arguments", new ListShape("The inputs of included runbooks.", Argument, 0, MaxArguments)),

@@ -34,7 +34,10 @@ internal static class ConnectorFieldValidator
             yield return ("writable", "'writable' applies only to steps on the worker. On remote hosts, the user's own permissions apply.");
         if (!step.Network.IsEmpty)
             yield return ("network", "'network' applies only to steps on the worker. Remote hosts use their own network settings.");
-        if (!connector.HandlesMultipleHosts && step.Credentials.FirstOrDefault(c => c.Env is null) is { } fileCredential)
+        if (!connector.HandlesMultipleHosts && step.Credentials.FirstOrDefault(c => c.PathEnv is not null) is { } pathCredential)
+            yield return ("credentials", $"The credential {pathCredential.Id} has 'path_env', but its file exists only on the worker. "
+                + "Use 'env' on remote hosts, or set `credentials: []` on this step if it does not need the runbook's credentials.");
+        else if (!connector.HandlesMultipleHosts && step.Credentials.FirstOrDefault(c => c.Env is null) is { } fileCredential)
             yield return ("credentials",
                 $"The credential {fileCredential.Id} requires 'env'. On remote hosts, credentials are passed as environment variables, not as files.");
     }

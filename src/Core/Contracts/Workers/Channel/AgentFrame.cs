@@ -93,6 +93,11 @@ public sealed record AssignFrame : SessionFrame
 
     /// <summary>The approval mode, which determines which commands need approval. Null if the server does not report the mode.</summary>
     [Id(13)] public ValidationMode? ValidationMode { get; init; }
+
+    /// <summary>
+    /// The tenant's active policy, in YAML. Sent only to workers with the label <c>policy: accepted</c>, and omitted for the default policy.
+    /// </summary>
+    [Id(20), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Policy { get; init; }
 }
 
 /// <summary><c>session.command</c>, sent to the worker: runs one step or its rollback.</summary>

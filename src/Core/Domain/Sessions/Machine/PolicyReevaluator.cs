@@ -2,6 +2,7 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -23,10 +24,17 @@ internal static class PolicyReevaluator
             .GetDistinctCommandVariants(step)
             .Select(s => PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(s, session.Plan.EnvironmentProfile), policy))
             .MaxBy(DecisionStrictnessComparer.GetStrictnessLevel)!;
-        return !DecisionStrictnessComparer.IsStricterThanApproved(current, step, session.Plan.ValidationMode) ? null
+        return !DecisionStrictnessComparer.IsStricterThanApproved(current, step, session.Plan.ValidationMode)
+                ? FindReadAssumptionDenial(step, session.Plan.EnvironmentProfile, policy)
             : HasSameRevision(step.Decision, policy) ? CreateSubstitutionDenial(current)
             : CreatePolicyChangedDenial(current);
     }
+
+    private static PolicyDecision? FindReadAssumptionDenial(PlannedStep step, EnvironmentProfile profile, PolicyData policy) =>
+        PerHostOutputResolver.GetDistinctCommandVariants(step).Select(variant => DeferredReadChecker.FindViolation(variant, profile, policy))
+            .FirstOrDefault(hit => hit is not null) is { } violation
+            ? new PolicyDecision { Verdict = Verdict.Deny, Reason = violation.Reason, Rules = [violation], Revision = policy.Revision }
+            : null;
 
     /// <summary>
     /// Returns a denial for the session's first change if the change window closed while approval was pending. After the first change,

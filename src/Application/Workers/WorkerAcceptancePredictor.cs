@@ -1,0 +1,61 @@
+using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Dispatch;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.Application.Workers;
+
+/// <summary>Whether the connected workers would accept a plan.</summary>
+/// <param name="HasEligibleWorker">Whether any connected worker meets the plan's requirements. If none does, the run waits for one.</param>
+/// <param name="Problem">The reason why every eligible worker would refuse the plan, or null.</param>
+/// <param name="Warning">Set if the outcome depends on a worker policy that the server does not know.</param>
+public sealed record WorkerAcceptance(bool HasEligibleWorker, Refusal? Problem = null, string? Warning = null);
+
+/// <summary>Predicts the result of the workers' own policy check, so that a preview does not promise a run that no worker accepts.</summary>
+public static class WorkerAcceptancePredictor
+{
+    private const string Remedy = "Restart a worker with --policy accepted, or give it the active policy with CAVRA_POLICY__DATA.";
+
+    /// <param name="active">The tenant's active policy, which the plan was compiled with.</param>
+    public static WorkerAcceptance Predict(SessionPlan plan, TenantId tenant, IEnumerable<WorkerView> workers, PolicyData active)
+    {
+        var request = new DispatchRequest
+        {
+            Session = default,
+            Assignment = default,
+            QueuedAt = default,
+            Tenant = tenant,
+            Environment = plan.Environment,
+            Requirements = plan.Requirements,
+            SandboxProfile = plan.SandboxProfile,
+        };
+        var eligible = workers.Where(w => w is { Registered: true, State: not (WorkerState.Offline or WorkerState.Errored or WorkerState.Draining) }
+            && WorkerMatcher.FindUnmetRequirement(w, request) is null).ToList();
+        if (eligible.Count == 0)
+            return new(HasEligibleWorker: false);
+        if (eligible.Exists(w => EnforcesPolicy(w, active)))
+            return new(HasEligibleWorker: true);
+        var defaultDenial = WorkerPolicyChecker.FindPlanDenialReason(plan, PolicyData.Default);
+        var unknown = eligible.FindAll(w => GetLabel(w) != WorkerPolicyLabel.Default);
+        if (defaultDenial is not null && unknown.Count == 0)
+            return new(HasEligibleWorker: true, Refusal.Create(ApiError.WorkerPolicyDenied,
+                $"Every eligible worker ({FormatNames(eligible)}) enforces the default policy and would refuse {defaultDenial} {Remedy}"));
+        // A worker that reports no policy most likely has the default one.
+        var isLikelyAccepted = defaultDenial is null && eligible.Exists(w => GetLabel(w) is not { } label || label == WorkerPolicyLabel.Default);
+        return new(HasEligibleWorker: true, Warning: isLikelyAccepted ? null
+            : $"Cavra cannot confirm that a worker accepts this run, because {FormatNames(unknown)} may enforce a different policy. {Remedy}");
+    }
+
+    private static bool EnforcesPolicy(WorkerView worker, PolicyData active) =>
+        GetLabel(worker) is { } label && (label is WorkerPolicyLabel.Accepted or WorkerPolicyLabel.Server
+            || label == WorkerPolicyLabel.ForFile(active) || (label == WorkerPolicyLabel.Default && active.Revision == PolicyData.Default.Revision));
+
+    private static string? GetLabel(WorkerView worker) => worker.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);
+
+    private static string FormatNames(List<WorkerView> workers) =>
+        RangeListFormatter.FormatNames(workers.Select(w => w.WorkerId.Value).Order(StringComparer.Ordinal));
+}
