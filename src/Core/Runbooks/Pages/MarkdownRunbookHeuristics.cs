@@ -122,7 +122,8 @@ internal static partial class MarkdownRunbookHeuristics
     private static partial Regex PrintsSecretRegex();
 
     [GeneratedRegex(
-        @"^(\W*)(or|alternatively|otherwise|if|only|unless|else|instead|in case|when|optional(ly)?)\b|\b(only if|if you|or run|or use|if (needed|necessary|required|applicable))\b"
+        @"^\W{0,5}(option|alternative|method|case) ([a-z]|\d+)\b|\bskip this\b"
+            + @"|^(\([^()\n]{1,40}\) )?\W*(or|alternatively|otherwise|if|only|unless|else|instead|in case|when|optional(ly)?)\b|\b(only if|if you|or run|or use|if (needed|necessary|required|applicable))\b"
             + @"|[.!]\s+(if|otherwise|alternatively|unless|in case|optionally)\b([^.]|\.\S)*\.?$|\(if |\b(an|another) alternative\b|\byou (can|could|may) also\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ConditionalPhraseRegex();

@@ -162,7 +162,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             : block.Text;
         return question.IsFromParagraph
             ? CreateManualStep(block.Mark, MarkdownText.GetFirstSentence(question.Text),
-                $"{question.Text}\n\nIs this so? Then the next step runs:\n\n{next}", id, ["yes", "no"])
+                $"{question.Text}\n\nDo you want to run the next step?\n\n{next}", id, ["yes", "no"])
             : CreateManualStep(mark, question.Text, string.Join("\n\n", [question.Text, .. _prose, "Its first step is:", next]), id, ["yes", "no"]);
     }
 

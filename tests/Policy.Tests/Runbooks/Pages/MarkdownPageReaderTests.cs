@@ -95,6 +95,8 @@ public sealed class MarkdownPageReaderTests
     [InlineData("1. If it is full:\n   1. Look.\n      ```sh\n      ls\n      ```\n2. Measure.\n   ```sh\n   df\n   ```", "ask; ls if 1=yes; df")]
     [InlineData("Look." + Ls + "To undo this:" + Df, "ls; ask; df if 2=yes")]
     [InlineData("```sh\nkubectl exec -it db-1 -- psql -U admin\n```" + Ls, "ask; ls")]
+    [InlineData("- Option 1: list\n  ```sh\n  ls\n  ```\n- Option 2: measure\n  ```sh\n  df\n  ```", "ask; ls if 1=yes; ask; df if 3=yes")]
+    [InlineData("(`db#`) If it is full:" + Ls + "Measure it. On Debian, skip this step." + Df, "ask; ls if 1=yes; ask; df if 3=yes")]
     [InlineData("Purge it. For example:" + Ls, "ask; ls if 1=yes")]
     [InlineData("Is it full?\n---\n\n### Yes" + Ls + "### Rollback" + Df, "ask; ls if 1=Yes; df if 1=Rollback")]
     [InlineData("## Full?\n### Old?\n#### Yes" + Ls + "### No" + Df, "ask; ask if 1=Old?; ls if 1=Old? && 2=Yes; df if 1=No")]
