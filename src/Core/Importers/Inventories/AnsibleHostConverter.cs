@@ -34,12 +34,13 @@ internal static class AnsibleHostConverter
         if (PasswordKeys.Any(key => GetRawValue(key) is not null)) builder.RecordSkippedPassword(name);
         if (GetExpandedValue("ansible_become") is { } become && IsTruthy(become))
             builder.RecordBecomeUser(name, GetExpandedValue("ansible_become_user") ?? "root");
+        var (address, user) = (ReadSetting("ansible_host", "ansible_ssh_host"), ReadSetting("ansible_user", "ansible_ssh_user"));
         builder.AddHost(new ListedHost(name, line)
         {
-            Address = ReadSetting("ansible_host", "ansible_ssh_host"),
+            Address = address,
             Port = builder.ParsePort(ReadSetting("ansible_port", "ansible_ssh_port"), line),
-            User = ReadSetting("ansible_user", "ansible_ssh_user"),
-            JumpChain = ParseJumpHosts(builder, name, string.Join(' ', SshArgumentKeys.Select(GetExpandedValue))),
+            User = user,
+            JumpChain = ParseJumpHosts(builder, name, address ?? name, user, string.Join(' ', SshArgumentKeys.Select(GetExpandedValue))),
             BecomeMethod = builder.ParseBecomeMethod(GetExpandedValue("ansible_become_method")),
             Environment = builder.ParseEnvironment(ReadSetting(EnvironmentKey, EnvironmentKey), line),
             Labels = builder.BuildLabels(labels),
@@ -66,10 +67,12 @@ internal static class AnsibleHostConverter
         connection.Replace("ansible.builtin.", "", StringComparison.Ordinal).Replace("ansible.legacy.", "", StringComparison.Ordinal).Trim()
             is "" or "ssh" or "smart" or "paramiko" or "paramiko_ssh";
 
-    private static ImmutableArray<ListedHost> ParseJumpHosts(HostFileBuilder builder, string name, string arguments)
+    private static ImmutableArray<ListedHost> ParseJumpHosts(HostFileBuilder builder, string name, string address, string? user, string arguments)
     {
-        if (SshJumpHop.FromSshArguments(arguments) is { } hops)
-            return [.. hops.Select(h => new ListedHost(h.Host, 0) { User = h.User, Port = h.Port })];
+        // Ansible passes the address to ssh, so that is also the value of %n.
+        var hops = SshJumpHop.FromSshArguments(arguments)?.Select(hop => hop.ExpandTokens(address, address, user)).ToList();
+        if (hops is not null && !hops.Contains(null))
+            return [.. hops.OfType<SshJumpHop>().Select(h => new ListedHost(h.Host, 0) { User = h.User, Port = h.Port })];
         builder.WarnUnsupportedProxy(name, "ProxyCommand");
         return default;
     }

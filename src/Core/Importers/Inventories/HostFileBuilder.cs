@@ -19,6 +19,7 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     private readonly SortedSet<string> _hostsWithPasswords = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, SortedSet<string>> _hostsByBecomeUser = new(StringComparer.Ordinal);
     private readonly List<string> _skippedMessages = [];
+    private readonly HashSet<string> _unreportedProxyHosts = new(StringComparer.Ordinal);
     private int _skippedCount;
 
     /// <summary>Adds a host, or records an error if its name is invalid or a duplicate.</summary>
@@ -56,8 +57,12 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     }
 
     /// <summary>Warns that a jump host could not be parsed from an ssh proxy option.</summary>
-    public void WarnUnsupportedProxy(string host, string option) =>
-        AddWarning($"The {option} of {HostSelector.SanitizeForMessage(host)} was not imported; set its jump host manually.");
+    public void WarnUnsupportedProxy(string host, string option)
+    {
+        var message = $"The {option} of {HostSelector.SanitizeForMessage(host)} was not imported; set its jump host manually.";
+        AddWarning(message);
+        if (!_warnings.Contains(message, StringComparer.Ordinal)) _unreportedProxyHosts.Add(host);
+    }
 
     /// <summary>Parses a port number. Records an error and returns null if it is invalid.</summary>
     public int? ParsePort(string? text, int line)
@@ -155,6 +160,8 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         foreach (var (account, hosts) in _hostsByBecomeUser.Take(MaxMessages))
             AddListWarning($"Ansible runs tasks as {HostSelector.SanitizeForMessage(account)}; set become: {HostSelector.SanitizeForMessage(account)} on the steps. Affected "
                 + "hosts", hosts);
+        // Report this beyond the limit on warnings: these hosts would otherwise lose their jump host unnoticed.
+        if (_unreportedProxyHosts.Count > 0) _warnings.Add($"The jump hosts of {_unreportedProxyHosts.Count} more hosts were not imported.");
         if (_hosts.Count == 0 && _problems.Count == 0)
         {
             AddProblem(0, _skippedCount == 0 ? "The file lists no hosts."

@@ -55,7 +55,12 @@ public sealed class HostImportPlanner
     private void PlanHostChange(ListedHost listed)
     {
         var existing = _before.GetValueOrDefault(listed.Name);
-        if (listed.IsImplied && existing is not null && existing.Source != _options.Source) return;
+        if (listed.IsImplied && existing is not null && existing.Source != _options.Source)
+        {
+            ValidateReusedJumpHost(listed, existing);
+            return;
+        }
+
         if (existing is not null && existing.Source != _options.Source && !_options.Adopt)
         {
             var owner = existing.Source is { } source ? $"belongs to the source {source}" : "was added manually";
@@ -72,6 +77,17 @@ public sealed class HostImportPlanner
         if (existing is null) _added.Add(host);
         else if (InventoryHostDiff.GetChangedFields(existing, host) is { IsEmpty: false } fields) _changed.Add(new(host, fields));
         else _unchangedCount++;
+    }
+
+    // The import must not change a host that it does not own, and must not silently use it with another login.
+    private void ValidateReusedJumpHost(ListedHost listed, InventoryHost existing)
+    {
+        var (user, port) = (listed.User ?? existing.User, listed.Port ?? existing.Port);
+        if (user == existing.User && port == existing.Port) return;
+        AddProblem(
+            listed,
+            $"is a jump host with user {HostSelector.SanitizeForMessage(user)} and port {port} in the file, but has user {existing.User} and port "
+            + $"{existing.Port} in the inventory. Make them match, or define the jump host under another name in the file.");
     }
 
     private InventoryHost? MergeHost(InventoryHost? existing, ListedHost listed)

@@ -65,15 +65,16 @@ internal sealed class SshConfigHostReader
         var proxy = options.GetValueOrDefault(SshConfigDocument.ProxyKey);
         if (proxy is null) return [];
         var isJump = proxy.StartsWith("jump ", StringComparison.Ordinal);
-        if ((isJump ? SshJumpHop.ParseList(proxy[5..]) : SshJumpHop.FromProxyCommand(proxy[8..])) is not { } hops
-            || depth > JumpHostValidator.MaxChainLength)
+        var hops = (isJump ? SshJumpHop.ParseList(proxy[5..]) : SshJumpHop.FromProxyCommand(proxy[8..]))
+            ?.Select(hop => hop.ExpandTokens(name, ResolveAddress(name, options), options.GetValueOrDefault("user"))).ToList();
+        if (hops is null || hops.Contains(null) || depth > JumpHostValidator.MaxChainLength)
         {
             _builder.WarnUnsupportedProxy(name, isJump ? "ProxyJump" : "ProxyCommand");
             return null;
         }
 
         var jumpChain = ImmutableArray.CreateBuilder<ListedHost>();
-        foreach (var hop in hops)
+        foreach (var hop in hops.OfType<SshJumpHop>())
         {
             // ssh rejects a chain through the host itself, so the setting must be meant for other hosts.
             if (hop.Host == name) return [];
@@ -83,7 +84,7 @@ internal sealed class SshConfigHostReader
             jumpChain.Add(new ListedHost(hop.Host, 0)
             {
                 Address = address == hop.Host ? null : address,
-                Port = hop.Port ?? ParsePort(hopOptions),
+                Port = hop.Port ?? _builder.ParsePort(hopOptions.GetValueOrDefault("port"), _blocks.HostNames.GetValueOrDefault(hop.Host)),
                 User = hop.User ?? hopOptions.GetValueOrDefault("user"),
                 IsFullySpecified = true,
             });
@@ -91,7 +92,4 @@ internal sealed class SshConfigHostReader
 
         return jumpChain.ToImmutable();
     }
-
-    private static int? ParsePort(Dictionary<string, string> options) =>
-        int.TryParse(options.GetValueOrDefault("port"), NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : null;
 }

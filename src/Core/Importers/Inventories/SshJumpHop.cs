@@ -53,25 +53,41 @@ internal sealed record SshJumpHop(string Host, string? User, int? Port)
         if (words is ["exec", ..]) words.RemoveAt(0);
         if (words.Count < 2 || (words[0] != "ssh" && !words[0].EndsWith("/ssh", StringComparison.Ordinal))) return null;
         var options = new Dictionary<char, string>();
-        string? destination = null;
+        SshJumpHop? destination = null;
         var index = 1;
-        for (; index < words.Count && (destination is null || words[index][0] == '-'); index++)
+        for (; index < words.Count && (destination is null || words[index].StartsWith('-')); index++)
         {
-            if (words[index] is ['-', .. var letters]) index = ReadOption(letters, words, index, options);
-            else destination = words[index];
+            if (words[index] is ['-', .. var letters])
+            {
+                index = ReadOption(letters, words, index, options);
+                continue;
+            }
+
+            // As in ssh, the first user and port on the command line win, whether they come from an option or from the destination.
+            destination = Parse(words[index]);
+            if (destination is null) return null;
+            if (destination.User is { } user) options.TryAdd('l', user);
+            if (destination.Port is { } destinationPort) options.TryAdd('p', destinationPort.ToString(CultureInfo.InvariantCulture));
         }
 
         // Older configurations run netcat on the jump host instead of using `-W`.
         var forwards = options.GetValueOrDefault('W')?.Replace("[%h]", "%h", StringComparison.Ordinal) == "%h:%p"
             || (index < words.Count && words[index].Split('/')[^1] is "nc" or "ncat" or "netcat" && words.Contains("%h", StringComparer.Ordinal));
-        if (!forwards || destination is null || options.ContainsKey('J') || options.ContainsKey('F') || Parse(destination) is not { } hop)
-            return null;
-        var port = int.TryParse(options.GetValueOrDefault('p'), NumberStyles.None, CultureInfo.InvariantCulture, out var optionPort)
-            ? optionPort
-            : hop.Port;
-        var user = hop.User ?? options.GetValueOrDefault('l');
-        // `%r` expands to the username on the target host.
-        return [new(hop.Host, user == "%r" ? null : user, port)];
+        if (!forwards || destination is null || options.ContainsKey('J') || options.ContainsKey('F')) return null;
+        var port = options.TryGetValue('p', out var portText) ? ParsePort(portText) : null;
+        return portText is not null && port is null ? null : [new(destination.Host, options.GetValueOrDefault('l'), port)];
+    }
+
+    /// <summary>
+    /// Replaces the tokens that stand for the target host: <c>%n</c>, <c>%h</c> and <c>%r</c>. Returns null if another token remains.
+    /// </summary>
+    /// <param name="user">The target's user. If it is null, a hop whose user is <c>%r</c> has no user either.</param>
+    public SshJumpHop? ExpandTokens(string name, string address, string? user)
+    {
+        string Expand(string text) => text.Replace("%n", name, StringComparison.Ordinal).Replace("%h", address, StringComparison.Ordinal)
+            .Replace("%r", user ?? "%r", StringComparison.Ordinal);
+        var hop = this with { Host = Expand(Host), User = User == "%r" ? user : User is null ? null : Expand(User) };
+        return $"{hop.User}{hop.Host}".Contains('%', StringComparison.Ordinal) ? null : hop;
     }
 
     // Flags may be combined with an option that takes a value, as in `-qW %h:%p`.
@@ -80,15 +96,36 @@ internal sealed record SshJumpHop(string Host, string? User, int? Port)
         var optionIndex = letters.AsSpan().IndexOfAny(OptionsWithValue);
         if (optionIndex < 0) return index;
         var isValueInNextWord = optionIndex == letters.Length - 1;
-        options.TryAdd(letters[optionIndex], !isValueInNextWord ? letters[(optionIndex + 1)..] : index + 1 < words.Count ? words[index + 1] : "");
+        var value = !isValueInNextWord ? letters[(optionIndex + 1)..] : index + 1 < words.Count ? words[index + 1] : "";
+        var letter = letters[optionIndex];
+        if (letter == 'o' && value.Split(['=', ' '], 2, StringSplitOptions.TrimEntries) is [var key, var setting])
+        {
+            value = setting.TrimStart('=', ' ');
+            letter = key.ToLowerInvariant() switch
+            {
+                "user" => 'l',
+                "port" => 'p',
+                // Like -J, these options send the connection somewhere other than the named host.
+                "hostname" => 'J',
+                "proxyjump" or "proxycommand" when value != "none" => 'J',
+                _ => letter,
+            };
+        }
+
+        options.TryAdd(letter, value);
         return isValueInNextWord ? index + 1 : index;
     }
 
+    private static int? ParsePort(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536 ? port : null;
+
     private static SshJumpHop? Parse(string text)
     {
-        var destination = text.StartsWith("ssh://", StringComparison.OrdinalIgnoreCase) ? text[6..].TrimEnd('/') : text;
+        var isUri = text.StartsWith("ssh://", StringComparison.OrdinalIgnoreCase);
+        var destination = isUri ? text[6..].TrimEnd('/') : text;
         var atSignIndex = destination.LastIndexOf('@');
         var (user, rest) = atSignIndex > 0 ? (destination[..atSignIndex], destination[(atSignIndex + 1)..]) : (null, destination);
+        if (isUri && user is not null) user = Uri.UnescapeDataString(user.Split(';')[0]);
         var close = rest.IndexOf(']', StringComparison.Ordinal);
         var colon = rest.LastIndexOf(':');
         // An IPv6 address can have a port only if it is in brackets.
@@ -96,7 +133,6 @@ internal sealed record SshJumpHop(string Host, string? User, int? Port)
         var host = (hasPort ? rest[..colon] : rest).Trim('[', ']');
         if (host.Length == 0 || host.Contains("{{", StringComparison.Ordinal)) return null;
         if (!hasPort) return new(host, user, null);
-        return int.TryParse(rest[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536
-            ? new(host, user, port) : null;
+        return ParsePort(rest[(colon + 1)..]) is { } port ? new(host, user, port) : null;
     }
 }

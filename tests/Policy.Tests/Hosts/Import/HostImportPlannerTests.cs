@@ -34,6 +34,22 @@ public sealed class HostImportPlannerTests
         (host.Address, host.KeyCredential, host.HostKeys.Single()).ShouldBe(("b", "key-a", "ssh-ed25519 AAAA"));
     }
 
+    [Theory]
+    [InlineData("gate", null)]
+    [InlineData("deploy@gate:22", null)]
+    [InlineData("admin@gate", "user admin and port 22")]
+    [InlineData("gate:2222", "user deploy and port 2222")]
+    public void CreatePlan_JumpHostOfAnotherSource_MustHaveTheSameUserAndPort(string jump, string? conflict)
+    {
+        var inventory = ImportNewHosts([], "name,address\ngate,192.0.2.1");
+
+        var file = HostFileTestHelper.ReadFile($"Host web-1\n  ProxyJump {jump}\n");
+        var plan = HostImportPlanner.CreatePlan(inventory, file, Options with { Source = "ssh" }, Noon);
+
+        if (conflict is null) plan.Added.Single().JumpHost.ShouldBe("gate");
+        else plan.Problems.Single().ShouldContain($"Host gate is a jump host with {conflict} in the file, but has user deploy and port 22");
+    }
+
     [Fact]
     public void CreatePlan_HostsFromOtherOrigin_RequiresAdopt()
     {
