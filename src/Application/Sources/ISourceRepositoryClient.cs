@@ -6,9 +6,9 @@ namespace Cavra.Actors.Application.Sources;
 /// <summary>Reads runbook repositories from this server.</summary>
 public interface ISourceRepositoryClient
 {
-    /// <summary>Returns the hash of the latest commit.</summary>
+    /// <summary>Resolves the source's ref to its current commit.</summary>
     /// <exception cref="SourceException">The repository cannot be read.</exception>
-    Task<string> GetLatestCommitIdAsync(RunbookSource source, CancellationToken cancellationToken);
+    Task<SourceRevision> ResolveRevisionAsync(RunbookSource source, CancellationToken cancellationToken);
 
     /// <summary>Reads the latest commit and its runbooks.</summary>
     /// <exception cref="SourceException">The commit cannot be read or must not be imported.</exception>
@@ -18,10 +18,21 @@ public interface ISourceRepositoryClient
     void DeleteUnusedClones(IReadOnlyCollection<RunbookSource> sources);
 }
 
+/// <summary>The commit that a source's ref points to.</summary>
+/// <param name="Ref">The full ref name, <c>HEAD</c>, or the commit ID if the source is pinned to a commit.</param>
+public sealed record SourceRevision(string Ref, string CommitId)
+{
+    /// <summary>Whether the revision is a fixed commit instead of a ref.</summary>
+    public bool IsPinned => Ref == CommitId;
+}
+
 /// <summary>The content to import from a commit.</summary>
 /// <param name="Files">The commit's runbook files.</param>
 public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<RepositoryRunbook> Files)
 {
+    /// <summary>The <see cref="SourceRevision.Ref"/> from which the commit was read.</summary>
+    public string Ref { get; init; } = "";
+
     /// <summary>Archives of the folders that the runbooks reference, by digest.</summary>
     public IReadOnlyDictionary<string, byte[]> Archives { get; init; } = ImmutableDictionary<string, byte[]>.Empty;
 
@@ -34,8 +45,11 @@ public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<Repos
     /// <summary>Problems that prevent the commit from being imported.</summary>
     public ImmutableArray<FileProblem> Problems { get; init; } = [];
 
-    /// <summary>YAML files that were skipped because they are not runbooks.</summary>
+    /// <summary>A sample of the YAML files, links and submodules that were skipped, to show to users.</summary>
     public ImmutableArray<string> SkippedFiles { get; init; } = [];
+
+    /// <summary>All paths that could contain runbooks but from which none was read.</summary>
+    public ImmutableArray<string> UnreadPaths { get; init; } = [];
 
     /// <summary>Whether the last imported commit is no longer in the branch's history.</summary>
     public bool IsHistoryRewritten { get; init; }

@@ -11,7 +11,7 @@ internal sealed class SourceAddCommand(CliContext context)
 
     private readonly Argument<string> _name = SourceCommands.Resource.CreateNameArgument();
     private readonly Option<string> _url = new("--git") { Description = "HTTPS or SSH URL of the repository", Required = true, HelpName = "URL" };
-    private readonly Option<string?> _branch = new("--ref") { Description = "Branch or tag to sync (default: main)", HelpName = "NAME" };
+    private readonly Option<string?> _branch = new("--ref") { Description = "Branch, tag or commit ID to sync (default: main)", HelpName = "NAME" };
 
     private readonly Option<string?> _path = new("--path")
     {

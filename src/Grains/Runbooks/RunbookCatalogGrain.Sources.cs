@@ -20,15 +20,15 @@ internal sealed partial class RunbookCatalogGrain
         var commitFiles = command.Files.Select(f => CommitFile.FromRepositoryFile(
             f, stored[f.Path].FirstOrDefault(e => e.Document.Source == f.Text && IsSignatureCurrent(e.Document, command)))).ToList();
         var ids = commitFiles.Select(f => f.Id).ToHashSet(StringComparer.Ordinal);
-        var removedIds = _latest.Values.Select(e => e.Document).Concat(_outdated.Values.Select(o => o.Document))
-            .Where(d => d.Origin?.Source == command.Source && !ids.Contains(d.RunbookId) && !_retired.ContainsKey(d.RunbookId))
-            .Select(d => d.RunbookId).Order(StringComparer.Ordinal).ToImmutableArray();
+        var removal = new RunbookRemoval(command, _latest.Values.Select(e => e.Document).Concat(_outdated.Values.Select(o => o.Document))
+            .Where(d => d.Origin?.Source == command.Source && !ids.Contains(d.RunbookId) && !_retired.ContainsKey(d.RunbookId)));
+        var removedIds = removal.RunbookIds;
         // Restore only runbooks that this source retired. A commit must not override a retirement made by someone else.
         var restoredIds = _retired.Where(r => r.Value.By == subject && ids.Contains(r.Key)).Select(r => r.Key).ToImmutableArray();
-        var retirement = new RunbookRetirement(subject, now, $"its file was removed in commit {command.Commit[..RunbookOrigin.ShortHashLength]}");
+        var retirement = new RunbookRetirement(subject, now, removal.GetCommonReason());
         var pending = new PendingCatalog(
             _latest, _retired.RemoveRange(restoredIds).AddRange(removedIds.Select(id => KeyValuePair.Create(id, retirement))), _outdated);
-        var problems = new List<FileProblem>();
+        var problems = removal.FindUnreadFiles().ToList();
         foreach (var file in RunbookDependencySorter.SortByDependencies(commitFiles, f => f.Id, f => f.Uses))
         {
             if (await StageCommitFileAsync(command, file, pending, now) is { Length: > 0 } fileProblems) problems.AddRange(fileProblems);
@@ -42,7 +42,7 @@ internal sealed partial class RunbookCatalogGrain
         AuditEntry CreateAuditEntry(string action, string target, string? detail) =>
             new(now, subject, Tenant, action, target, "ok", null, null, detail);
         var audit = pending.NewVersions.Select(d => CreateAuditEntry("runbook.put", $"{d.RunbookId}@{d.Version}", $"{d.Digest} {d.Origin}"))
-            .Concat(removedIds.Select(id => CreateAuditEntry("runbook.retire", id, retirement.Reason)))
+            .Concat(removedIds.Select(id => CreateAuditEntry("runbook.retire", id, removal.GetReason(id))))
             .Concat(restoredIds.Select(
                 id => CreateAuditEntry("runbook.restore", id, $"its file was restored in commit {command.Commit[..RunbookOrigin.ShortHashLength]}")));
         if (pending.NewVersions.Count + removedIds.Length + restoredIds.Length == 0) return new([], null);
@@ -50,7 +50,8 @@ internal sealed partial class RunbookCatalogGrain
         {
             case AppendOutcome.Committed:
                 (_latest, _retired, _outdated) = (pending.Newest, pending.Retired, pending.Outdated);
-                return new([], null) { Stored = [.. pending.NewVersions.Select(d => d.RunbookId)], Retired = removedIds };
+                var storedIds = pending.NewVersions.Select(d => d.RunbookId);
+                return new([], null) { Stored = [.. storedIds], Retired = removedIds, RestoredCount = restoredIds.Length };
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
                 return new([], Refusal.Create(ApiError.VersionConflict, "Someone else saved one of the runbooks at the same time."));

@@ -54,6 +54,8 @@ public sealed class CommitImporter(
         {
             Signed = source.Signers is not null,
             SignersDigest = source.ComputeSignersDigest(),
+            UnreadPaths = [.. content.UnreadPaths],
+            Folder = source.Path,
         };
         var result = await grains.GetGrain<IRunbookCatalog>(source.Tenant.Value).InvokeOnCurrentReleaseAsync(c => c.ImportCommitAsync(command));
         if (result.Refusal is not null || !result.Problems.IsEmpty) return new(result);
@@ -62,7 +64,7 @@ public sealed class CommitImporter(
         {
             var plan = await hosts.ImportHostsAsync(inventory, CreateHostImportOptions(source), isDryRun: false, author);
             if (plan.Problems is [var problem, ..])
-                throw new SourceException(ApiError.HostsNotImported, problem, content.Commit);
+                throw new SourceException(ApiError.HostsNotImported, $"The runbooks were synced, but the hosts were not: {problem}", content.Commit);
             hostCount = plan.Added.Length + plan.Changed.Length + plan.UnchangedCount;
         }
 
@@ -70,7 +72,8 @@ public sealed class CommitImporter(
         var reason = $"Commit {content.Commit.Id[..RunbookOrigin.ShortHashLength]} by {content.Commit.Author}: {content.Commit.Subject}";
         var proposal = await proposer.CreateProposalAsync(author.Actor, proposed, reason, traceId: null, skipIfDeclined: true, cancellationToken)
             ?? throw new SourceException(
-                ApiError.TooManyProposals, $"{PolicyProposal.MaxOpenPerTenant} policy proposals are already waiting for admin review.",
+                ApiError.TooManyProposals,
+                $"The runbooks were synced, but the policy was not: {PolicyProposal.MaxOpenPerTenant} policy proposals are already waiting for admin review.",
                 content.Commit);
         return new(result, hostCount, proposal.State == ProposalState.Open ? proposal.ProposalId : null);
     }

@@ -86,9 +86,9 @@ internal sealed partial class SourceFollowerGrain(
     {
         try
         {
-            var latestCommit = await repository.GetLatestCommitIdAsync(source, _shutdown.Token);
-            if (!isForced && IsCommitProcessed(source, latestCommit)) return;
-            if (IsCommitImported(source, latestCommit)) return;
+            var revision = await repository.ResolveRevisionAsync(source, _shutdown.Token);
+            if (!isForced && IsCommitProcessed(source, revision)) return;
+            if (IsCommitImported(source, revision)) return;
             _lastFetchAt = time.GetUtcNow();
             var content = await repository.ReadLatestCommitAsync(source, _shutdown.Token);
             // Fetching can take minutes. If an admin changed or removed the source in that time, discard the content: it was fetched with
@@ -104,13 +104,16 @@ internal sealed partial class SourceFollowerGrain(
     }
 
     /// <summary>Returns whether the commit was already imported, or was rejected recently with the same source settings.</summary>
-    private bool IsCommitProcessed(RunbookSource source, string commitId) => IsCommitImported(source, commitId)
+    private bool IsCommitProcessed(RunbookSource source, SourceRevision revision) => IsCommitImported(source, revision)
         || (source.State is { Problem: { } problem } state && state.SourceVersion == source.Version
-            && problem.Commit?.Id == commitId && time.GetUtcNow() - _lastFetchAt < RejectedCommitRetryInterval);
+            && problem.Commit?.Id == revision.CommitId && time.GetUtcNow() - _lastFetchAt < RejectedCommitRetryInterval);
 
-    private bool IsCommitImported(RunbookSource source, string commitId) =>
-        source.State is { Problem: null } state && state.SourceVersion == source.Version && state.Commit?.Id == commitId
-        && state.SignersDigest == GetRecordedSigners(source);
+    private bool IsCommitImported(RunbookSource source, SourceRevision revision) =>
+        source.State is { Problem: null } state && state.SourceVersion == source.Version && state.Commit?.Id == revision.CommitId
+        && state.SignersDigest == GetRecordedSigners(source) && (state.Ref == revision.Ref || !CanRecordRef);
+
+    // An earlier release drops the ref when it rewrites the state, so each source is synced once more when the upgrade is complete.
+    private bool CanRecordRef => format.Level >= FormatLevel.Seventh;
 
     // A catalog of an earlier release drops the digest, so signed commits are verified once more when the upgrade is complete.
     private string? GetRecordedSigners(RunbookSource source) => format.Level >= FormatLevel.Seventh ? source.ComputeSignersDigest() : null;
@@ -136,6 +139,8 @@ internal sealed partial class SourceFollowerGrain(
         var state = new SourceState
         {
             Commit = content.Commit,
+            Ref = CanRecordRef ? content.Ref : null,
+            Url = CanRecordRef ? source.Url : null,
             SignersDigest = GetRecordedSigners(source),
             Runbooks = content.Files.Length,
             LeftOut = content.SkippedFiles,

@@ -8,13 +8,14 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Sources;
 
-/// <summary>Reads the runbooks and their related files from a checked-out commit. Symbolic links are not followed.</summary>
-/// <param name="root">The directory that contains the checked-out files.</param>
+/// <summary>Reads the runbooks and their related files from a commit.</summary>
 /// <param name="source">Specifies which paths to read.</param>
-internal sealed class CommitContentReader(string root, RunbookSource source)
+/// <param name="exportDirectory">A temporary directory for the copies of step folders.</param>
+internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource source, RepositoryCommit commit, string exportDirectory)
 {
     private const int MaxSkippedFilesReported = 20;
     private const long MaxTotalRunbookBytes = 16 << 20;
@@ -24,81 +25,85 @@ internal sealed class CommitContentReader(string root, RunbookSource source)
     private const long MaxSecretScanBytes = 1 << 20;
 
     private readonly List<RepositoryRunbook> _runbooks = [];
+    private readonly HashSet<string> _runbookRealPaths = new(StringComparer.Ordinal);
     private readonly List<FileProblem> _problems = [];
-    private readonly List<string> _otherYamlFiles = [];
-    private readonly HashSet<string> _packedFolders = new(StringComparer.Ordinal);
+    private readonly List<RunbookCandidate> _otherFiles = [];
+    private readonly Dictionary<string, string> _digestsByFolder = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _archives = new(StringComparer.Ordinal);
     private long _totalRunbookBytes;
+    private long _totalArchiveBytes;
 
     /// <summary>Reads the commit's runbooks, folders, inventory and policy, and collects any problems with them.</summary>
-    public CommitContent ReadContent(RepositoryCommit commit)
+    /// <exception cref="SourceException">A path that the source specifies is missing, or content cannot be fetched.</exception>
+    public async Task<CommitContent> ReadContentAsync(CancellationToken cancellationToken)
     {
-        var folder = new DirectoryInfo(Path.Combine(root, source.Path));
-        if (!IsRealDirectoryInRoot(folder.FullName))
-            _problems.Add(new(source.Path, 1, 1, "The path must be a directory and must not be a symbolic link."));
-        else foreach (var file in EnumerateVisibleFiles(folder)) ReadRunbookFile(file);
-        var (inventory, policy) = (ReadOptionalFile(source.Inventory, HostFile.MaxBytes), ReadOptionalFile(source.Policy, RunbookLoader.MaxBytes));
+        var folder = await ResolveSourcePathAsync(source.Path, cancellationToken);
+        var scanner = new RunbookFileScanner(tree, folder.Path);
+        if (folder.Kind == ResolvedPathKind.Directory) await scanner.ScanAsync(source.Path.TrimEnd('/'), cancellationToken);
+        else _problems.Add(new(source.Path, 1, 1, "The path must be a directory in the repository."));
+        await tree.DownloadLfsFilesAsync(scanner.Candidates.Select(c => c.RealPath), RunbookLoader.MaxBytes, cancellationToken);
+        foreach (var candidate in scanner.Candidates) await ReadRunbookFileAsync(candidate, cancellationToken);
+        var inventory = await ReadOptionalFileAsync(source.Inventory, HostFile.MaxBytes, cancellationToken);
+        var policy = await ReadOptionalFileAsync(source.Policy, RunbookLoader.MaxBytes, cancellationToken);
         if (_totalRunbookBytes > MaxTotalRunbookBytes)
             _problems.Add(
                 new(source.Path, 1, 1, $"The runbooks total {_totalRunbookBytes} bytes, which exceeds the limit of {MaxTotalRunbookBytes}."));
-        if (_archives.Values.Sum(a => (long)a.Length) is > MaxTotalArchiveBytes and var size)
-            _problems.Add(new(source.Path, 1, 1, $"The runbooks' folders total {size} bytes, which exceeds the limit of {MaxTotalArchiveBytes}."));
-        var skippedFiles = _otherYamlFiles.Except([source.Inventory, source.Policy]).OfType<string>()
-            .Where(o => !_packedFolders.Any(f => o.StartsWith(f + "/", StringComparison.Ordinal))).Take(MaxSkippedFilesReported);
+        if (_totalArchiveBytes > MaxTotalArchiveBytes)
+            _problems.Add(new(source.Path, 1, 1, $"The runbooks' folders exceed the limit of {MaxTotalArchiveBytes} bytes in total."));
+        var skippedFiles = _otherFiles.Where(f => f.Format == RunbookFormat.Yaml && f.Path != source.Inventory && f.Path != source.Policy)
+            .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed))).Select(f => f.Path);
         return new(commit, [.. _runbooks])
         {
             Archives = _archives,
             Problems = [.. _problems],
-            SkippedFiles = [.. skippedFiles],
+            SkippedFiles = [.. scanner.SkippedPaths.Concat(skippedFiles).Take(MaxSkippedFilesReported)],
+            UnreadPaths = [.. scanner.SkippedPaths, .. _otherFiles.Select(f => f.Path)],
             Inventory = inventory,
             Policy = policy is null ? null : Encoding.UTF8.GetString(policy),
         };
     }
 
+    private async Task<ResolvedPath> ResolveSourcePathAsync(string path, CancellationToken cancellationToken) =>
+        await tree.ResolvePathAsync(path, cancellationToken) is { Kind: not ResolvedPathKind.Missing } resolved
+            ? resolved
+            : throw new SourceException(ApiError.FolderMissing, $"Commit {commit.Id[..RunbookOrigin.ShortHashLength]} does not contain {path}.");
+
     /// <summary>
     /// Reads a file that the source specifies. Returns null if the path is null, or records a problem and returns null if the file is not
     /// acceptable.
     /// </summary>
-    private byte[]? ReadOptionalFile(string? path, int maxBytes)
+    private async Task<byte[]?> ReadOptionalFileAsync(string? path, int maxBytes, CancellationToken cancellationToken)
     {
         if (path is null) return null;
-        var file = new FileInfo(Path.Combine(root, path));
-        if (file is { Exists: true, LinkTarget: null } && IsRealDirectoryInRoot(file.DirectoryName!) && file.Length <= maxBytes)
+        var (kind, realPath) = await ResolveSourcePathAsync(path, cancellationToken);
+        if (kind == ResolvedPathKind.File && await tree.DownloadLfsFilesAsync([realPath], maxBytes, cancellationToken) is []
+            && new FileInfo(tree.GetFullPath(realPath)).Length <= maxBytes)
         {
-            var bytes = File.ReadAllBytes(file.FullName);
+            var bytes = await File.ReadAllBytesAsync(tree.GetFullPath(realPath), cancellationToken);
             ScanFileForSecrets(path, bytes);
             return bytes;
         }
 
-        _problems.Add(new(path, 1, 1, $"The path must be a regular file of at most {maxBytes} bytes, not a symbolic link."));
+        _problems.Add(new(path, 1, 1, $"The path must be a file in the repository of at most {maxBytes} bytes."));
         return null;
     }
 
-    private static IEnumerable<FileInfo> EnumerateVisibleFiles(DirectoryInfo folder) => folder.EnumerateFileSystemInfos()
-        .Where(entry => !entry.Name.StartsWith('.') && entry.LinkTarget is null)
-        .OrderBy(entry => entry.Name, StringComparer.Ordinal)
-        .SelectMany(entry => entry switch { DirectoryInfo inner => EnumerateVisibleFiles(inner), FileInfo file => [file], _ => [] });
-
-    private void ReadRunbookFile(FileInfo file)
+    private async Task ReadRunbookFileAsync(RunbookCandidate candidate, CancellationToken cancellationToken)
     {
-        var (path, format, mediaType) = (Path.GetRelativePath(root, file.FullName), RunbookFormat.Yaml, "application/yaml");
-        switch (file.Extension.ToLowerInvariant())
-        {
-            case ".yaml" or ".yml": break;
-            case ".json": (format, mediaType) = (RunbookFormat.Json, "application/json"); break;
-            case ".md" or ".markdown": (format, mediaType) = (RunbookFormat.Markdown, "text/markdown"); break;
-            default: return;
-        }
-
+        var (path, realPath, format) = candidate;
+        if (_runbookRealPaths.Contains(realPath)) return;
+        var file = new FileInfo(tree.GetFullPath(realPath));
         var bytes = new byte[Math.Min(file.Length, RunbookLoader.MaxBytes + 1)];
-        using (var stream = file.OpenRead()) stream.ReadExactly(bytes);
+        await using (var stream = file.OpenRead()) await stream.ReadExactlyAsync(bytes, cancellationToken);
         var text = Encoding.UTF8.GetString(bytes);
-        if (!RunbookLoader.IsRunbook(text, format))
+        if (!IsRunbook(text, format))
         {
-            if (format == RunbookFormat.Yaml) _otherYamlFiles.Add(path);
+            if (DescribeMalformedRunbook(bytes, text, format) is { } message) _problems.Add(new(path, 1, 1, message));
+            else _otherFiles.Add(candidate);
             return;
         }
 
+        _runbookRealPaths.Add(realPath);
         if (bytes.Length > RunbookLoader.MaxBytes || !Utf8.IsValid(bytes))
         {
             var problem = RunbookLoader.Load(bytes.AsSpan(), format).Problems[0];
@@ -108,32 +113,68 @@ internal sealed class CommitContentReader(string root, RunbookSource source)
 
         ScanFileForSecrets(path, bytes);
         _totalRunbookBytes += bytes.Length;
-        _runbooks.Add(new(path, text.TrimStart('\uFEFF'), mediaType, PackReferencedFolders(text, format, path, file)));
+        var mediaType = format switch { RunbookFormat.Json => "application/json", RunbookFormat.Markdown => "text/markdown", _ => "application/yaml" };
+        _runbooks.Add(new(path, text.TrimStart('\uFEFF'), mediaType, await PackReferencedFoldersAsync(text, format, path, cancellationToken)));
+    }
+
+    // The loader's quick check misses YAML that is indented or in flow style.
+    private static bool IsRunbook(string text, RunbookFormat format) => RunbookLoader.IsRunbook(text, format)
+        || (format == RunbookFormat.Yaml && text.Contains("runbook_id", StringComparison.Ordinal) && RunbookLoader.ReadRunbookId(text) is not null);
+
+    /// <summary>Detects a runbook that is unrecognizable only because of its encoding or whitespace. Returns null for other files.</summary>
+    private static string? DescribeMalformedRunbook(byte[] bytes, string text, RunbookFormat format)
+    {
+        if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
+        {
+            var decoded = (bytes[0] == 0xFF ? Encoding.Unicode : Encoding.BigEndianUnicode).GetString(bytes);
+            return RunbookLoader.IsRunbook(decoded, format) ? "The file is encoded as UTF-16. Save it as UTF-8." : null;
+        }
+
+        return format == RunbookFormat.Markdown && RunbookLoader.IsRunbook(text.TrimStart('\uFEFF').TrimStart(), format)
+            ? "The front matter must start on the first line."
+            : null;
     }
 
     /// <summary>Packs the folders that the runbook's steps refer to. Returns the SHA-256 hash of each folder's archive.</summary>
-    private ImmutableSortedDictionary<string, string> PackReferencedFolders(string text, RunbookFormat format, string path, FileInfo file)
+    private async Task<ImmutableSortedDictionary<string, string>> PackReferencedFoldersAsync(
+        string text, RunbookFormat format, string path, CancellationToken cancellationToken)
     {
         var hashes = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var folderPath in RunbookLoader.ReadFolderPaths(text, format))
         {
-            var fullPath = Path.GetFullPath(folderPath, file.DirectoryName!);
+            if (_totalArchiveBytes > MaxTotalArchiveBytes) break;
             try
             {
-                if (!IsRealDirectoryInRoot(fullPath))
-                    throw new IOException("the path is not a directory in the repository, or it contains a symbolic link.");
-                var archive = DirectoryPacker.CreateTarArchive(fullPath, InputFile.MaxBytes);
-                hashes[folderPath] = Convert.ToHexStringLower(SHA256.HashData(archive));
-                _archives[hashes[folderPath]] = archive;
-                if (_packedFolders.Add(Path.GetRelativePath(root, fullPath))) ScanFolderForSecrets(new DirectoryInfo(fullPath));
+                var fullPath = Path.GetFullPath(folderPath, tree.GetFullPath(RepositoryPath.GetParent(path)));
+                var (kind, folder) = await tree.ResolvePathAsync(Path.GetRelativePath(tree.GetFullPath(""), fullPath), cancellationToken);
+                if (kind == ResolvedPathKind.SkippedSubmodule) throw StepFolderExporter.CreateSkippedSubmoduleException(folder);
+                if (kind != ResolvedPathKind.Directory) throw new IOException("the path is not a directory in the repository.");
+                if (!_digestsByFolder.ContainsKey(folder)) _digestsByFolder[folder] = await PackFolderAsync(folder, cancellationToken);
+                hashes[folderPath] = _digestsByFolder[folder];
             }
             catch (IOException e)
             {
-                _problems.Add(new(path, 1, 1, $"folder {folderPath}: {e.Message.Replace(root + "/", "", StringComparison.Ordinal)}"));
+                _problems.Add(new(path, 1, 1, $"folder {folderPath}: {e.Message.Replace(exportDirectory, folderPath, StringComparison.Ordinal)}"));
             }
         }
 
         return hashes.ToImmutable();
+    }
+
+    private async Task<string> PackFolderAsync(string folder, CancellationToken cancellationToken)
+    {
+        if (Directory.Exists(exportDirectory)) Directory.Delete(exportDirectory, recursive: true);
+        foreach (var name in await new StepFolderExporter(tree, folder, exportDirectory).ExportAsync(cancellationToken))
+        {
+            var file = new FileInfo(Path.Combine(exportDirectory, name));
+            if (file.Length <= MaxSecretScanBytes && !name.Split('/').Any(segment => segment.StartsWith('.')))
+                ScanFileForSecrets(RepositoryPath.Join(folder, name), await File.ReadAllBytesAsync(file.FullName, cancellationToken));
+        }
+
+        var archive = DirectoryPacker.CreateTarArchive(exportDirectory, InputFile.MaxBytes);
+        var digest = Convert.ToHexStringLower(SHA256.HashData(archive));
+        if (_archives.TryAdd(digest, archive)) _totalArchiveBytes += archive.Length;
+        return digest;
     }
 
     /// <summary>
@@ -144,20 +185,5 @@ internal sealed class CommitContentReader(string root, RunbookSource source)
         if (_problems.Count >= FileProblem.MaxPerCommit || bytes.Contains((byte)0)) return;
         foreach (var secret in HardcodedSecretFinding.FindSecrets(Encoding.UTF8.GetString(bytes)).Take(FileProblem.MaxPerCommit))
             _problems.Add(new(path, secret.Line, secret.Column, secret.Message));
-    }
-
-    private void ScanFolderForSecrets(DirectoryInfo folder)
-    {
-        foreach (var file in EnumerateVisibleFiles(folder).Where(f => f.Length <= MaxSecretScanBytes))
-            ScanFileForSecrets(Path.GetRelativePath(root, file.FullName), File.ReadAllBytes(file.FullName));
-    }
-
-    private bool IsRealDirectoryInRoot(string fullPath)
-    {
-        var segments = Path.GetRelativePath(root, fullPath).Split('/');
-        if (segments[0] == "..") return false;
-        if (segments[0] == ".") return true;
-        var current = root;
-        return segments.All(part => Directory.Exists(current = Path.Combine(current, part)) && new DirectoryInfo(current).LinkTarget is null);
     }
 }

@@ -30,24 +30,38 @@ internal sealed class GitProcessRunner(string homeDirectory)
     private static readonly string[] CommonArguments =
     [
         "-c", "core.hooksPath=/dev/null", "-c", "core.fsmonitor=false", "-c", "core.autocrlf=false", "-c", "submodule.recurse=false",
-        "-c", "protocol.allow=never", "-c", "protocol.https.allow=always", "-c", "protocol.ssh.allow=always", "-c", "http.followRedirects=false",
+        "-c", "http.followRedirects=false", "-c", "fetch.recurseSubmodules=false",
         "-c", "transfer.fsckObjects=true", "-c", "fetch.fsckObjects=true", "-c", "gc.autoDetach=false", "-c", "advice.detachedHead=false",
         "-c", "credential.helper=", "-c", $"credential.helper={CredentialHelper}",
+
+        // Old tools wrote these harmless defects into the history of many repositories.
+        "-c", "fetch.fsck.zeroPaddedFilemode=ignore", "-c", "fetch.fsck.badTimezone=ignore", "-c", "fetch.fsck.missingSpaceBeforeDate=ignore",
     ];
 
-    // If the secret is only a token, use `git` as the user name. Git servers require a name but accept any.
+    // If the secret is only a token, the user name comes from CAVRA_GIT_USER.
     private const string CredentialHelper =
         "!f() { test \"$1\" = get && test -n \"$CAVRA_GIT_SECRET\" || exit 0; "
-        + "case \"$CAVRA_GIT_SECRET\" in *:*) ;; *) CAVRA_GIT_SECRET=\"git:$CAVRA_GIT_SECRET\";; esac; "
+        + "case \"$CAVRA_GIT_SECRET\" in *:*) ;; *) CAVRA_GIT_SECRET=\"$CAVRA_GIT_USER:$CAVRA_GIT_SECRET\";; esac; "
         + "printf 'username=%s\\npassword=%s\\n' \"${CAVRA_GIT_SECRET%%:*}\" \"${CAVRA_GIT_SECRET#*:}\"; }; f";
 
     /// <summary>Runs git and returns its standard output.</summary>
     /// <param name="access">How to reach the repository, or null for a command that needs no network.</param>
     /// <exception cref="SourceException">Git failed, timed out or produced too much output.</exception>
-    public async Task<string> RunGitAsync(GitRemoteAccess? access, IEnumerable<string> arguments, CancellationToken cancellationToken)
+    public Task<string> RunGitAsync(GitRemoteAccess? access, IEnumerable<string> arguments, CancellationToken cancellationToken) =>
+        RunProgramAsync(access, ["git", .. CommonArguments, .. access?.ConfigArguments ?? [], .. arguments], cancellationToken);
+
+    /// <summary>Runs a command on the repository's SSH server and returns its standard output.</summary>
+    /// <exception cref="SourceException">The command failed, timed out or produced too much output.</exception>
+    public Task<string> RunSshAsync(GitRemoteAccess access, string remoteCommand, CancellationToken cancellationToken)
     {
-        var script = access?.Secret is null ? AnonymousScript : access.IsSsh ? SshKeyScript : TokenScript;
-        string[] command = ["sh", "-c", script, "sh", "git", .. CommonArguments, .. access?.ConfigArguments ?? [], .. arguments];
+        var destination = access.Address.User is { } user ? $"{user}@{access.Address.Host}" : access.Address.Host;
+        return RunProgramAsync(access, ["sh", "-c", $"exec {access.SshCommand} \"$@\"", "sh", "--", destination, remoteCommand], cancellationToken);
+    }
+
+    private async Task<string> RunProgramAsync(GitRemoteAccess? access, string[] program, CancellationToken cancellationToken)
+    {
+        var script = access?.Secret is null ? AnonymousScript : access.Address.IsSsh ? SshKeyScript : TokenScript;
+        string[] command = ["sh", "-c", script, "sh", .. program];
         if (script == SshKeyScript) command = ["ssh-agent", .. command];
         var startInfo = new ProcessStartInfo(command[0], command[1..])
         {
@@ -111,6 +125,11 @@ internal sealed class GitProcessRunner(string homeDirectory)
         startInfo.Environment["GIT_CONFIG_GLOBAL"] = "/dev/null";
         startInfo.Environment["GIT_TERMINAL_PROMPT"] = "0";
         startInfo.Environment["GIT_LITERAL_PATHSPECS"] = "1";
+        // The data directory may be inside another repository, whose configuration must not apply.
+        startInfo.Environment["GIT_CEILING_DIRECTORIES"] = Path.GetDirectoryName(homeDirectory);
+        // A partial clone fetches missing objects on demand. Without checked access, it must not connect.
+        startInfo.Environment["GIT_ALLOW_PROTOCOL"] = access is null ? "none" : access.Address.IsSsh ? "ssh" : "https";
+        startInfo.Environment["CAVRA_GIT_USER"] = access?.TokenUser;
         if (access?.SshCommand is { } ssh) startInfo.Environment["GIT_SSH_COMMAND"] = ssh;
     }
 

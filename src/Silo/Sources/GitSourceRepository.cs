@@ -3,11 +3,9 @@ using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Notifications.Egress;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Sources;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Sources;
 
@@ -15,50 +13,48 @@ namespace Cavra.Actors.Silo.Sources;
 /// Reads runbook repositories with git. Clones are cached under the data directory so that later fetches are incremental. A missing clone
 /// is fetched again.
 /// </summary>
-internal sealed class GitSourceRepository(SiloSettings settings, SiloIdentity identity, ICredentialStore credentials, SealedValueService sealedValues)
+internal sealed class GitSourceRepository(
+    SiloSettings settings, SiloIdentity identity, ICredentialStore credentials, SealedValueService sealedValues, IHttpClientFactory httpClients)
     : ISourceRepositoryClient
 {
-    private const int MaxFiles = 10_000;
-    private const string TipRef = "refs/cavra/tip";
+    private const string UnreachableCode = "repository_unreachable";
+    private static readonly TimeSpan ContentTimeout = TimeSpan.FromMinutes(10);
     private readonly EgressGuard _guard = new(settings.Notifications.AllowedPrivateTargets);
 
-    public async Task<string> GetLatestCommitIdAsync(RunbookSource source, CancellationToken cancellationToken)
+    public async Task<SourceRevision> ResolveRevisionAsync(RunbookSource source, CancellationToken cancellationToken)
     {
         var home = EnsureHomeDirectory(source);
-        using var access = await CreateRemoteAccessAsync(source, home, cancellationToken);
-        return (await ResolveRemoteRefAsync(source, new GitProcessRunner(home), access, cancellationToken)).Commit;
+        using var accessProvider = new GitRemoteAccessProvider(source, home, _guard, credentials, sealedValues);
+        var access = await accessProvider.GetAccessAsync(accessProvider.SourceAddress, cancellationToken);
+        return (await GitRefResolver.ResolveAsync(source, new(home), access, cancellationToken)).Revision;
     }
 
     public async Task<CommitContent> ReadLatestCommitAsync(RunbookSource source, CancellationToken cancellationToken)
     {
         var home = EnsureHomeDirectory(source);
-        using var access = await CreateRemoteAccessAsync(source, home, cancellationToken);
+        using var accessProvider = new GitRemoteAccessProvider(source, home, _guard, credentials, sealedValues);
         var git = new GitProcessRunner(home);
-        var (_, refName) = await ResolveRemoteRefAsync(source, git, access, cancellationToken);
-        await FetchRefAsync(source, home, refName, git, access, cancellationToken);
-        Task<string> RunGitAsync(params string[] arguments) => git.RunGitAsync(access, ["--git-dir=repository", .. arguments], cancellationToken);
-        var commit = ParseCommit(await RunGitAsync("show", "-s", "--format=%H%x00%an%x00%cI%x00%s", TipRef));
+        var (clone, revision, commit) = await FetchLatestCommitAsync(source, home, accessProvider, cancellationToken);
         if (source.Signers is { } signers) await new CommitSignatureVerifier(home, signers).VerifySignatureAsync(git, commit, cancellationToken);
-        var folder = source.Path.TrimEnd('/');
-        string[] pathspecs = folder.Length == 0 ? [] : [folder, .. new[] { source.Inventory, source.Policy }.OfType<string>()];
-        var filePaths = (await RunGitAsync(["ls-tree", "-r", "-z", "--name-only", commit.Id, "--", .. pathspecs])).Split('\0');
-        if (Array.Find(pathspecs, w => !filePaths.Any(n => n == w || n.StartsWith(w + "/", StringComparison.Ordinal))) is { } missing)
-            throw new SourceException(ApiError.FolderMissing, $"Commit {GetShortHash(commit)} does not contain {missing}.", commit);
-        if (filePaths.Length > MaxFiles)
-            throw new SourceException("repository_too_large", $"The repository has more than {MaxFiles} files. Specify a smaller folder.", commit);
-        var workTree = Path.Combine(home, "work");
+        using var http = httpClients.CreateClient(nameof(LfsClient));
+        var submodules = new SubmoduleFetcher(git, accessProvider, Path.Combine(home, "submodules"));
+        var lfs = new LfsDownloader(http, git, accessProvider, Path.Combine(home, "lfs"));
+        var scratch = Path.Combine(home, "work");
+        var reader = new CommitContentReader(
+            new(clone, Path.Combine(scratch, "tree"), submodules, lfs), source, commit, Path.Combine(scratch, "export"));
         try
         {
-            DeleteDirectoryIfExists(workTree);
-            File.Delete(Path.Combine(home, "repository", "index"));
-            Directory.CreateDirectory(workTree);
-            await RunGitAsync(["--work-tree=work", "checkout", "-q", commit.Id, "--", .. pathspecs.Length > 0 ? pathspecs : ["."]]);
-            var content = await Task.Run(() => new CommitContentReader(workTree, source).ReadContent(commit), cancellationToken);
-            return content with { IsHistoryRewritten = await IsHistoryRewrittenAsync(source.State?.Commit, RunGitAsync) };
+            DeleteDirectoryIfExists(scratch);
+            var content = await ReadContentAsync(reader, commit, cancellationToken);
+            var isRewritten = GetPreviousCommitOfRef(source, revision) is { } previous
+                && await clone.IsHistoryRewrittenAsync(previous.Id, cancellationToken);
+            return content with { Ref = revision.Ref, IsHistoryRewritten = isRewritten };
         }
         finally
         {
-            DeleteDirectoryIfExists(workTree);
+            DeleteDirectoryIfExists(scratch);
+            submodules.DeleteUnusedClones();
+            lfs.DeleteUnusedObjects();
         }
     }
 
@@ -75,84 +71,59 @@ internal sealed class GitSourceRepository(SiloSettings settings, SiloIdentity id
     private static string GetCacheFolderName(RunbookSource source) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{source.Tenant.Value}/{source.Name}")))[..16];
 
-    private Task<GitRemoteAccess> CreateRemoteAccessAsync(RunbookSource source, string home, CancellationToken cancellationToken) =>
-        GitRemoteAccess.CreateAsync(source, home, _guard, credentials, sealedValues, cancellationToken);
-
     private string EnsureHomeDirectory(RunbookSource source)
     {
         const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         return Directory.CreateDirectory(Path.Combine(CacheRoot, GetCacheFolderName(source)), OwnerOnly).FullName;
     }
 
-    private static async Task<(string Commit, string Name)> ResolveRemoteRefAsync(
-        RunbookSource source, GitProcessRunner git, GitRemoteAccess access, CancellationToken cancellationToken)
+    private static async Task<(GitClone Clone, SourceRevision Revision, RepositoryCommit Commit)> FetchLatestCommitAsync(
+        RunbookSource source, string home, GitRemoteAccessProvider accessProvider, CancellationToken cancellationToken)
     {
-        string[] refNames = [$"refs/heads/{source.Ref}", $"refs/tags/{source.Ref}"];
-        var commitsByRef = (await git.RunGitAsync(access, ["ls-remote", "--", source.Url, .. refNames, refNames[1] + "^{}"], cancellationToken))
-            .Split('\n').Select(line => line.Split('\t')).Where(line => line.Length == 2).ToDictionary(line => line[1], line => line[0]);
-        foreach (var name in refNames)
+        const int MaxAttempts = 3;
+        var git = new GitProcessRunner(home);
+        var access = await accessProvider.GetAccessAsync(accessProvider.SourceAddress, cancellationToken);
+        // A push can move the ref between listing and fetching it.
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if ((commitsByRef.GetValueOrDefault(name + "^{}") ?? commitsByRef.GetValueOrDefault(name)) is { } commit)
-                return (commit, name);
+            (access, var revision) = await GitRefResolver.ResolveAsync(source, git, access, cancellationToken);
+            var clone = new GitClone(git, access, Path.Combine(home, "repository"), revision);
+            var commit = await clone.FetchRevisionAsync(cancellationToken);
+            if (commit.Id == revision.CommitId) return (clone, revision, commit);
+            if (revision.IsPinned)
+                throw new SourceException("ref_missing", $"{source.Ref} is the ID of a tag. Specify the ID of its commit, {commit.Id}.");
         }
 
-        throw new SourceException("ref_missing", $"The repository has no branch or tag named {source.Ref}.");
+        throw new SourceException(UnreachableCode, $"{source.Ref} kept changing while it was fetched. The next sync will try again.");
     }
 
-    /// <summary>
-    /// Fetches the commits added since the last fetch. If that is not possible, makes a new shallow clone of the latest commit.
-    /// </summary>
-    private static async Task FetchRefAsync(
-        RunbookSource source, string home, string refName, GitProcessRunner git, GitRemoteAccess access, CancellationToken cancellationToken)
+    /// <summary>Reads the content off the grain's scheduler, and attributes failures to the commit unless the repository is unreachable.</summary>
+    private static async Task<CommitContent> ReadContentAsync(
+        CommitContentReader reader, RepositoryCommit commit, CancellationToken cancellationToken)
     {
-        var repository = Path.Combine(home, "repository");
-        string[] fetchArguments = ["--git-dir=repository", "fetch", "-q", "--no-tags", "--force", "--filter=blob:none"];
-        var urlMarkerFile = Path.Combine(repository, "known");
-        var hasClone = File.Exists(urlMarkerFile) && await File.ReadAllTextAsync(urlMarkerFile, cancellationToken) == source.Url;
-        if (hasClone)
-        {
-            try
-            {
-                await git.RunGitAsync(access, [.. fetchArguments, "origin", $"+{refName}:{TipRef}"], cancellationToken);
-                return;
-            }
-            catch (SourceException)
-            {
-                // The clone may be corrupt, or the fetch may be too large. Start again with an empty repository.
-            }
-        }
-
-        DeleteDirectoryIfExists(repository);
-        await git.RunGitAsync(null, ["init", "-q", "--bare", "--template=", "repository"], cancellationToken);
-        await git.RunGitAsync(null, ["--git-dir=repository", "config", "remote.origin.url", source.Url], cancellationToken);
-        await git.RunGitAsync(access, [.. fetchArguments, "--depth=1", "origin", $"+{refName}:{TipRef}"], cancellationToken);
-        await File.WriteAllTextAsync(urlMarkerFile, source.Url, cancellationToken);
-    }
-
-    /// <summary>Returns true if the previous commit exists locally and is not an ancestor of the new commit.</summary>
-    private static async Task<bool> IsHistoryRewrittenAsync(RepositoryCommit? previous, Func<string[], Task<string>> runGit)
-    {
-        if (previous is null) return false;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ContentTimeout);
         try
         {
-            return (await runGit(["rev-list", "--max-count=1", previous.Id, "^" + TipRef])).Length > 0;
+            return await Task.Run(() => reader.ReadContentAsync(timeout.Token), cancellationToken);
         }
-        catch (SourceException)
+        catch (SourceException e) when (e.Code != UnreachableCode)
         {
-            return false;
+            throw new SourceException(e.Code, e.Message, commit);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new SourceException(UnreachableCode, $"Reading the commit's files timed out after {ContentTimeout.TotalMinutes:0} minutes.", commit);
         }
     }
 
-    private static RepositoryCommit ParseCommit(string showOutput)
+    /// <summary>Returns the last imported commit, unless an admin has since pointed the source to another repository or ref.</summary>
+    private static RepositoryCommit? GetPreviousCommitOfRef(RunbookSource source, SourceRevision revision)
     {
-        const int MaxLength = 200;
-        var parts = showOutput.TrimEnd('\n').Split('\0', 4);
-        string SanitizeText(string text) => new([.. text.Where(c => !char.IsControl(c)).Take(MaxLength)]);
-        return new(
-            parts[0], SanitizeText(parts[1]), SanitizeText(parts[3]), DateTimeOffset.Parse(parts[2], CultureInfo.InvariantCulture).ToUniversalTime());
+        if (source.State is not { } state) return null;
+        var isSameRef = state.Ref is null ? state.SourceVersion == source.Version : (state.Url, state.Ref) == (source.Url, revision.Ref);
+        return isSameRef ? state.Commit : null;
     }
-
-    private static string GetShortHash(RepositoryCommit commit) => commit.Id[..RunbookOrigin.ShortHashLength];
 
     private static void DeleteDirectoryIfExists(string folder)
     {

@@ -19,6 +19,8 @@ internal static class SourceServiceExtensions
             .AddSingleton<CommitImporter>()
             .AddSingleton<PolicyProposer>()
             .AddSingleton<ISourceRepositoryClient, GitSourceRepository>();
+        services.AddHttpClient(nameof(LfsClient), client => client.Timeout = Timeout.InfiniteTimeSpan)
+            .ConfigurePrimaryHttpMessageHandler(() => LfsHttpHandlerFactory.Create(new(settings.Notifications.AllowedPrivateTargets)));
         return settings.Cluster.Role == ClusterRole.Client ? services : services.AddHostedService<SourcePollingService>();
     }
 }

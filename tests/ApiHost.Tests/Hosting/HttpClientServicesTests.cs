@@ -17,6 +17,7 @@ public sealed class HttpClientServicesTests(ApiFixture fixture)
     [InlineData("NotificationSender", false, false)]
     [InlineData("AssuranceNotificationSender", false, false)]
     [InlineData("ChangeRecordReader", false, false)]
+    [InlineData("LfsClient", false, false)]
     [InlineData("a library's client", true, true)]
     public void CreateHandler_NamedClient_HasTransportSettingsAndNoLoggingHandler(string name, bool followsRedirects, bool usesProxy)
     {
@@ -32,6 +33,7 @@ public sealed class HttpClientServicesTests(ApiFixture fixture)
     [InlineData("NotificationSender")]
     [InlineData("AssuranceNotificationSender")]
     [InlineData("ChangeRecordReader")]
+    [InlineData("LfsClient")]
     public async Task GuardedClient_UnlistedPrivateAddress_IsRefused(string name)
     {
         await using var receiver = await NotificationProviderStandIn.StartAsync();

@@ -217,7 +217,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         _git.CreateSymbolicLink("/etc", "runbooks/playbooks/etc");
         await _git.CommitAndPushAsync(("runbooks/playbooks/site.yml", "- hosts: all\n  tasks: [{ping: }]\n"));
         var refused = await tenant.Operator.PostAsync(SourcePath + "/look", new { });
-        refused["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("which is outside the directory");
+        refused["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("which is outside the repository");
     }
 
     [Fact]
@@ -294,7 +294,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         await _git.CommitAndPushAsync();
         var refused = await tenant.Operator.PostAsync(SourcePath + "/look", new { });
         refused["state"].GetProperty("problem").GetProperty("detail").GetString()
-            .ShouldBe("runbooks:1:1: The path must be a directory and must not be a symbolic link.");
+            .ShouldBe("runbooks:1:1: The path must be a directory in the repository.");
     }
 
     [Theory]

@@ -17,6 +17,7 @@ public sealed class GitServer : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-git-").FullName;
     private readonly int _httpsPort = NginxServer.FindFreePort();
+    private readonly int _secondHttpsPort = NginxServer.FindFreePort();
     private readonly int _sshPort = NginxServer.FindFreePort();
     private int _repositoryNumber;
     private WebApplication? _app;
@@ -28,10 +29,19 @@ public sealed class GitServer : IAsyncDisposable
     public string Url => $"https://localhost:{_httpsPort}/ops{_repositoryNumber}.git";
 
     /// <summary>The SSH URL of the repository. Requires a call to <see cref="StartSshAsync"/>.</summary>
-    public string SshUrl => $"ssh://{Environment.UserName}@localhost:{_sshPort}{GetPath($"ops{_repositoryNumber}.git")}";
+    public string SshUrl => $"ssh://{Environment.UserName}@localhost:{_sshPort}{RepositoryPath}";
+
+    /// <summary>A second HTTPS endpoint for the same repositories. Clients treat it as a different server.</summary>
+    public string SecondOrigin => $"https://localhost:{_secondHttpsPort}";
+
+    /// <summary>The path of the bare repository.</summary>
+    public string RepositoryPath => GetPath($"ops{_repositoryNumber}.git");
+
+    /// <summary>Sees each HTTPS request first, and returns true if it has written the response.</summary>
+    public Func<HttpContext, Task<bool>>? Interceptor { get; set; }
 
     /// <summary>The HTTPS and SSH endpoints as a comma-separated <c>host:port</c> list, for a server's allowlist.</summary>
-    public string AllowedTargets => $"localhost:{_httpsPort},localhost:{_sshPort}";
+    public string AllowedTargets => $"localhost:{_httpsPort},localhost:{_secondHttpsPort},localhost:{_sshPort}";
 
     /// <summary>The path of the server certificate that clients must trust.</summary>
     public string CertificatePath => GetPath("server.crt");
@@ -62,7 +72,11 @@ public sealed class GitServer : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseKestrelHttpsConfiguration();
-        builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, server._httpsPort, l => l.UseHttps(certificate)));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            foreach (var port in (int[])[server._httpsPort, server._secondHttpsPort])
+                kestrel.Listen(IPAddress.Loopback, port, listen => listen.UseHttps(certificate));
+        });
         server._app = builder.Build();
         server._app.Run(server.HandleGitRequestAsync);
         await server._app.StartAsync();
@@ -70,15 +84,17 @@ public sealed class GitServer : IAsyncDisposable
     }
 
     /// <summary>Switches to a new, empty repository that allows anonymous access.</summary>
-    public async Task ResetRepositoryAsync()
+    public async Task ResetRepositoryAsync(string objectFormat = "sha1")
     {
-        (_repositoryNumber, BasicCredentials) = (_repositoryNumber + 1, null);
-        await RunProgramAsync("git", "init", "-q", "--bare", "-b", "main", GetPath($"ops{_repositoryNumber}.git"));
-        await RunProgramAsync("git", "init", "-q", "-b", "main", WorkingCopyPath);
+        (_repositoryNumber, BasicCredentials, Interceptor) = (_repositoryNumber + 1, null, null);
+        await RunProgramAsync("git", "init", "-q", "--bare", "-b", "main", $"--object-format={objectFormat}", RepositoryPath);
+        await RunProgramAsync("git", "init", "-q", "-b", "main", $"--object-format={objectFormat}", WorkingCopyPath);
     }
 
+    /// <summary>Starts sshd unless it is running. Remote commands also find the programs in the <c>bin</c> folder.</summary>
     public async Task StartSshAsync()
     {
+        if (_sshd is not null) return;
         foreach (var name in (string[])["host", "user"]) await RunProgramAsync("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", GetPath(name));
         File.Copy(GetPath("user.pub"), GetPath("authorized"));
         await File.WriteAllTextAsync(GetPath("sshd_config"), $"""
@@ -89,6 +105,7 @@ public sealed class GitServer : IAsyncDisposable
             StrictModes no
             PasswordAuthentication no
             PidFile none
+            SetEnv PATH={GetPath("bin")}:/usr/local/bin:/usr/bin:/bin
             PermitRootLogin prohibit-password
             """);
         Directory.CreateDirectory("/run/sshd");
@@ -111,7 +128,7 @@ public sealed class GitServer : IAsyncDisposable
 
         await RunGitAsync("add", "-A");
         await RunGitAsync("commit", "-q", "--allow-empty", "-m", "Change " + string.Join(", ", files.Select(f => f.Path)));
-        await RunGitAsync("push", "-q", "--force", GetPath($"ops{_repositoryNumber}.git"), "HEAD:main");
+        await RunGitAsync("push", "-q", "--force", RepositoryPath, "HEAD:main");
         return (await RunGitAsync("rev-parse", "HEAD")).Trim();
     }
 
@@ -147,6 +164,8 @@ public sealed class GitServer : IAsyncDisposable
         foreach (var role in (string[])["AUTHOR", "COMMITTER"])
             (startInfo.Environment[$"GIT_{role}_NAME"], startInfo.Environment[$"GIT_{role}_EMAIL"]) = ("Ann", "ann@ops.example");
         startInfo.Environment["GIT_CONFIG_GLOBAL"] = "/dev/null";
+        startInfo.Environment["GIT_CONFIG_NOSYSTEM"] = "1";
+        startInfo.Environment["no_proxy"] = startInfo.Environment["NO_PROXY"] = "localhost";
         using var process = Process.Start(startInfo)!;
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var error = process.StandardError.ReadToEndAsync(timeout.Token);
@@ -159,6 +178,7 @@ public sealed class GitServer : IAsyncDisposable
     // Implements the subset of CGI (RFC 3875) that `git http-backend` needs.
     private async Task HandleGitRequestAsync(HttpContext context)
     {
+        if (Interceptor is { } intercept && await intercept(context)) return;
         if (BasicCredentials is not null
             && context.Request.Headers.Authorization != "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(BasicCredentials)))
         {

@@ -32,7 +32,7 @@ internal static class RunbookSourceRequestReader
             Name = name,
             Url = body.ReadName(
                 "url", "The repository URL: https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH", MaxUrlLength, required: true) ?? "",
-            Ref = body.ReadName("ref", "The branch or tag to sync (default: main)", MaxRefLength) ?? "main",
+            Ref = body.ReadName("ref", "The branch, tag, full ref name or full commit ID to sync, or HEAD (default: main)", MaxRefLength) ?? "main",
             Path = body.ReadString(
                 "path", "The folder that contains the runbooks (default: the whole repository)", MaxPathLength)?.TrimEnd('/') ?? "",
             EverySeconds = body.ReadInt32(

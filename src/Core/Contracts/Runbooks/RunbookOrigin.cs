@@ -33,6 +33,15 @@ public sealed record TakeRunbooks(string Source, string Commit, ImmutableArray<R
 
     /// <summary>Digest of the signers that the commit was verified against; null for an unsigned commit.</summary>
     [Id(4)] public string? SignersDigest { get; init; }
+
+    /// <summary>
+    /// The files, links and submodules that exist in the commit but from which no runbook was read. A runbook that was synced from one of
+    /// them must not be archived. Null if an earlier release sent the request.
+    /// </summary>
+    [Id(5)] public string[]? UnreadPaths { get; init; }
+
+    /// <summary>The directory from which the runbooks were read; null or empty for the whole repository.</summary>
+    [Id(6)] public string? Folder { get; init; }
 }
 
 /// <summary>A runbook file in a repository.</summary>
@@ -54,4 +63,7 @@ public sealed record TakenRunbooks(ImmutableArray<Sources.FileProblem> Problems,
 
     /// <summary>The runbooks that were archived because their files were deleted.</summary>
     [Id(3)] public ImmutableArray<string> Retired { get; init; } = [];
+
+    /// <summary>The number of archived runbooks that the commit restored.</summary>
+    [Id(4)] public int RestoredCount { get; init; }
 }

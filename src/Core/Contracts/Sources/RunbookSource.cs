@@ -25,7 +25,7 @@ public sealed record RunbookSource : IRegistryItem<RunbookSource>
     /// <summary>The repository URL: <c>https://...</c>, <c>ssh://...</c> or <c>git@host:path</c>.</summary>
     public required string Url { get; init; }
 
-    /// <summary>The branch or tag to sync.</summary>
+    /// <summary>What to sync: a branch, a tag, a full ref name, <c>HEAD</c> or a full commit ID.</summary>
     public string Ref { get; init; } = "main";
 
     /// <summary>The directory that contains the runbooks; empty for the whole repository.</summary>
@@ -109,6 +109,14 @@ public sealed record SourceState
     /// <summary>The last commit that was imported; null before the first import.</summary>
     public RepositoryCommit? Commit { get; init; }
 
+    /// <summary>The full name of the ref that the commit was read from, such as <c>refs/tags/v1</c>; absent if unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Ref { get; init; }
+
+    /// <summary>The URL of the repository that the commit was read from; absent if unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Url { get; init; }
+
     /// <summary>Digest of the signers that this commit was verified against; absent when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SignersDigest { get; init; }
@@ -127,7 +135,7 @@ public sealed record SourceState
     /// </summary>
     public string? PolicyProposal { get; init; }
 
-    /// <summary>The YAML files in the runbook directory that were skipped because they have no <c>runbook_id</c>.</summary>
+    /// <summary>Skipped paths in the runbook directory: YAML files without a <c>runbook_id</c>, and unusable links and submodules.</summary>
     public ImmutableArray<string> LeftOut { get; init; } = [];
 
     /// <summary>The reason the newest commit was not imported; null if it was imported.</summary>

@@ -23,7 +23,7 @@ public sealed record SourceSyncUpdate(SourceState State, AuditEntry Audit, IRead
         RunbookSource source, SourceState state, TakenRunbooks changes, bool isRewritten, DateTimeOffset now)
     {
         var detail = $"{state.Commit!.Id}: {changes.Stored.Length} saved, {changes.Retired.Length} archived"
-            + (isRewritten ? $"; the Git history was rewritten and no longer contains {source.State?.Commit?.Id}" : "");
+            + (changes.RestoredCount > 0 ? $", {changes.RestoredCount} restored" : "") + DescribeRefChange(source.State, state, isRewritten);
         return new(state with { SourceVersion = source.Version, TakenAt = now }, CreateAuditEntry(source, "source.take", detail, now), []);
     }
 
@@ -41,9 +41,17 @@ public sealed record SourceSyncUpdate(SourceState State, AuditEntry Audit, IRead
             ?? new()) with
         { SourceVersion = source.Version, Problem = problem with { Since = GetProblemStartTime(before, problem) } };
         var shouldNotify = problem.Commit is not null && before?.Commit?.Id != problem.Commit.Id;
-        return new(state, CreateAuditEntry(source, "source.refuse", $"{problem.Code}: {problem.Detail}", problem.Since), shouldNotify
-            ? [CreateRefusedNotification(source, problem)]
-            : []);
+        var detail = $"{problem.Code}: {problem.Detail}" + (problem.Commit is { } commit ? $" (commit {commit.Id})" : "");
+        var audit = CreateAuditEntry(source, "source.refuse", detail, problem.Since);
+        return new(state, audit, shouldNotify ? [CreateRefusedNotification(source, problem)] : []);
+    }
+
+    private static string DescribeRefChange(SourceState? before, SourceState after, bool isRewritten)
+    {
+        if (before?.Commit is not { } previous || previous.Id == after.Commit!.Id) return "";
+        if (after.Ref?.StartsWith("refs/tags/", StringComparison.Ordinal) == true && (before.Url, before.Ref) == (after.Url, after.Ref))
+            return $"; {after.Ref} was moved from {previous.Id}";
+        return isRewritten ? $"; the Git history was rewritten and no longer contains {previous.Id}" : "";
     }
 
     // Strip digits so that Git timeouts with different durations compare equal.

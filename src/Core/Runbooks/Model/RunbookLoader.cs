@@ -251,7 +251,7 @@ public static partial class RunbookLoader
     private static partial Regex RunbookIdKeyRegex();
 
     // Matches a `runbook:` key in the front matter at the start of a Markdown document.
-    [GeneratedRegex("""\A\uFEFF?---\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("""\A\uFEFF?---[ \t]*\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex MarkdownRunbookRegex();
 
     private static RunbookProblem CreateTooLargeProblem(int size) => new(1, 1, "", $"The document has {size} bytes; the maximum is {MaxBytes}.");

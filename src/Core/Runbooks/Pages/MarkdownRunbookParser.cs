@@ -28,7 +28,7 @@ internal static class MarkdownRunbookParser
     /// </summary>
     public static bool IsMarkdownDocument(string text)
     {
-        text = text.ReplaceLineEndings("\n");
+        text = NormalizeText(text);
         var end = text.StartsWith(FrontMatterDelimiter + "\n", StringComparison.Ordinal)
             ? text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)
             : -1;
@@ -41,7 +41,7 @@ internal static class MarkdownRunbookParser
     /// <summary>Returns the value of the <c>runbook</c> key in the front matter, or null.</summary>
     public static RawNode? ReadRunbookFields(string text)
     {
-        text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
+        text = NormalizeText(text.TrimStart('\uFEFF'));
         if (!IsMarkdownDocument(text))
             return null;
         var frontMatter = text[FrontMatterDelimiter.Length..text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)];
@@ -54,7 +54,7 @@ internal static class MarkdownRunbookParser
     /// </summary>
     public static (string Body, MarkdownDocument Page)? ParseBody(string text)
     {
-        text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
+        text = NormalizeText(text.TrimStart('\uFEFF'));
         var end = text.StartsWith(FrontMatterDelimiter + "\n", StringComparison.Ordinal)
             ? text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)
             : -1;
@@ -78,7 +78,7 @@ internal static class MarkdownRunbookParser
     /// <summary>Parses a Markdown runbook. On failure, records at least one problem and returns null.</summary>
     public static RawNode? ParseRunbook(string text, RunbookProblemCollector problems)
     {
-        text = text.ReplaceLineEndings("\n");
+        text = NormalizeText(text);
         var end = text.StartsWith(FrontMatterDelimiter + "\n", StringComparison.Ordinal)
             ? text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)
             : -1;
@@ -150,5 +150,17 @@ internal static class MarkdownRunbookParser
         problems.Add(
             SourcePosition.Start, "", "This Markdown file is not a runbook. Add `runbook:` with an `id`, such as rb-disk-full, to its front matter.");
         return null;
+    }
+
+    /// <summary>Normalizes line endings and removes trailing whitespace from the front matter's two delimiters.</summary>
+    private static string NormalizeText(string text)
+    {
+        text = text.ReplaceLineEndings("\n");
+        if (!text.StartsWith(FrontMatterDelimiter, StringComparison.Ordinal)) return text;
+        var lines = text.Split('\n');
+        static bool IsDelimiter(string line) => line.AsSpan().TrimEnd(" \t") is FrontMatterDelimiter;
+        if (!IsDelimiter(lines[0]) || Array.FindIndex(lines, 1, IsDelimiter) is not (> 0 and var end)) return text;
+        lines[0] = lines[end] = FrontMatterDelimiter;
+        return string.Join('\n', lines);
     }
 }
