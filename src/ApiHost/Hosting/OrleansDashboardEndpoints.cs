@@ -70,7 +70,7 @@ internal sealed class OrleansDashboardEndpoints(SiloSettings settings, Dashboard
         headers["Cross-Origin-Opener-Policy"] = "same-origin";
         // Block the grain state viewer: it calls methods on any grain by key, including the grains of other tenants.
         return invocation.HttpContext.Request.Path.Value!.EndsWith("/GrainState", StringComparison.OrdinalIgnoreCase)
-            ? Results.Problem("Viewing grain state is disabled.", statusCode: StatusCodes.Status403Forbidden)
+            ? Results.Problem("Viewing internal state in the Orleans dashboard is disabled.", statusCode: StatusCodes.Status403Forbidden)
             : await next(invocation);
     }
 }

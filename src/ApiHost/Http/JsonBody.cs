@@ -104,7 +104,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     /// </summary>
     public long? ReadExpectedVersion() => ReadInt64(
         "version",
-        new IntegerShape("The version to replace, or 0 if none exists yet (default: any version)", 0, long.MaxValue),
+        new IntegerShape("The version that you expect to replace, or 0 to create the resource (default: any version)", 0, long.MaxValue),
         "must be a whole number",
         required: false);
 

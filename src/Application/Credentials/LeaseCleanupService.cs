@@ -63,6 +63,6 @@ public sealed partial class LeaseCleanupService(
     )]
     private partial void LogRevocationUnconfirmed(string leaseId, string workerId, string sessionId);
 
-    [LoggerMessage(5412, LogLevel.Warning, "The credential lease ledger is temporarily unavailable")]
+    [LoggerMessage(5412, LogLevel.Warning, "Credential lease records are temporarily unavailable")]
     private partial void LogLedgerUnavailable(Exception error);
 }

@@ -111,7 +111,7 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids
 
     private async Task<SessionId> GetExistingSessionIdAsync(TenantId tenant, IdempotencyMark mark, CancellationToken cancellationToken) =>
         (await idempotency.FindByKeyAsync(tenant, mark.Key, cancellationToken))?.Session
-            ?? throw new InvalidOperationException($"the idempotency key of a repeated start matches no run in {tenant.Value}");
+            ?? throw new InvalidOperationException($"no run in tenant {tenant.Value} matches the retried request's idempotency key");
 
     // Cancels a session that a backout missed because the backout ran between the flag check and the session's first commit.
     private async Task<SessionView> CancelAfterBackoutAsync(SessionView view, string? traceId)

@@ -20,7 +20,7 @@ public static class WorkerFrameParser
     /// <summary>Parses a frame. If it is invalid, returns the error and the frame's <c>message_id</c>, if any.</summary>
     public static (AgentFrame? Frame, FrameValidationError? Fault, string? MessageId) ParseFrame(ReadOnlySpan<byte> utf8)
     {
-        if (utf8.Length > MaxFrameBytes) return (null, new("$", $"a frame of at most {MaxFrameBytes} bytes"), null);
+        if (utf8.Length > MaxFrameBytes) return (null, new("$", $"a message of at most {MaxFrameBytes} bytes"), null);
         try
         {
             var frame = JsonSerializer.Deserialize(utf8, FrameJson.TypeInfo);

@@ -127,7 +127,7 @@ internal static class AccountCommands
     {
         var (dailyLimit, perHost) = (account.GetText("starts_per_day"), account.GetText("starts_per_host_per_day"));
         var used = account.GetText("starts_in_last_day") + (dailyLimit.Length > 0 ? $" of {dailyLimit}" : "") + " in 24 h";
-        return perHost.Length > 0 ? $"{used}, {perHost} on one host" : used;
+        return perHost.Length > 0 ? $"{used}; limit per host: {perHost}" : used;
     }
 
     private static string FormatAccountState(JsonElement account, DateTimeOffset now)

@@ -43,7 +43,7 @@ internal static class AuditLogFileReader
     {
         var folder = Path.TrimEndingDirectorySeparator(ResolveLink(path));
         if (!visited.Add(folder)) return;
-        if (depth == MaxDepth) throw new IOException($"it is more than {MaxDepth} folders deep. Pass it as a separate argument.");
+        if (depth == MaxDepth) throw new IOException($"the directory is nested more than {MaxDepth} levels deep. Pass it as a separate argument.");
         foreach (var entry in Directory.GetFileSystemEntries(folder).Order(StringComparer.Ordinal)) ReadPath(entry, depth + 1, visited, control);
     }
 

@@ -57,6 +57,6 @@ internal static class EvidenceVerifyCommand
         EvidenceVerdict.Unlisted =>
             "POSSIBLY INCOMPLETE: each bundle is intact, but a run may be missing. Export the archive again with this version of Cavra",
         EvidenceVerdict.Unreadable => "UNREADABLE: the file is truncated or is not an evidence bundle. Download it again",
-        _ => "NOT TRUSTED: nothing further was checked",
+        _ => "NOT TRUSTED: the signing key is not trusted, so verification stopped",
     };
 }

@@ -32,7 +32,7 @@ internal static class VaultReadsControlCommand
         {
             var prefixes = (parsed.GetValue(paths) ?? []).Select(path => path.TrimStart('/')).ToList();
             if (prefixes.Find(prefix => prefix.Contains('*', StringComparison.Ordinal)) is { } pattern)
-                throw new CliFailureException($"--path '{pattern}' is a prefix, not a pattern: remove the *.", ExitCodes.Usage);
+                throw new CliFailureException($"--path '{pattern}' must be a path prefix without wildcards. Remove the *.", ExitCodes.Usage);
             var control = new VaultReadsControl(prefixes, consumer => AuditLogFileReader.ReadAll(context, parsed.GetValue(logs)!, consumer));
             var result = trust.VerifyFile(parsed, parsed.GetValue(file)!, new(control.ProcessSession));
             return EvidenceControlCommand.ReportControlResult(

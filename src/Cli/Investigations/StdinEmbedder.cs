@@ -40,7 +40,7 @@ internal static partial class StdinEmbedder
         if (HardcodedSecretFinding.FindSecrets(text).FirstOrDefault() is { } secret)
             throw CreateNotDeliveredError(
                 $"line {secret.Line} contains a secret, which would be visible to anyone who can view the run", "Use a runbook with a credential");
-        if (command.StartsWith("#!", StringComparison.Ordinal)) throw CreateNotDeliveredError("a script that starts with #! cannot take input");
+        if (command.StartsWith("#!", StringComparison.Ordinal)) throw CreateNotDeliveredError("the command is a script that starts with #!");
 
         var target = PlainCommandParser.Parse(command) is null ? $"{{\n{command.Trim()}\n}}" : command.Trim();
         var attached = text.EndsWith('\n') && !NeedsEscapeRegex().IsMatch(text)

@@ -50,7 +50,7 @@ public sealed class AccountCommandTests
         body.TryGetProperty("roles", out _).ShouldBeFalse("what is not given is left to the API");
         (body.GetProperty("starts_per_day").GetInt32(), body.GetProperty("version").GetInt32()).ShouldBe((20, 0));
         body.GetProperty("expires_at").GetDateTimeOffset().ShouldBeGreaterThan(DateTimeOffset.UtcNow.AddDays(29));
-        cli.Out.ShouldContain("3 of 20 in 24 h, 2 on one host");
+        cli.Out.ShouldContain("3 of 20 in 24 h; limit per host: 2");
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         await _up.StopWithSignalAsync("KILL");
         var down = await _up.RunCommandAsync("down");
 
-        down.Output.ShouldContain("left over from an `up` that was killed");
+        down.Output.ShouldContain("left running after `cavra up` was killed");
         int[] ids = [pids.Api, .. pids.Workers, pids.Postgres];
         ids.Where(UpProcessHarness.IsProcessAlive).ShouldBeEmpty();
         File.Exists(_up.Data.PidsFilePath).ShouldBeFalse();

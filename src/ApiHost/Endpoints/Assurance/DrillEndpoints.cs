@@ -54,7 +54,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
         group.MapGet(
             "/dashboard",
             GetDashboardAsync,
-            new RouteDoc("Get release assurance statistics") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
+            new RouteDoc("Get statistics for rollback drill notifications") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
         );
     }
 

@@ -56,7 +56,7 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
                     new("provider", "Filter by provider"),
                     new("metadata_kind", "Filter by kind"),
                     new("acknowledgement_state", "Filter by state"),
-                    new("suppressed", "Filter alert plans by whether they suppressed a notification", Schema: QueryParameterDoc.BooleanSchema),
+                    new("suppressed", "Filter alerts by whether the notification was suppressed", Schema: QueryParameterDoc.BooleanSchema),
                     .. DrillEndpoints.PagingParameters,
                 ],
             }

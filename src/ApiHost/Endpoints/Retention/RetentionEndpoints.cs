@@ -20,7 +20,7 @@ internal sealed class RetentionEndpoints(IRetentionStore store, RetentionService
         group.MapGet("", GetRetentionStatusAsync,
             new RouteDoc("Get the retention settings and cleanup progress") { ResponseType = typeof(RetentionStatusView) });
         group.MapGet("/plan", PreviewRetentionSweepAsync,
-            new RouteDoc("Preview what the next retention sweep would delete") { ResponseType = typeof(Page<RetentionPlanView>) });
+            new RouteDoc("Preview what the next retention cleanup would delete") { ResponseType = typeof(Page<RetentionPlanView>) });
         group.MapGet("/holds", ListLegalHoldsAsync,
             new RouteDoc("List legal holds") { ResponseType = typeof(Page<RetentionHold>), QueryParameters = QueryParameterDoc.PagingParameters });
         group.MapPost("/holds", PlaceLegalHoldAsync, new RouteDoc("Place a legal hold on a run or on all runs for a ticket")

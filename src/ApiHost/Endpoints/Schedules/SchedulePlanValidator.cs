@@ -22,7 +22,7 @@ internal static class SchedulePlanValidator
         var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).PlanSessionAsync(request);
         if (reply.Plan is null) AddValidationErrors(reply.Problems[0], body);
         else if (schedule.OnlyReads && reply.Plan.Steps.All(s => s.Omitted is not null))
-            body.Fail("only_reads", "leaves nothing to run: the runbook has no steps that are verified as read-only");
+            body.Fail("only_reads", "cannot be used because the runbook has no steps that are verified as read-only");
         return [.. reply.Problems.Select(p => new ScheduleProblem(p.Code, p.Detail))];
     }
 

@@ -20,7 +20,7 @@ internal sealed class ApiServerMetrics
         _serverMetrics = server;
         _socketDrops = meter.CreateCounter<long>(
             "websocket_drops_total",
-            description: "Event WebSockets that the server closed before the run finished, by reason"
+            description: "WebSocket connections for run events that the server closed before the run finished, by reason"
         );
         _deliveryDuration = CreateSecondsHistogram(
             meter,
@@ -33,8 +33,10 @@ internal sealed class ApiServerMetrics
             "sandbox_policy_violations_total",
             description: "Commands blocked by policy, a digest check or the sandbox, by rule"
         );
-        meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _openEventSockets), description: "Open event WebSockets");
-        meter.CreateObservableGauge("agent_channels_open", () => Volatile.Read(ref _openWorkerChannels), description: "Open worker channels");
+        meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _openEventSockets),
+            description: "Open WebSocket connections that stream run events");
+        meter.CreateObservableGauge("agent_channels_open", () => Volatile.Read(ref _openWorkerChannels),
+            description: "Open connections from workers");
 
         // Initialize each series to zero, so that rate queries include its first increment.
         foreach (var kind in SerializedSessionEvent.Kinds) _deliveryDuration.Record(double.NaN, new KeyValuePair<string, object?>("kind", kind));

@@ -25,7 +25,7 @@ internal sealed partial class DatabaseGaugeCollector : PeriodicService
         ("notification_dead_letters", "Notifications that failed permanently, by connector"),
         ("credential_leases_open", "Active credential leases"),
         ("credential_lease_gaps",
-            "Open leases whose revocation or renewal failed, plus leases that expired in the last day without a confirmed revocation"),
+            "Active credential leases whose revocation or renewal failed, plus leases that expired in the last day without a confirmed revocation"),
         ("reminder_overdue_seconds", "Time since the oldest missed deadline of an active run"),
     ];
 

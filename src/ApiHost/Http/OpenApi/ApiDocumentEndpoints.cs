@@ -42,6 +42,6 @@ internal static class ApiDocumentEndpoints
         if (FrameSchemaProvider.FindSerializedSchema((string)context.Request.RouteValues["name"]!) is { } schema)
             return ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, SchemaMediaType, schema);
         var names = string.Join(", ", FrameKind.All.Select(k => k.Name + FrameSchemaProvider.UrlSuffix));
-        return ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, $"The schema was not found. Available frame schemas: {names}.");
+        return ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, $"The schema was not found. Available message schemas: {names}.");
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSessionM
         var configuration = await context.Options.ConfigurationManager!.GetConfigurationAsync(context.HttpContext.RequestAborted);
         // A discovery document from another issuer would send users and authorization codes to the wrong place.
         if (configuration.Issuer != settings.Issuer) throw new InvalidOperationException(
-            "the issuer in its discovery document does not match CAVRA_ISSUER");
+            "the issuer in the identity provider's discovery document does not match CAVRA_ISSUER");
         context.ProtocolMessage.RedirectUri = OidcSignInService.GetCallbackUrl(settings, context.Request);
     }
 
@@ -48,7 +48,7 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSessionM
     public override async Task TicketReceived(TicketReceivedContext context)
     {
         if (await sessions.AcceptIssuerTokensAsync(context.Properties!, context.HttpContext.RequestAborted) is not null) return;
-        LogSignInFailed(logger, "the API rejected its access token; see the previous log entry for the claim that failed");
+        LogSignInFailed(logger, "the API rejected the provider's access token; see the previous log entry for the claim that failed");
         await RedirectWithErrorAsync(context, "token_refused");
     }
 

@@ -14,7 +14,7 @@ internal static class FrameArrayReader
         if (body.IsEmpty) return [];
         var frames = SplitJsonArray(body);
         if (frames is not null) return frames;
-        await ProblemResponseWriter.WriteAsync(context, ApiError.MalformedBody, "The body must be a JSON array of frames.");
+        await ProblemResponseWriter.WriteAsync(context, ApiError.MalformedBody, "The body must be a JSON array of worker protocol messages.");
         return null;
     }
 

@@ -79,7 +79,7 @@ internal sealed class LongPollEndpoints : IHostedService
         if (!await channel.TryAcceptFramesAsync(ParseSessionFrames(link, frames), AcceptTimeout))
         {
             await ProblemResponseWriter.WriteAsync(
-                context, ApiError.Overloaded, "Frames from earlier requests are still being processed. Resend these frames.");
+                context, ApiError.Overloaded, "Messages from earlier requests are still being processed. Send this request again.");
             return;
         }
 
@@ -117,7 +117,7 @@ internal sealed class LongPollEndpoints : IHostedService
 
     private static Task WriteChannelClosedAsync(HttpContext context, string reason) => ProblemResponseWriter.WriteAsync(
         context, ApiError.ChannelClosed,
-        $"The channel is closed: {reason}. Register again, open a new channel and resend any unacknowledged frames.");
+        $"The channel is closed: {reason}. Register again, open a new channel and resend any unacknowledged messages.");
 
     private async Task<LongPollConnection?> FindOrOpenConnectionAsync(HttpContext context, WorkerConnectionIdentity identity, string? channelId)
     {

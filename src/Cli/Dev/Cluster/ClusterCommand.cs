@@ -15,7 +15,7 @@ internal static class ClusterCommand
 
     private static Command CreateUpCommand(CliContext context)
     {
-        var silos = CreateCountOption("--silos", "Number of silos");
+        var silos = CreateCountOption("--silos", "Number of silos (servers that manage run state)");
         var apis = CreateCountOption("--apis", "Number of API hosts");
         var workers = CreateCountOption("--workers", "Number of local workers");
         var engines = CreateCountOption(

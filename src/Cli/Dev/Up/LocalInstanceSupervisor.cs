@@ -34,7 +34,7 @@ internal sealed class LocalInstanceSupervisor(CliContext context, LocalInstallat
         if (_context.GetVariable("CAVRA_SANDBOX__MAC") is null)
             PrintStatus("assuming that mandatory access control (AppArmor) is available for prod-critical: CAVRA_SANDBOX__MAC=available");
         if (_context.GetVariable("CAVRA_SANDBOX__NETWORK_ALLOW") is null)
-            PrintStatus("steps may declare loopback addresses as targets: CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1");
+            PrintStatus("steps can be given network access to loopback addresses: CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1");
         if (!await InstanceReadinessWaiter.WaitForWorkersAsync(
             _context, devFile, _installation.Settings.WorkerCount, WorkerJoinTimeout, cancellationToken))
             PrintStatus($"not all workers have joined yet; see {_installation.Data.LogsDirectory}");

@@ -27,7 +27,8 @@ internal sealed class HostCaEndpoints(
         {
             ResponseType = typeof(HostCaAnswer),
         });
-        MapCaUpdate("", "Create the SSH CA if it does not exist", "host_ca.create", (store, tenant) => store.TryCreateAuthorityAsync(tenant));
+        MapCaUpdate("", "Create the SSH certificate authority (CA) if it does not exist",
+            "host_ca.create", (store, tenant) => store.TryCreateAuthorityAsync(tenant));
         MapCaUpdate("/rotate",
             "Rotate the SSH CA. Both keys sign certificates until the old one is retired", "host_ca.rotate",
             (store, tenant) => store.TryStartRotationAsync(tenant));
