@@ -64,7 +64,7 @@ public class SessionPauseTests
         scenario.ExecuteCommand(CreatePauseCommand(PauseAt.Host));
 
         SessionViewBuilder.BuildSessionView(scenario.Current).Stopping!.Effect.ShouldBe(
-            "worker-a cannot pause partway through a step's hosts, so the step will first finish on all hosts, including web-2 and web-3");
+            "worker-a cannot pause a step between hosts, so the step will first finish on all hosts, including web-2 and web-3");
         SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hold.ShouldBeFalse();
     }
 

@@ -19,10 +19,10 @@ export interface Retry {
 
 /** What can be decided about a retry; the API knows the same five. */
 export const retryChoices: readonly Choice[] = [
-  { value: 'accepted', verb: 'Accept', effect: 'The worker retries the delivery on its next live run.' },
+  { value: 'accepted', verb: 'Accept', effect: 'The worker retries the delivery on its next run (dry runs excluded).' },
   { value: 'deferred', verb: 'Defer', effect: 'The delivery is not retried until someone accepts the retry.' },
   { value: 'escalated', verb: 'Escalate', effect: 'The delivery is escalated for review and is not retried.' },
-  { value: 'resolved', verb: 'Resolve', effect: 'The cause is fixed. The worker retries the delivery on its next live run.' },
+  { value: 'resolved', verb: 'Resolve', effect: 'Marks the cause of the failure as fixed. The worker retries the delivery on its next run (dry runs excluded).' },
   { value: 'dismissed', verb: 'Dismiss', effect: 'The delivery is not retried.' },
 ]
 
@@ -64,7 +64,7 @@ export interface RunAnswer {
 export function runResult({ run }: RunAnswer, isRepeated: boolean): { tone: Tone; text: string } {
   if (isRepeated) {
     const [from, until] = [run.generated_at, run.schedule.window_end].map((at) => minute(Date.parse(at)))
-    return { tone: 'wait', text: `No new run was started. Nothing has changed since the run at ${from}, and its result is valid until ${until}.` }
+    return { tone: 'wait', text: `The retry worker did not run again, because nothing has changed since its run at ${from}. The result of that run is valid until ${until}.` }
   }
   if (run.status === 'failed') return { tone: 'bad', text: 'The worker run failed. The failure was recorded.' }
   const selected = count(run.summary.selected_retry_count, 'retry', 'retries')

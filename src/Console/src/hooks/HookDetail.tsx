@@ -152,7 +152,7 @@ function Rule({ rule }: { rule: HookRule }) {
         </dd>
         <dt>Runbook</dt>
         <dd className={rule.runbook ? 'mono' : 'muted'}>
-          <Visible>{rule.runbook ?? 'selected by ticket ID'}</Visible>
+          <Visible>{rule.runbook ?? 'the runbook that matches the ticket ID'}</Visible>
           {rule.environment_profile && <Visible>{`, ${rule.environment_profile}`}</Visible>} <Unstartable why={whyOf(rule.runbook)} />
         </dd>
         {inputs.length > 0 && (

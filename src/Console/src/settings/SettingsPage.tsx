@@ -17,7 +17,7 @@ const flags: Record<string, { name: string; on: string; off: string }> = {
   'worker_orchestration.enabled': {
     name: 'Worker orchestration',
     on: 'New runs are assigned to workers.',
-    off: 'New runs execute inside the API host instead of on a worker, with the same states and sandbox.',
+    off: 'New runs execute on the Cavra API server instead of on a worker. They go through the same states and use the same sandbox.',
   },
   'ui.task_workspace.enabled': { name: 'Task workspace', on: 'The run page shows all tabs.', off: 'The run page shows only steps, approvals and output.' },
 }
@@ -144,7 +144,7 @@ function Backout() {
         <h2>Back out of worker orchestration</h2>
       </header>
       <div className="inside stack">
-        <p className="muted">Use this if workers are causing problems. It turns off worker orchestration, empties the queue and drains the workers. You can cancel active runs or let them finish. New runs then execute inside the API host.</p>
+        <p className="muted">Use this if workers are causing problems. It turns off worker orchestration, empties the queue and drains the workers. You can cancel active runs or let them finish. New runs then execute on the Cavra API server.</p>
         {me.can('admin') ? (
           <div className="row wrap">
             <button type="button" className="button" onClick={() => confirm({ title: 'Back out and let active runs finish?', effect: 'Runs that are waiting are cancelled. Runs in progress continue until they finish.', verb: 'Back out', danger: true, run: run('drain') })}>
@@ -155,7 +155,7 @@ function Backout() {
             </button>
           </div>
         ) : (
-          <Note>You need the admin role to back out.</Note>
+          <Note>You need the admin role to back out of worker orchestration.</Note>
         )}
       </div>
     </section>

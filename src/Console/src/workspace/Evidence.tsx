@@ -57,7 +57,7 @@ function Chain({ session, last }: { session: Session; last: number }) {
         <Note tone="ok" icon="completed">
           <strong>Intact.</strong> Hash chain verified
           for {found.events === 1 ? 'the stored event' : `all ${count(found.events, 'stored event')}`}.
-          {last >= found.events ? ' Your browser received the same events, and none are missing.' : ` Your browser has received ${last} of these events so far.`}
+          {last >= found.events ? ' This page has loaded all of the run’s events, and none are missing.' : ` This page has loaded ${last} of the run’s events so far.`}
           <div className="faint small">
             Latest hash: <code className="mono hash">{found.head}</code>
           </div>

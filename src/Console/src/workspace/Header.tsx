@@ -97,7 +97,7 @@ function Time({ session, then }: { session: Session; then: string | undefined })
 /** The worker, and in the present how it is. */
 function WorkerHealth({ session, present }: { session: Session; present: boolean }) {
   const workers = useWorkers().data?.items
-  if (!session.worker_id) return <span className="faint">{session.transport_channel === 'in_process' ? 'runs in the API host' : 'no worker yet'}</span>
+  if (!session.worker_id) return <span className="faint">{session.transport_channel === 'in_process' ? 'runs on the API server' : 'no worker yet'}</span>
   const worker = workers?.find((w) => w.worker_id === session.worker_id)
   const look = present && worker && lookOf(workerLooks, worker.state)
   return (

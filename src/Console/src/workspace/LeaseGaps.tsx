@@ -12,7 +12,7 @@ export function LeaseGaps({ session }: { session: Session }): ReactNode {
     <>
       {gaps.slice(0, maxShown).map((gap) => (
         <p key={gap.lease_id} className="tone-hold">
-          Credential <UserText>{gap.credential_id}</UserText> of step {gap.step_number} may still be valid: <UserText>{gap.detail ?? 'Cavra could not confirm that it was revoked'}</UserText>
+          Credential <UserText>{gap.credential_id}</UserText> of step {gap.step_number} may still be valid: <UserText>{gap.detail ?? 'Cavra could not confirm that the credential was revoked'}</UserText>
         </p>
       ))}
       {gaps.length > maxShown && <p className="tone-hold">Unconfirmed revocations not shown: {gaps.length - maxShown}</p>}

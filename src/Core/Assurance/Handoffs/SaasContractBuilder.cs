@@ -34,18 +34,18 @@ public static class SaasContractBuilder
                 ["contains_saas_backend"] = false,
                 ["contains_license_service"] = false,
                 ["contains_customer_records"] = false,
-                ["purpose"] = "Request and response formats that are safe to publish. Private services perform the requested operations.",
+                ["purpose"] = "Describes the public request and response formats. A separate, private service performs the requested operations.",
             },
             ["operations"] = new JsonArray(
                 DescribeOperation(
                     AutomationOperation,
-                    "tenant, scope, cadence and required operating checks",
-                    "readiness of each operating automation, blockers, and required private modules"
+                    "the tenant, the scope, how often to run, and the required checks",
+                    "whether each automated check is ready, any blocking issues, and the private modules that are required"
                 ),
                 DescribeOperation(
                     HandoffOperation,
                     "tenant, worker mode, required checks and worker targets",
-                    "handoff status, references to the scheduler, evidence sink and retry policy, and required private modules"
+                    "the handoff status; the scheduler, evidence store and retry policy to use; and the private modules that are required"
                 )
             ),
         };

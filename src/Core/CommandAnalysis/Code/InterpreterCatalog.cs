@@ -10,7 +10,7 @@ namespace Cavra.Actors.CommandAnalysis.Code;
 internal static class InterpreterCatalog
 {
     private const string PositionalHint = "pass it as an argument after the code, [{1}, ..., \"{0}\"], and read it from the argument list";
-    private const string QuotedHint = "put it inside a string literal in that code, '{0}'";
+    private const string QuotedHint = "put the value inside a string literal in the code, such as '{0}'";
     private const string ShellHint = "use it as a separate word in the script, outside comments, here-documents and arithmetic";
 
     private static readonly InterpreterSyntax PosixShell = new(Shell,
@@ -32,7 +32,7 @@ internal static class InterpreterCatalog
         Files: "fE", Values: "vFWil", ValueOptions: ["--assign", "--field-separator", "--include", "--load"], Operands: CodeOperands.First,
         EndsAtOperand: true);
 
-    private static readonly InterpreterSyntax SedSyntax = new(Sed, "put it in the replacement part of s/pattern/{0}/", Code: "e",
+    private static readonly InterpreterSyntax SedSyntax = new(Sed, "put the value in the replacement part of s/pattern/{0}/", Code: "e",
         CodeOptions: ["--expression"], Files: "f", Values: "l", Attached: "i", ValueOptions: ["--line-length"], Operands: CodeOperands.First);
 
     private static readonly InterpreterSyntax MySql = new(BackslashSql, QuotedHint, Code: "e", CodeOptions: ["--execute", "--init-command"],
@@ -79,7 +79,7 @@ internal static class InterpreterCatalog
         ("ssh slogin autossh dbclient", SshSyntax),
         ("flock", new(Shell, ShellHint, CustomParser: ShellCommandArgumentParser.ParseFlockArguments)),
         ("watch", new(Shell, ShellHint, CustomParser: ShellCommandArgumentParser.ParseWatchArguments)),
-        ("parallel", new(Shell, "pass it after :::", CustomParser: ShellCommandArgumentParser.ParseParallelArguments)),
+        ("parallel", new(Shell, "pass the value after the ::: separator", CustomParser: ShellCommandArgumentParser.ParseParallelArguments)),
         ("env", new(Other, "pass the command as separate arguments, not one string", Code: "S", CodeOptions: ["--split-string"], Values: "uC",
             EndsAtOperand: true)),
         ("alias let", AllOperandsAreCode),
@@ -130,7 +130,7 @@ internal static class InterpreterCatalog
         ("influx", new(Other, PositionalHint, CodeOptions: ["-execute", "--execute"])),
         ("mongosh", new(Other, "pass it as an environment variable with 'env' and read it from process.env", CodeOptions: ["--eval"])),
         ("mongo", new(Other, "", CodeOptions: ["--eval"])),
-        ("redis-cli", new(Other, "pass it as an argument after the number of keys and read ARGV[1]", Values: "hpasnrid", CodeAfter: "eval",
+        ("redis-cli", new(Other, "pass the value after the numkeys argument of EVAL, and read it from ARGV[1]", Values: "hpasnrid", CodeAfter: "eval",
             EndsAtOperand: true)),
         ("rabbitmqctl", new(Other, PositionalHint, CodeAfter: "eval")),
 
@@ -156,9 +156,9 @@ internal static class InterpreterCatalog
         ("wget", new(Other, "", Code: "e", CodeOptions: ["--execute", "--use-askpass"], Values: "oaiBtOTwQPUlADIXR")),
         ("lftp", new(Other, "", Code: "ce", Files: "f", Values: "pu")),
         ("smbclient", new(Other, "", Code: "c", CodeOptions: ["--command"], Values: "UIpWD")),
-        ("ansible", new(Other, "Ansible expands {{ }} in it", Code: "ae", CodeOptions: ["--args", "--extra-vars"],
+        ("ansible", new(Other, "Ansible expands {{ }} in this argument", Code: "ae", CodeOptions: ["--args", "--extra-vars"],
             Values: "ihmMtufBPl")),
-        ("ansible-playbook", new(Other, "Ansible expands {{ }} in it", Code: "e", CodeOptions: ["--extra-vars"], Values: "ihMtufl")),
+        ("ansible-playbook", new(Other, "Ansible expands {{ }} in this argument", Code: "e", CodeOptions: ["--extra-vars"], Values: "ihMtufl")),
         ("salt", new(Other, "", Operands: CodeOperands.Rest, Values: "tbG")),
     }.SelectMany(entry => entry.Names.Split(' ').Select(name => KeyValuePair.Create(name, entry.Row))).ToFrozenDictionary(StringComparer.Ordinal);
 

@@ -138,7 +138,7 @@ internal sealed partial class AnsibleVariableResolver(RunbookDraft draft)
         if (AddInputIfNew(variable.Name, variable.Line) is { } input) input.Default = value.Text;
         else if (draft.Inputs.Find(i => i.Name == DraftInput.SanitizeName(variable.Name)) is { } existing && existing.Default != value.Text)
             draft.ReportMissing(variable.Line, $"a conflicting value for the variable {variable.Name}",
-                "an input has one value for the whole runbook, so rename one of the variables");
+                "an input can have only one value in a runbook, so rename one of the variables");
     }
 
     private DraftInput? AddInputIfNew(string name, int line)

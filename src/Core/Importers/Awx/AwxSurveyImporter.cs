@@ -80,7 +80,7 @@ internal static class AwxSurveyImporter
             input.Pattern = NumberRangePatternBuilder.BuildPattern(min, max, type == "integer");
             if (input.Pattern is null)
                 draft.ReportMissing(question.Line, $"{input.Name}: from {min} to {max}",
-                    "no number falls within this range, so set the input's 'pattern' manually");
+                    "the range contains no valid numbers, so set the input's 'pattern' manually");
         }
         else if (type is "text" or "textarea" && min > 0)
         {

@@ -95,7 +95,7 @@ internal static class RundeckNodeFilterImporter
         }
 
         if (dispatch.IsFieldTruthy("successOnEmptyNodeFilter"))
-            draft.ReportMissing(dispatch.Line, "successOnEmptyNodeFilter", "a selector that matches no hosts is always an error");
+            draft.ReportMissing(dispatch.Line, "successOnEmptyNodeFilter", "Cavra always reports an error if a host selector matches no hosts");
         var rollout = new DraftRollout(threads is "1" ? null : threads, dispatch.IsFieldTruthy("keepgoing") ? "100%" : null);
         return rollout == new DraftRollout() ? null : rollout;
     }

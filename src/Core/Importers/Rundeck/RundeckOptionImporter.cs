@@ -148,7 +148,7 @@ internal sealed partial class RundeckOptionImporter
             draft.ReportMissing(
                 option.Line,
                 $"option {name}: type {type}",
-                type == "file" ? "set 'type: file' on the input; commands receive the file's path" : "inputs have no equivalent type"
+                type == "file" ? "set 'type: file' on the input; commands receive the file's path" : "Cavra runbook inputs have no equivalent type"
             );
         if (option.GetText("optionValuesPluginType") is not null)
             draft.ReportMissing(option.Line, $"option {name}: values provided by a plugin", "list the allowed values under 'enum'");
@@ -156,7 +156,7 @@ internal sealed partial class RundeckOptionImporter
             draft.ReportMissing(
                 field.Line,
                 $"option {name}: {field.Name}",
-                field.Name == "valuesUrl" ? "list the allowed values under 'enum'" : "inputs have no equivalent field"
+                field.Name == "valuesUrl" ? "list the allowed values under 'enum'" : "Cavra runbook inputs have no equivalent field"
             );
     }
 }

@@ -90,7 +90,7 @@ internal static partial class RundeckStepImporter
         }
 
         foreach (var field in command.Fields.Where(f => !KnownFields.Contains(f.Name)))
-            draft.ReportMissing(field.Line, $"{field.Name} of the step '{name}'", "steps have no equivalent field");
+            draft.ReportMissing(field.Line, $"{field.Name} of the step '{name}'", "Cavra steps have no equivalent field");
         ReportUnsupportedSettings(command, name, draft);
         assignHosts(step);
         draft.Steps.Add(step);
@@ -113,7 +113,7 @@ internal static partial class RundeckStepImporter
             draft.ReportMissing(
                 command["fileExtension"]!.Line,
                 $"fileExtension of the step '{name}'",
-                "scripts have no file name; specify the interpreter on the first line"
+                "scripts have no file extension in Cavra; specify the interpreter in a #! line"
             );
     }
 

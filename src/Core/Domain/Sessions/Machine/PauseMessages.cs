@@ -53,7 +53,7 @@ internal static class PauseMessages
         var remaining = GetUnstartedHosts(session, step);
         var running = step.Hosts.Where(h => FindHostProgress(session, step, h.Name) is { State: StepState.Running }).Select(h => h.Name).ToList();
         if (execution.Stop is null && remaining.Count > 0 && !session.Placement.StopsBetweenHosts)
-            return new(reason, $"{session.Placement.Worker} cannot pause partway through a step's hosts, so the step will first finish on all "
+            return new(reason, $"{session.Placement.Worker} cannot pause a step between hosts, so the step will first finish on all "
                 + $"hosts, including {FormatNameList(remaining)}");
         var runningText = running.Count == 0 ? null
             : execution.Stop is not null ? $"stopping on {FormatNameList(running)}" : FormatHostsWithVerb(running, "is finishing", "are finishing");

@@ -48,7 +48,7 @@ internal static class SessionWaitExplainer
     public static string DescribeWait(Session session, DateTimeOffset now, ImmutableArray<TargetLockView> locks, bool isQueuedOnWorker) =>
         session.State switch
         {
-            SessionState.Completed or SessionState.Failed or SessionState.Cancelled => "nothing: the run has ended",
+            SessionState.Completed or SessionState.Failed or SessionState.Cancelled => "nothing (the run has ended)",
             SessionState.WaitingForApproval when session.OpenApproval is { } open =>
                 $"approval {open.Id}: {open.Request.Quorum}, for step {string.Join(", ", open.Request.StepNumbers)}",
             SessionState.Paused when SessionMachine.FindOpenQuestion(session) is { Question: var question } open =>
