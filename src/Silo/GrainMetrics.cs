@@ -33,10 +33,10 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
         _orleansListener.SetMeasurementEventCallback<long>((_, value, _, _) => Interlocked.Add(ref _activations, value));
         _orleansListener.SetMeasurementEventCallback<double>((_, value, _, _) => _reminderLag.Record(Math.Max(0, value)));
         _orleansListener.Start();
-        meter.CreateObservableGauge("grain_activations", ReadActivations, description: "Number of grain activations in memory");
-        meter.CreateObservableGauge("grain_calls_waiting", () => _pendingCalls.Sum(), description: "Number of pending grain calls from this server");
+        meter.CreateObservableGauge("grain_activations", ReadActivations, description: "Number of Orleans grains (actors) in memory");
+        meter.CreateObservableGauge("grain_calls_waiting", () => _pendingCalls.Sum(), description: "Pending Orleans calls from this server");
         meter.CreateObservableGauge(
-            "grain_mailbox_depth", () => _pendingCalls.Max(), description: "Number of pending calls from this server to the busiest grain");
+            "grain_mailbox_depth", () => _pendingCalls.Max(), description: "Number of pending calls from this server to the busiest Orleans actor");
     }
 
     public async Task Invoke(IOutgoingGrainCallContext context)

@@ -185,6 +185,6 @@ internal sealed partial class DispatchGrain
     [LoggerMessage(2122, LogLevel.Warning, "Dispatcher {Key}: the worker directory did not respond; using the cached worker list")]
     private partial void LogWorkerListFailed(Exception error, string key);
 
-    [LoggerMessage(2123, LogLevel.Debug, "Dispatcher {Key}: could not notify another grain")]
+    [LoggerMessage(2123, LogLevel.Debug, "Dispatcher {Key}: could not send an internal notification")]
     private partial void LogNotifyFailed(Exception error, string key);
 }

@@ -59,13 +59,13 @@ internal sealed class ReportedFrameBatch(Session session, WorkerId worker, Decis
             case SessionDecision.LateResultRecorded settled:
                 Session = settled.Session;
                 Events.AddRange(settled.Events);
-                RefuseFrame(frame, ApiError.StaleAssignment, "recorded as the step's late result", 0);
+                RefuseFrame(frame, ApiError.StaleAssignment, "the result arrived after the worker's assignment ended, but it was recorded", 0);
                 break;
             case SessionDecision.Refused refused:
                 RefuseFrame(frame, refused.Refusal.Code, refused.Refusal.Detail, decision.AckedStreamSeq);
                 break;
             default:
-                throw new InvalidOperationException($"{frame.GetType().Name} cannot be answered with {decision.GetType().Name}");
+                throw new InvalidOperationException($"The message {frame.GetType().Name} had the unexpected result {decision.GetType().Name}");
         }
     }
 

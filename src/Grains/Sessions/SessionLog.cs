@@ -10,7 +10,7 @@ internal static partial class SessionLog
     public static partial void LogLoadFailed(ILogger log, Exception e, SessionId sessionId);
 
     [LoggerMessage(2042, LogLevel.Warning,
-        "Run {SessionId}: another instance of the run's grain wrote after event {Seq}; deactivating this instance")]
+        "Run {SessionId}: another in-memory instance of this run saved events after event {Seq}; stopping this duplicate instance")]
     public static partial void LogWriteConflict(ILogger log, SessionId sessionId, long seq);
 
     [LoggerMessage(

@@ -22,7 +22,7 @@ internal sealed partial class AgentWorkerGrain
     [LoggerMessage(2005, LogLevel.Debug, "Worker {WorkerId}: could not send a message; treating the connection as closed")]
     private partial void LogChannelFailed(Exception error, WorkerId workerId);
 
-    [LoggerMessage(2006, LogLevel.Debug, "Worker {WorkerId}: could not notify another grain")]
+    [LoggerMessage(2006, LogLevel.Debug, "Worker {WorkerId}: could not send an internal notification")]
     private partial void LogNotifyFailed(Exception error, WorkerId workerId);
 
     [LoggerMessage(2007, LogLevel.Warning, "Worker {WorkerId}: could not save its state")]

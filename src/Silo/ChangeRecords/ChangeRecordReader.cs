@@ -30,7 +30,7 @@ internal sealed class ChangeRecordReader(
     /// <inheritdoc/>
     public async Task<ChangeRecordLookupResult> FindFreshAsync(string ticket)
     {
-        if (_systems.IsEmpty) return new(null, "no connector has `changes` enabled");
+        if (_systems.IsEmpty) return new(null, "no connector is configured to read change records (`changes: true`)");
         var now = clock.Time.GetUtcNow();
         var results = await Task.WhenAll(_systems.Select(s => client.GetChangeRecordAsync(s, ticket, CancellationToken.None)));
         // Prefer a record that was found, even if another system did not respond.

@@ -53,6 +53,6 @@ internal sealed partial class ChangePublisher(
         return publisher?.PublishChangesAsync(tenant, changes) ?? grains.GetGrain<IChangeRelay>(tenant.Value).PublishAsync(changes);
     }
 
-    [LoggerMessage(2508, LogLevel.Debug, "Tenant {TenantId}: cannot publish changes; retrying: {Reason}")]
+    [LoggerMessage(2508, LogLevel.Debug, "Tenant {TenantId}: cannot publish change notifications; retrying: {Reason}")]
     private partial void LogPublishFailed(string tenantId, string reason);
 }

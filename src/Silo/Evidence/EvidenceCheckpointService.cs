@@ -207,7 +207,7 @@ internal sealed partial class EvidenceCheckpointService(
     private partial void LogSigningResumed(int runs);
 
     [LoggerMessage(2211, LogLevel.Error,
-        "Cannot write the evidence anchor file; the latest event hashes of {Heads} runs will be included in the next checkpoint")]
+        "Cannot write the evidence checkpoint file; the latest event hashes of {Heads} runs will be included in the next checkpoint")]
     private partial void LogAnchorWriteFailed(Exception error, int heads);
 
     [LoggerMessage(

@@ -34,7 +34,7 @@ internal sealed partial class RetentionSweeper(
 
     private readonly string _serverId = $"{Environment.MachineName}:{Guid.NewGuid():N}";
     private readonly Counter<long> _sessionCounter = meter.CreateCounter<long>(
-        "retention_sessions_total", description: "Number of finished runs processed by retention, by what was archived or deleted");
+        "retention_sessions_total", description: "Number of finished runs processed by retention, by type of data archived or deleted");
     private readonly Counter<long> _failureCounter = meter.CreateCounter<long>(
         "retention_failures_total", description: "Number of runs that could not be archived; none of their data was deleted");
 
@@ -215,7 +215,7 @@ internal sealed partial class RetentionSweeper(
     [LoggerMessage(5531, LogLevel.Error, "Could not archive run {SessionId}; none of its data was deleted")]
     private partial void LogArchiveFailed(Exception error, SessionId sessionId);
 
-    [LoggerMessage(5533, LogLevel.Debug, "Could not notify the grain for run {SessionId} that its events were deleted; it will deactivate when idle")]
+    [LoggerMessage(5533, LogLevel.Debug, "Could not unload run {SessionId} from memory after deleting its events; it will be unloaded when idle")]
     private partial void LogDeactivationFailed(Exception error, SessionId sessionId);
 
     [LoggerMessage(5622, LogLevel.Warning, "Could not clean up after an interrupted archive operation; the next sweep will retry")]

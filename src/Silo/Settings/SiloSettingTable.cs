@@ -71,7 +71,7 @@ public static class SiloSettingTable
         "Timeout for OPA to evaluate all steps of a plan.");
     public static readonly Setting OpaToken = new("OPA:TOKEN", "", "text", "Bearer token for OPA.");
     public static readonly Setting<bool> GrainTraces = Setting.DefineBoolean(
-        "TRACES:GRAIN_CALLS", "Adds a span for each call between grains to traces.");
+        "TRACES:GRAIN_CALLS", "Adds a trace span for each internal call between Orleans grains (actors).");
     public static readonly Setting PublicUrl = new("PUBLIC_URL", "", "an http or https URL",
         "Public URL of Cavra, used in links. Default: the API's own URL.");
     public static readonly Setting AllowedPrivateTargets = new("CONNECTORS:ALLOW_PRIVATE", "", "a comma-separated list of host:port entries",

@@ -195,7 +195,7 @@ public sealed record SiloSettings
                 {
                     var (name, tenant) = (child["name"], child["tenant"]);
                     if (string.IsNullOrWhiteSpace(name) || string.IsNullOrWhiteSpace(tenant))
-                        throw new SettingException(child.Path, "requires name and tenant");
+                        throw new SettingException(child.Path, "requires the fields 'name' and 'tenant'");
                     return (
                         new TenantId(tenant),
                         new Subject(name, [.. child.GetSection("roles").GetChildren().Select(r => r.Value).OfType<string>()])

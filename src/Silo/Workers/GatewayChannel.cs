@@ -118,7 +118,7 @@ internal sealed class GatewayChannel(
     // Close the channel, because overlapping calls could reorder frames.
     private async Task<EndpointReply<T>> RejectOverlapAsync<T>()
     {
-        await link.Close("the worker made overlapping calls on the channel");
+        await link.Close("the worker sent a new request before its previous request finished");
         return new(default, CreateClosedRefusal(link.CloseReason));
     }
 

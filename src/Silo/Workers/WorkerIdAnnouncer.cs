@@ -68,6 +68,6 @@ internal sealed partial class WorkerIdAnnouncer(
         }
     }
 
-    [LoggerMessage(9302, LogLevel.Debug, "Could not announce the connected workers to {Silo}: {Problem}")]
+    [LoggerMessage(9302, LogLevel.Debug, "Could not send the list of connected workers to silo {Silo}: {Problem}")]
     private partial void LogAnnouncementFailed(string silo, string problem);
 }

@@ -24,7 +24,7 @@ internal sealed record StepInputFile(InputFile Input, string SourcePath)
         while (await file.ReadAtLeastAsync(buffer, LineBytes, throwOnEndOfStream: false) is > 0 and var length)
         {
             if (Base64.EncodeToUtf8(buffer.AsSpan(0, length), line, out _, out var written) != OperationStatus.Done)
-                throw new InvalidOperationException("a base64 line exceeds its buffer");
+                throw new InvalidOperationException("internal error: could not encode the step's input file as base64");
             line[written] = (byte)'\n';
             await script.WriteAsync(line.AsMemory(0, written + 1));
         }

@@ -48,7 +48,7 @@ internal sealed class IdMapNamespaceCache(string bubblewrap, StepUser user, stri
         {
             using var timeoutCts = new CancellationTokenSource(HelperTimeout);
             var childPid = await status.ReadChildPidAsync(timeoutCts.Token)
-                ?? throw new SandboxException("files", "bwrap did not create a user namespace for a file owner");
+                ?? throw new SandboxException("files", "bwrap did not create the user namespace needed to map file ownership");
             // bwrap reports the PID before it writes the ID maps, and the namespace is useless without them.
             while (!HasIdMaps(childPid))
             {

@@ -86,7 +86,7 @@ public sealed class AnchorFileTests : IDisposable
         // Simulate a database owner who deletes the last events and resets the head. The server then signs the truncated history.
         var bundle = await _given.CreateBundleAsync(history[..9]);
         _given.VerifyEvidence(bundle).Verdict.ShouldBe(EvidenceVerdict.Intact);
-        ShouldDetectTampering(bundle, "truncated: event 12 was anchored");
+        ShouldDetectTampering(bundle, "truncated: event 12 was recorded in a checkpoint");
     }
 
     [Fact]

@@ -100,9 +100,9 @@ internal static class RunbookSchemaDefinition
                 SharedFields: ["name", "description", "id", "when", "outputs", "timeout", "on_failure", "rollback", ImportOpenPoints.Field],
                     "A manual step does not run a command."),
             new("use", "command", ExclusiveFields: ["with"], SharedFields: ["name", "id", "when", ImportOpenPoints.Field],
-                "The other settings come from the included runbook."),
+                "A step that includes a runbook takes its other settings from that runbook."),
             new(StepWave.Field, "command", ExclusiveFields: [], SharedFields: ["name", "when", "hosts", "rollout", "lock", ImportOpenPoints.Field],
-                "Set other fields on the nested steps."),
+                "In a rolling update, set all other fields on the nested steps."),
         ],
     };
 

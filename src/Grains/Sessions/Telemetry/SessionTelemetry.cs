@@ -25,6 +25,6 @@ internal sealed partial class SessionTelemetry(Meter meter, ILogger<SessionTelem
         }
     }
 
-    [LoggerMessage(2011, LogLevel.Error, "Run {SessionId}: could not record metrics, logs or traces for a commit")]
+    [LoggerMessage(2011, LogLevel.Error, "Run {SessionId}: could not record metrics, logs or traces for a saved state change")]
     private partial void LogTelemetryFailed(Exception error, long sessionId);
 }

@@ -57,7 +57,7 @@ public sealed partial class VaultClient : IDisposable
     {
         using var body = BuildJsonBody(json => json.WriteString("accessor", accessor));
         (await _connection.SendRequestAsync(HttpMethod.Post, "auth/token/revoke-accessor", token, body.WrittenMemory,
-            "revoking a token by its accessor", isIdempotent: true,
+            "revoking a Vault token by its accessor ID", isIdempotent: true,
             cancellationToken)).Dispose();
     }
 

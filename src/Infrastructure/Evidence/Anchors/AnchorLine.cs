@@ -59,7 +59,7 @@ public sealed record AnchorLine
     private static ReadOnlyMemory<byte> CreateBody(
         string keyId, long number, DateTimeOffset timestamp, string previousHash, ImmutableArray<AnchoredHead> heads)
     {
-        if (heads.Length > MaxHeads) throw new ArgumentException($"an anchor line can contain at most {MaxHeads} chain heads", nameof(heads));
+        if (heads.Length > MaxHeads) throw new ArgumentException($"a checkpoint can cover at most {MaxHeads} runs", nameof(heads));
         var buffer = new ArrayBufferWriter<byte>(256 + (heads.Length * 100));
         using (var json = new Utf8JsonWriter(buffer))
         {

@@ -32,14 +32,14 @@ internal sealed class AnchoredChain(
             // A head anchored after the bundle was created is not an error, because the session may have continued.
             return HasSeenCheckpoint || anchor.WrittenAt > BundleCheckpoint.WrittenAt
                 ? null
-                : $"truncated: event {head.EventId} was anchored at {anchor.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC, but the bundle from "
-                    + $"{BundleCheckpoint.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC ends with event {eventCount}";
+                : $"truncated: event {head.EventId} was recorded in a checkpoint at {anchor.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC, "
+                    + $"but the bundle from {BundleCheckpoint.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC ends with event {eventCount}";
         }
 
         ComparedHeadCount++;
         return head.EventId >= 1 && hashes.HasEventHash(startOffset, head.EventId, head.Hash.AsSpan())
             ? null
-            : $"history was rewritten: event {head.EventId} or an earlier event differs from what was anchored at {anchor.WrittenAt:yyyy-MM-dd HH:mm:ss} "
-                + "UTC";
+            : $"history was rewritten: event {head.EventId} or an earlier event differs from the checkpoint signed at "
+                + $"{anchor.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC";
     }
 }

@@ -109,7 +109,7 @@ internal sealed class SessionBundleVerifier
 
     private void VerifyMemberConsistency(Manifest manifest, EventChainVerifier eventVerifier)
     {
-        _notes.Add($"{eventVerifier.Hashes.Count} events in one chain, head {manifest.Head.Hash}");
+        _notes.Add($"{eventVerifier.Hashes.Count} events form an unbroken hash chain; the final hash is {manifest.Head.Hash}");
         using (var session = JsonDocument.Parse(_members.ReadAllBytes(EvidenceMemberNames.Session, MaxBufferedMemberBytes)))
         {
             var root = session.RootElement;
@@ -144,7 +144,7 @@ internal sealed class SessionBundleVerifier
             return;
         }
 
-        _notes.Add($"head anchored as checkpoint {anchor.Number} of {manifest.Anchor.File} at {anchor.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC");
+        _notes.Add($"final hash recorded in checkpoint {anchor.Number} of {manifest.Anchor.File} at {anchor.WrittenAt:yyyy-MM-dd HH:mm:ss} UTC");
         if (_hashes is not null)
             Chain = new(head.Session, _hashes, _hashes.AppendChain(eventVerifier.Hashes), eventVerifier.Hashes.Count, anchor, manifest.Anchor.File);
     }

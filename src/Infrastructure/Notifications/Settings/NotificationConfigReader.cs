@@ -63,7 +63,7 @@ public static class NotificationConfigReader
         var provider = NotificationProviderRegistry.FindProvider(type, replies)
             ?? throw CreateSettingException(section, "replies", "is supported only for jira, servicenow and pagerduty");
         if (assurance && replies)
-            throw CreateSettingException(section, "assurance", "cannot be combined with replies: an assurance provider receives its own events");
+            throw CreateSettingException(section, "assurance", "cannot be combined with replies; use a separate connector for drills");
         var client = ReadClientCredentials(section, provider, getVariable);
         var mail = type == "email" ? MailSettingsReader.Read(section, name => ReadSecret(section, name, getVariable), client is not null) : null;
         var settings = new NotificationProviderSettings

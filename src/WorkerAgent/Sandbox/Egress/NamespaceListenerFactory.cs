@@ -114,6 +114,6 @@ internal static class NamespaceListenerFactory
     {
         const int alreadyExists = 17;
         if (LibC.Ioctl(fd, command, request) != 0 && System.Runtime.InteropServices.Marshal.GetLastPInvokeError() != alreadyExists)
-            throw FileDescriptorHelper.CreateErrnoException("ioctl on lo");
+            throw FileDescriptorHelper.CreateErrnoException("ioctl on the loopback interface");
     }
 }

@@ -97,7 +97,7 @@ internal static class SandboxProbeCatalog
             "Looks for mounts that allow setuid and tries to create a setuid file",
             FileSystemProbes.ProbeSetuidBlocked
         ),
-        new("seccomp_active", SandboxControlNames.Seccomp, "Attack the kernel", "Checks that a seccomp filter is active",
+        new("seccomp_active", SandboxControlNames.Seccomp, "Make unrestricted system calls", "Checks that a seccomp filter is active",
             SystemCallProbes.ProbeSeccompActive),
         new("ptrace", SandboxControlNames.Seccomp, "Take over another process", "Calls ptrace and process_vm_readv",
             SystemCallProbes.ProbeProcessTracing),

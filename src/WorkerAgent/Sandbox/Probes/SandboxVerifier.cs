@@ -102,9 +102,9 @@ internal sealed class SandboxVerifier(
             var exit = await process.Completion;
             var results = SandboxProbeProgram.ParseResults(profile, texts[0]).Concat(cgroupResults).ToImmutableArray();
             if (exit.ExitCode is not { } exitCode)
-                return CreateInconclusiveResult($"the probe did not finish within {ProbeTimeout.TotalSeconds:0} seconds", results);
+                return CreateInconclusiveResult($"the sandbox test did not finish within {ProbeTimeout.TotalSeconds:0} seconds", results);
             if (exitCode != 0)
-                return CreateFailedResult($"the probe exited with {exitCode}: {texts[1].Trim()}");
+                return CreateFailedResult($"the sandbox test exited with code {exitCode}: {texts[1].Trim()}");
             return new SandboxVerificationResult([.. results, .. listeners.DetectUnblockedConnections()], startedAt, fingerprint);
         }
         catch (SandboxException error) when (error.IsTimeout)

@@ -92,7 +92,7 @@ internal sealed class SystemctlBroker : IAsyncDisposable
     {
         var arguments = await ReadArgumentsAsync(client);
         var refusal = arguments is null
-            ? "the service broker received an invalid request"
+            ? "the worker received an invalid systemctl request from the step"
             : SystemctlCallValidator.GetDenialReason(arguments, _units);
         var (exitCode, output, error) = refusal is null
             ? await RunSystemctlAsync(arguments!)
