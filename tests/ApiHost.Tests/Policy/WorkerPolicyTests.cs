@@ -55,7 +55,8 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
 
         var suggestion = await tenant.Admin.PostAsync(SuggestPath, body);
 
-        suggestion["problems"].EnumerateArray().Select(p => p.GetString()!).ShouldContain(p => p.StartsWith("No rollback is defined for step 2."));
+        suggestion["problems"].EnumerateArray().Select(p => p.GetString()!)
+            .ShouldContain(p => p.StartsWith("No rollback is defined for step 2.", StringComparison.Ordinal));
         (await tenant.Operator.PostAsync(SuggestPath, body)).Status.ShouldBe(403);
         (await tenant.Admin.PostAsync(SuggestPath, new { environment_profile = "prod-standard" })).Status.ShouldBe(400);
     }
