@@ -41,16 +41,33 @@ public sealed partial class CredentialLeaseService(
         var session = grains.GetGrain<IExecutionSession>(attempt.SessionId.Value);
         var permit = await session.AuthorizeCredentialsAsync(worker, attempt);
         var (rows, refusal) = permit.Refusal is { } refused ? ([], refused) : await BuildLeaseRowsAsync(worker, attempt, permit);
-        if (refusal is null && !await ledger.TryGrantLeasesAsync(rows))
+        if (refusal is null && !rows.IsEmpty && !await ledger.TryGrantLeasesAsync(rows))
             refusal = Refusal.Create(ApiError.LeaseReplayed, "the credentials for this attempt were already issued, and are issued only once");
-        if (permit.Tenant.Value is not null) await WriteAuditEntryAsync(worker, permit, attempt, refusal, traceId);
+        if (permit.Tenant.Value is not null && (!permit.Uses.IsEmpty || permit.ShellStateScope is null))
+            await WriteAuditEntryAsync(worker, permit, attempt, refusal, traceId);
         if (refusal is not null)
         {
             LogLeaseRefused(worker.Value, attempt.SessionId.Value, attempt.StepNumber, attempt.Attempt, refusal.Code);
             return (null, refusal);
         }
 
-        return await DecryptAndGrantLeasesAsync(session, worker, permit.Environment, rows);
+        return await DecryptAndGrantLeasesAsync(session, worker, permit, rows);
+    }
+
+    /// <summary>Adds the key for the step's shell state. Without an installation key, steps can still share values that are not secret.</summary>
+    private async Task AddShellStateKeyAsync(GrantedLeaseCollection granted, CredentialPermit permit)
+    {
+        if (permit.ShellStateScope is not { } scope)
+            return;
+        try
+        {
+            var key = await ShellStateKeyProvider.DeriveKeyAsync(values, permit.Tenant, scope);
+            granted.Add(new GrantedLease(ShellState.KeyId, ShellState.KeyId, MaxLeaseSeconds, CredentialSource.Local, key));
+        }
+        catch (SealedValueException e)
+        {
+            LogCredentialStoreError(e.Message);
+        }
     }
 
     /// <summary>
@@ -138,7 +155,7 @@ public sealed partial class CredentialLeaseService(
     private async Task<(GrantedLeaseCollection? Granted, Refusal? Refusal)> DecryptAndGrantLeasesAsync(
         IExecutionSession session,
         WorkerId worker,
-        TargetEnvironment environment,
+        CredentialPermit permit,
         ImmutableArray<CredentialLease> rows
     )
     {
@@ -149,11 +166,12 @@ public sealed partial class CredentialLeaseService(
             foreach (var row in rows)
             {
                 var started = time.GetTimestamp();
-                granted.Add(await DecryptLeaseAsync(row, environment));
+                granted.Add(await DecryptLeaseAsync(row, permit.Environment));
                 if (row.Source == CredentialSource.Local)
                     metrics.RecordFetchDuration("local", time.GetElapsedTime(started));
             }
 
+            await AddShellStateKeyAsync(granted, permit);
             var frames = rows.Where(r => r.Source == CredentialSource.Local)
                 .Select(r => (SessionFrame)LeaseFrame.FromLease(r, revoked: false))
                 .ToImmutableArray();

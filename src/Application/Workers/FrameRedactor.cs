@@ -1,5 +1,6 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -66,9 +67,18 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
             Stderr = RedactText(frame.Stderr),
             Detail = RedactText(
             frame.Detail),
-            Outputs = RedactValues(frame.Outputs)
+            Outputs = RedactValues(frame.Outputs),
+            ShellChanges = frame.ShellChanges.IsDefault
+                ? default
+                : [.. frame.ShellChanges.Select(state => state with { Variables = [.. state.Variables.Select(RedactVariable)] })],
         };
     }
+
+    // Never pass a mask on as a value. A step that needs the variable fails instead.
+    private ShellVariable RedactVariable(ShellVariable variable) =>
+        ShellStates.GetPlainValues(variable).Any(v => v is null || _redactor.ContainsSecret(v))
+        ? new(variable.Name) { Exported = variable.Exported, Problem = "the server's redaction rules found a secret in it, but the worker's did not" }
+        : variable with { Problem = RedactText(variable.Problem) };
 
     private ImmutableArray<NamedValue> RedactValues(ImmutableArray<NamedValue> values) =>
         values.IsDefaultOrEmpty ? values : [.. values.Select(v => v with { Value = RedactText(v.Value)! })];

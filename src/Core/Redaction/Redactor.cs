@@ -140,6 +140,9 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         return masked;
     }
 
+    /// <summary>Returns whether the text contains a secret. Matches are not counted.</summary>
+    public bool ContainsSecret(string text) => !FindSecretRanges(text).IsEmpty;
+
     /// <summary>Returns the character ranges of the secrets in a text.</summary>
     internal ImmutableArray<(int Start, int End)> FindSecretRanges(string text)
     {

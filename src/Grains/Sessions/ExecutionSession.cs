@@ -135,7 +135,14 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
-        return new() { Tenant = session.Tenant, Environment = session.Plan.Environment, Uses = session.Plan.Steps[run.StepNumber - 1].Credentials };
+        var step = session.Plan.Steps[run.StepNumber - 1];
+        return new()
+        {
+            Tenant = session.Tenant,
+            Environment = session.Plan.Environment,
+            Uses = step.Credentials,
+            ShellStateScope = step.Terminal is null ? null : $"run/{session.Id}",
+        };
     }
 
     public async Task<LoginPermit> AuthorizeLoginAsync(WorkerId worker, CredentialRun run, string host)

@@ -5,6 +5,7 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -24,16 +25,20 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
         if (step is null)
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"the plan has no step {command.StepNumber}"));
         if (assignment is { RunbookId: { } runbook, RunbookDigest: { } runbookDigest })
-            step = StepOutputSubstitution.SubstituteOutputs(
-                step,
-                command.Values,
-                new StepOrigin(runbook, assignment.RunbookVersion, runbookDigest, assignment.EnvironmentProfile),
-                command.HostValues
-            );
+        {
+            var origin = new StepOrigin(runbook, assignment.RunbookVersion, runbookDigest, assignment.EnvironmentProfile);
+            step = TerminalStepBinder.BindState(step, command.ShellState, command.ShellChanges, origin);
+            step = StepOutputSubstitution.SubstituteOutputs(step, command.Values, origin, command.HostValues);
+        }
+
         if (StepOutputSubstitution.ValidateOutputValues(step, command.Values, command.HostValues) is { } valueProblem)
             return (null, StepExecutionResult.CreateNotRun(StepReason.ValueMissing, valueProblem));
         if (FindPlanMismatch(assignment, step, command) is { } mismatch)
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, mismatch));
+        if ((command.Hosts.IsDefaultOrEmpty ? [ShellStates.Worker] : command.Hosts)
+            .Select(machine => TerminalStepBinder.ValidateState(step, machine, command.IsRollback))
+            .FirstOrDefault(p => p is not null) is { } stateProblem)
+            return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, stateProblem));
         if (policy.GetDenialReason(assignment, step, command.IsRollback) is { } denialReason)
             return (null, StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, denialReason));
         if (SandboxProfile.FindByName(step.SandboxProfile) is not { } profile)

@@ -63,6 +63,7 @@ internal static class StepFrameFactory
         SandboxProfile = step?.SandboxProfile,
         CredentialIds = end.CredentialIds,
         Outputs = end.Outputs,
+        ShellChanges = end.ShellChanges,
         KeptFiles = end.Artifacts,
         BlastRadius = step?.BlastRadius,
     };

@@ -155,7 +155,9 @@ internal sealed partial class StepRunner(
         StepExecution prepared, AssignFrame assignment, CommandFrame command, ActiveStepExecution execution)
     {
         using var redactor = new Redactor(rules);
-        var leased = await credentials.LeaseCredentialsAsync(command, prepared.Planned!.Credentials, redactor, execution.StopSource.Token);
+        var step = prepared.Planned!;
+        var uses = step.Terminal is null ? step.Credentials : step.Credentials.Add(new CredentialUse(ShellState.KeyId, null, 0));
+        var leased = await credentials.LeaseCredentialsAsync(command, uses, redactor, execution.StopSource.Token);
         if (leased.Refusal is { } refusal)
         {
             // The credential may have been revoked, so also close anything that an earlier step opened with it.
@@ -173,6 +175,7 @@ internal sealed partial class StepRunner(
                 Credentials = [.. prepared.Credentials, .. leased.Files],
                 SecretEnvironment = leased.Variables,
                 Redactor = redactor,
+                ShellStateKey = leased.ShellStateKey,
             };
             var end = await executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
             processesExited = end.AllProcessesExited;

@@ -50,11 +50,23 @@ internal sealed class LeasedCredentialSource(
             return StepCredentials.CreateRefused($"{FormatCredentialIds(uses)}: {error.Message}");
         }
 
+        // The key for shell state has no entry in the lease ledger.
+        var key = granted.TakeValue(ShellState.KeyId);
+        uses = uses.RemoveAll(use => use.Id == ShellState.KeyId);
+        return uses.IsEmpty
+            ? new StepCredentials(_ => WipeKeyAsync(key, Task.CompletedTask)) { ShellStateKey = key?.Memory ?? default }
+            : await StartLeasesAsync(run, granted, uses, key, redactor, cancellationToken);
+    }
+
+    private async Task<StepCredentials> StartLeasesAsync(
+        CredentialRun run, GrantedLeaseCollection granted, ImmutableArray<CredentialUse> uses, SecretBuffer? key, Redactor redactor,
+        CancellationToken cancellationToken)
+    {
         var leaseManager = new CredentialLeaseManager(worker, run, granted, server, vault, time, log);
         try
         {
             await leaseManager.FetchVaultSecretsAsync(cancellationToken);
-            var credentials = BuildStepCredentials(leaseManager, uses, redactor);
+            var credentials = BuildStepCredentials(leaseManager, uses, key, redactor);
             leaseManager.StartRenewing();
             return credentials;
         }
@@ -63,7 +75,7 @@ internal sealed class LeasedCredentialSource(
                 or OperationCanceledException)
         {
             var reason = error is OperationCanceledException ? "the step was stopped while waiting for credentials" : error.Message;
-            await WaitForReleaseAsync(leaseManager.ReleaseLeasesAsync(processesExited: true, reason));
+            await WipeKeyAsync(key, WaitForReleaseAsync(leaseManager.ReleaseLeasesAsync(processesExited: true, reason)));
             return StepCredentials.CreateRefused(reason);
         }
     }
@@ -81,7 +93,8 @@ internal sealed class LeasedCredentialSource(
         IsRollback = command.IsRollback,
     };
 
-    private StepCredentials BuildStepCredentials(CredentialLeaseManager leaseManager, ImmutableArray<CredentialUse> uses, Redactor redactor)
+    private StepCredentials BuildStepCredentials(
+        CredentialLeaseManager leaseManager, ImmutableArray<CredentialUse> uses, SecretBuffer? key, Redactor redactor)
     {
         var files = ImmutableArray.CreateBuilder<CredentialFile>();
         var variables = ImmutableArray.CreateBuilder<SecretVariable>();
@@ -105,14 +118,21 @@ internal sealed class LeasedCredentialSource(
         }
 
         return files.Select(file => file.Id).Distinct(StringComparer.Ordinal).Count() == files.Count
-            ? new StepCredentials(processesExited => WaitForReleaseAsync(leaseManager.ReleaseLeasesAsync(processesExited, null)))
+            ? new StepCredentials(processesExited => WipeKeyAsync(key, WaitForReleaseAsync(leaseManager.ReleaseLeasesAsync(processesExited, null))))
             {
+                ShellStateKey = key?.Memory ?? default,
                 Files = files.ToImmutable(),
                 Variables = variables.ToImmutable(),
                 Ids = [.. uses.Select(use => use.Id)],
                 DescribeExpiry = leaseManager.DescribeExpiry,
             }
             : throw new VaultException($"two of the credentials {FormatCredentialIds(uses)} map to the same file name");
+    }
+
+    private static Task WipeKeyAsync(SecretBuffer? key, Task releaseTask)
+    {
+        key?.Wipe();
+        return releaseTask;
     }
 
     private async Task WaitForReleaseAsync(Task releaseTask)

@@ -20,6 +20,9 @@ internal sealed class StepCredentials
     /// <summary>The credentials that the step receives as environment variables.</summary>
     internal ImmutableArray<SecretVariable> Variables { get; init; } = [];
 
+    /// <summary>The key for the secrets in the step's shell state, or empty if none was requested or issued.</summary>
+    internal ReadOnlyMemory<byte> ShellStateKey { get; init; }
+
     /// <summary>The IDs of the leased credentials.</summary>
     internal ImmutableArray<string> Ids { get; init; } = [];
 

@@ -1,5 +1,7 @@
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
@@ -33,12 +35,24 @@ internal sealed class SandboxStepExecutor(
             return StepExecutionResult.CreateNotRun(
                 StepReason.SandboxError, $"sandbox.{failedProbe.Control}: probe {failedProbe.Name}: {failedProbe.Failure}");
 
+        using var shellState = step.Planned is { Terminal: not null } planned
+            ? new ShellStateTracker(planned, step.IsRollback, step.ShellStateKey, step.Redactor)
+            : null;
+        if (shellState?.OpenSecrets(step.Hosts.Select(host => host.Name).DefaultIfEmpty(ShellStates.Worker)) is { } problem)
+            return StepExecutionResult.CreateNotRun(StepReason.CredentialError, problem);
+        step = step with { ShellState = shellState };
         await using var pump = new StepOutputPump(observer.OnOutputAsync, time, outputLimitBytes, cancellationToken, step.Hosts.Length);
         var driftChecker = new PreviewDriftChecker(commands, step, observer, pump, time);
         var result = !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
             : await driftChecker.CheckForDriftAsync(observer.OnStartingAsync, cancellationToken)
                 ?? await commands.RunAsync(step, null, observer.OnStartingAsync, observer.WaitForLeaseAsync, pump, cancellationToken);
-        return result with { Truncated = pump.IsTruncated, LastStreamSeq = pump.LastSequenceNumber, Redactions = step.Redactor.Counts };
+        return result with
+        {
+            Truncated = pump.IsTruncated,
+            LastStreamSeq = pump.LastSequenceNumber,
+            Redactions = step.Redactor.Counts,
+            ShellChanges = shellState?.GetChanges() ?? default,
+        };
     }
 
     /// <inheritdoc/>

@@ -3,12 +3,14 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Connectors;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
@@ -42,7 +44,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
     internal Task<StepExecutionResult> RunAsync(
         StepExecution step, PlannedHost? host, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
         CancellationToken cancellationToken) =>
-        RunCoreAsync(step, host, null, recordStart, ensureLease, pump, cancellationToken);
+        RunCoreAsync(AddCarriedSecrets(step, host), host, null, recordStart, ensureLease, pump, cancellationToken);
 
     /// <summary>Runs the command for several hosts in one process that reports a result per host.</summary>
     internal async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
@@ -112,7 +114,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var command = host is null || step.Planned!.HostValues.IsDefault
             ? step.Command
             : PerHostOutputResolver.GetCommandForHost(step.Planned, host.Name, step.IsRollback);
-        return new ConnectorCall(step.Planned!, command, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)))
+        var call = new ConnectorCall(step.Planned!, command, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)))
         {
             Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
             Hosts = lines?.Hosts ?? [],
@@ -120,6 +122,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
                 : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
         };
+        return TerminalStepBinder.AddState(call, step.IsRollback);
     }
 
     /// <summary>Creates the work folder, adds any SSH certificates to the launch and builds the sandbox request.</summary>
@@ -275,6 +278,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         using var error = new RedactingOutputDecoder(
             "stderr", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), running.Host?.Name);
         var (outSource, errorSource) = OpenOutputStreams(running);
+        await using var snapshots = running.Call is { SavedVariables.IsEmpty: false } call ? new ShellSnapshotStream(outSource, call.Nonce) : null;
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = running.ConnectStartedAt ?? time.GetTimestamp();
@@ -283,7 +287,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var stopTask = StopOnCancellationAsync(running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
         var stdoutTask = running.HostOutputReader is { } lines
             ? lines.PumpOutputAsync(outSource, output, running.Call!)
-            : pump.PumpStreamAsync(outSource, output);
+            : pump.PumpStreamAsync(snapshots ?? outSource, output);
         await Task.WhenAll(stdoutTask, pump.PumpStreamAsync(errorSource, error));
         var exit = await process.Completion;
         var elapsed = time.GetElapsedTime(started);
@@ -299,6 +303,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             : StepStopCause.None;
         var result = CommandResultEvaluator.Evaluate(
             running, exit, errorSource as RemoteOutputStream, new(stopReason, stoppedGracefully), new(output, error, plainTail));
+        if (snapshots is not null)
+            await RecordShellChangesAsync(running, snapshots, result, pump);
         return result with
         {
             ExecutionMs = (long)elapsed.TotalMilliseconds,

@@ -3,6 +3,7 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -61,6 +62,12 @@ internal sealed record StepExecution
     /// <summary>Uploads the step's artifacts. Null if the step saves none.</summary>
     internal ArtifactUploader? Uploader { get; init; }
 
+    /// <summary>The key for the secrets in the step's shell state. Empty if the step shares no state or the server has no key.</summary>
+    internal ReadOnlyMemory<byte> ShellStateKey { get; init; }
+
+    /// <summary>Delivers the secrets in the step's shell state and collects its changes. Null if the step shares no state.</summary>
+    internal ShellStateTracker? ShellState { get; init; }
+
     /// <summary>Returns whether the session is pausing, in which case no further host is started.</summary>
     internal Func<bool> IsPauseRequested { get; init; } = static () => false;
 
@@ -107,6 +114,9 @@ internal sealed record StepExecutionResult
 
     /// <summary>The redacted output values for later steps, or a default array if there are none.</summary>
     internal ImmutableArray<NamedValue> Outputs { get; init; }
+
+    /// <summary>The shell variables that the step changed, with secrets encrypted, or a default array if it saved none.</summary>
+    internal ImmutableArray<ShellState> ShellChanges { get; init; }
 
     /// <summary>The artifacts that the step saved, or a default array if there are none.</summary>
     internal ImmutableArray<KeptFile> Artifacts { get; init; }

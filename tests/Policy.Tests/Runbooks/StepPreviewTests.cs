@@ -22,7 +22,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Description), nameof(RunbookStep.Preview), nameof(RunbookStep.Rollback), nameof(RunbookStep.RequiresRollback),
         nameof(RunbookStep.Critical), nameof(RunbookStep.Destructive), nameof(RunbookStep.Irreversible), nameof(RunbookStep.BlastRadius),
         nameof(RunbookStep.OnFailure), nameof(RunbookStep.Quorum), nameof(RunbookStep.MaxRetries), nameof(RunbookStep.ActionBudget),
-        nameof(RunbookStep.Expect), nameof(RunbookStep.Keep), nameof(RunbookStep.Wave),
+        nameof(RunbookStep.Expect), nameof(RunbookStep.Keep), nameof(RunbookStep.Wave), nameof(RunbookStep.Terminal),
     ];
 
     private static readonly string[] ComputedFields =

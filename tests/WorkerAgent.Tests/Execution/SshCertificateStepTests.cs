@@ -6,11 +6,13 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
@@ -42,6 +44,24 @@ public sealed class SshCertificateStepTests(SandboxFixture sandbox, SshCertifica
 
         (result.Outcome, result.ExitCode).ShouldBe((StepOutcome.Failed, 3), result.Detail);
         output.ShouldBe(Secret + " 00 01 02 27 2e 0a\n");
+    }
+
+    [SshHostsTheory]
+    [InlineData("", null)]
+    [InlineData("#!/usr/bin/env bash\n", "root")]
+    public async Task RunStep_WithShellState_RestoresAndSavesItOutsideTheOutput(string shebang, string? become)
+    {
+        var key = RandomNumberGenerator.GetBytes(32);
+        ShellVariable[] state = [new("API_TOKEN") { SealedValue = ShellStateCipher.Encrypt(key, "API_TOKEN", Secret) }, new("PWD") { Value = "/usr" }];
+        var terminal = new PlannedTerminal { Saves = ["COPY", "PWD"], State = [new() { Hosts = ["open"], Variables = [.. state] }] };
+
+        var (result, output) = await RunStepAsync("open", [shebang + "export COPY=\"$API_TOKEN\"; cd bin; printf done"],
+            step => step with { Planned = step.Planned! with { Terminal = terminal, Become = become }, ShellStateKey = key });
+
+        (result.Outcome, output).ShouldBe((StepOutcome.Succeeded, "done"), result.Detail + result.StderrTail);
+        var changes = result.ShellChanges.ShouldHaveSingleItem().Variables;
+        (changes[0].Exported, changes[1].Value).ShouldBe((true, "/usr/bin"));
+        ShellStateCipher.Decrypt(key, "COPY", changes[0].SealedValue!).ShouldBe(Encoding.UTF8.GetBytes(Secret));
     }
 
     [SshHostsFact]
@@ -206,7 +226,9 @@ public sealed class SshCertificateStepTests(SandboxFixture sandbox, SshCertifica
             var target = planned!.Hosts[0];
             var login = target.ConnectionChain.Single(h => h.Name == request.Login);
             var call = request.Call == CertifiedCall.Files ? ArtifactFetchCallBuilder.CreateCall(planned.Planned!, target, request.Nonce)
-                : new ConnectorCall(planned.Planned!, planned.Command, target, request.Nonce) { Become = planned.Planned!.Become };
+                : TerminalStepBinder.AddState(
+                    new ConnectorCall(planned.Planned!, planned.Command, target, request.Nonce) { Become = planned.Planned!.Become },
+                    isRollback: false);
             var certificate = CertificateHostsFixture.CreateCertificate(
                 login.Name, SshConnector.GetForcedCommand(call, login)) with
             { AllowsPortForwarding = login != target };

@@ -10,6 +10,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
@@ -92,6 +93,8 @@ public sealed partial class LoginCertificateIssuer(
         {
             Become = run.IsRollback ? step.Rollback?.Become : step.Become,
         };
+        if (request.Call == CertifiedCall.Step)
+            call = TerminalStepBinder.AddState(call, run.IsRollback);
         // A playbook sends scripts that are not known in advance and logs in for each task, so its certificate has no forced command and
         // lasts for the whole step.
         var isUnrestricted = StepConnectorRegistry.GetForStep(step).HandlesMultipleHosts;

@@ -116,5 +116,11 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
             .AddObjectList("redactions", f => f.Redactions ?? [], MaxRules, BuildRedactionHitConstraints())
             .AddObjectList("outputs", f => f.Outputs, MaxChecks, BuildNamedValueConstraints(MaxTailLength))
             .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
-            .AddObjectList("kept_files", f => f.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints());
+            .AddObjectList("kept_files", f => f.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints())
+            .AddObjectList("shell_changes", f => f.ShellChanges, MaxHosts, BuildShellStateConstraints());
+
+    private static MemberConstraints<ShellState> BuildShellStateConstraints() => new MemberConstraints<ShellState>()
+        .AddTextList("hosts", s => s.Hosts, MaxHosts, MaxIdLength)
+        .AddObjectList("variables", s => s.Variables, ShellState.MaxVariables, new MemberConstraints<ShellVariable>()
+            .AddTextWithoutNul("name", v => v.Name, 1, MaxIdLength, isRequired: true));
 }

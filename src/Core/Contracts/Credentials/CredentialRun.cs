@@ -30,4 +30,7 @@ public sealed record CredentialPermit
 
     /// <summary>The step's credentials as planned and approved.</summary>
     [Id(3)] public ImmutableArray<CredentialUse> Uses { get; init; } = [];
+
+    /// <summary>The scope of the key that encrypts secrets in the step's shell state, or null if the step has no such state.</summary>
+    [Id(4)] public string? ShellStateScope { get; init; }
 }

@@ -203,6 +203,10 @@ public sealed record PlannedStep
     /// </summary>
     [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ReadAssumption ReadAssumption { get; init; }
+
+    /// <summary>The shell variables and working directory that the step shares with other steps. Null if it shares none.</summary>
+    [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedTerminal? Terminal { get; init; }
 }
 
 /// <summary>A rollback command.</summary>

@@ -187,8 +187,9 @@ internal sealed class GatePlanner(
     /// count.
     /// </summary>
     private static bool IsLateBound((PlannedStep Planned, RunbookStep Step) step) =>
-        step.Planned.Template is { DependsOnEarlierSteps: true }
-            && !(step.Step.Wave is not null && StepOutputSubstitution.DependsOnlyOnPreview(step.Planned));
+        step.Planned.Terminal is { Sources.IsEmpty: false }
+        || (step.Planned.Template is { DependsOnEarlierSteps: true }
+            && !(step.Step.Wave is not null && StepOutputSubstitution.DependsOnlyOnPreview(step.Planned)));
 
     private bool IsInPreviewedGroup((PlannedStep Planned, RunbookStep Step) step) =>
         step.Step.Wave is { } wave && _previewedGroups.Contains(wave.Key);

@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -22,6 +23,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     private readonly StepHostResolver _hostPlanner = new(request.Hosts, EnvironmentProfileCatalog.GetRules(request.Profile).Environment);
 
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
+    private readonly TerminalPlanner _terminalPlanner = new();
     private readonly HashSet<int> _readOnlySteps = [];
     private readonly HashSet<string> _changedHosts = new(StringComparer.Ordinal);
     private bool _rollsBackEarlier;
@@ -65,11 +67,13 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                 : template,
             Omitted = omitted,
         };
-        planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
+        planned = AddShellState(PlannedStepFields.CopyToPlannedStep(planned, step, _inputs), step);
         if (request is { CanDeferReadChecks: true, IsReadOnly: false })
             planned = DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy);
         _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
-        if (ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, request.Profile, request.Policy))
+        // A read-only run omits the other steps, so it must also omit the steps that need their shell state.
+        if (ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, request.Profile, request.Policy)
+            && (!request.IsReadOnly || (planned.Terminal?.Sources ?? []).All(_readOnlySteps.Contains)))
             _readOnlySteps.Add(number);
         else if (request.IsReadOnly)
             // A step that depends on another step's answer or output is not proven read-only either, so no remaining step waits for an
@@ -81,6 +85,14 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         if (step.Lock && !hosts.IsDefaultOrEmpty && _readOnlySteps.Contains(number))
             planned = planned with { Targets = CollectLockTargets(step, default) };
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
+    }
+
+    private PlannedStep AddShellState(PlannedStep planned, RunbookStep step)
+    {
+        planned = _terminalPlanner.AddExpectedState(planned, step, out var problem);
+        if (problem is not null)
+            ValueProblems.TryAdd(planned.Number, problem);
+        return planned;
     }
 
     private PlannedStep CreatePlannedStep(
@@ -215,7 +227,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     /// <summary>Adds the blast radius and the policy decision to a step. Call this after all steps are planned.</summary>
     public PlannedStep ApplyPolicyDecision(PlannedStep planned, RunbookStep step)
     {
-        planned = planned with { BlastRadius = ComputeBlastRadius(planned, step) };
+        planned = _terminalPlanner.AddSavedNames(planned) with { BlastRadius = ComputeBlastRadius(planned, step) };
         var builtInDecision = PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(planned, request.Profile), request.Policy);
         var decision = builtInDecision;
         var rollbackQuestion = PolicyQuestion.ForRollback(planned, request.Profile);

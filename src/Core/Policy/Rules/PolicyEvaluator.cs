@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -50,7 +51,7 @@ public sealed record PolicyQuestion
     public static PolicyQuestion ForStep(PlannedStep step, EnvironmentProfile profile) => new()
     {
         Profile = profile,
-        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step.Command),
+        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: false)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
         BecomePrograms = GetBecomePrograms(step),
@@ -66,7 +67,7 @@ public sealed record PolicyQuestion
     public static PolicyQuestion? ForRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback is null ? null : new()
     {
         Profile = profile,
-        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step.Rollback.Command),
+        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: true)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Rollback?.Become),
         Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorRegistry.GetForStep(step).RequiresHosts),

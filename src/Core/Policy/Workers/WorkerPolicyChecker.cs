@@ -46,6 +46,8 @@ public static class WorkerPolicyChecker
                 + $"{(isRollback ? "rollback" : "command")} is read-only. Start a new run to request approval.";
         if (!isRollback && DeferredReadChecker.FindViolation(step, profile, data) is { } violation)
             return violation.Reason;
+        if (ShellStateVerifier.FindDenial(step, profile, data) is { } stateDenial)
+            return stateDenial.Reason;
         // Approving a step also approves its rollback. A rollback that needs one approval is allowed without it, unless it runs as another
         // user.
         var isUnapproved = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.RunsAsAnotherUser;

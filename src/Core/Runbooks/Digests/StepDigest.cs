@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Digests;
@@ -47,6 +48,8 @@ public static class StepDigest
         using var digest = new DigestWriter(RollbackVersion);
         WriteCommonFields(digest, step, origin);
         WriteRollback(digest, rollback);
+        if (step.Terminal is { } terminal)
+            digest.WriteString("changes").WriteStrings(ShellStateFormatter.FormatForDigest(terminal.Changes));
         return digest.ComputeDigest();
     }
 

@@ -51,6 +51,9 @@ public sealed record RunbookStep
     public ImmutableArray<string> Keep { get; internal set; } = [];
     public string? When { get; internal set; }
 
+    /// <summary>The name under which steps share shell variables and a working directory, or null if the step shares none.</summary>
+    public string? Terminal { get; internal set; }
+
     /// <summary>
     /// The question or instructions of a manual step, or null if the step runs a command. The text, with templates unexpanded, is stored in
     /// the command.

@@ -36,6 +36,12 @@ internal sealed partial class RunbookValidator
         ValidateTemplates(path, command.Argv, isScalar: node is RawScalar, connector);
     }
 
+    private void ValidateTerminal(string path, RunbookStep step)
+    {
+        if (!isStored && (_terminals ??= new(IsInjectionSafe)).ValidateStep(step) is { } problem)
+            AddError(path + ".command", problem);
+    }
+
     private void ValidateArgumentList(string path, IReadOnlyList<string> argv)
     {
         if (argv.Count > 0 && argv[0].Length == 0)

@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -20,6 +21,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
 
     private HashSet<string> _inputNames = [];
     private HashSet<string> _fileInputs = [];
+    private TerminalValidator? _terminals;
 
     public void Validate(Runbook runbook)
     {
@@ -105,6 +107,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
             ValidateRollback(path, step);
             ValidateArtifacts(path, step);
             ValidatePreview(path, step);
+            ValidateTerminal(path, step);
             if (step.Quorum is not null && !QuorumExpression.TryParse(step.Quorum, out _, out var problem))
                 AddError(path + ".approval.quorum", problem);
             if (step.ActionBudget is not null && step.Targets.IsEmpty)

@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -197,6 +198,14 @@ internal static class StepFieldDefinitions
         StepField.CreateStringField("when", new TextShape(
             "Run the step only if this condition is true, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
             StepCondition.MaxLength), s => s.When, (s, v) => s.When = v),
+        StepField.CreateStringField("terminal", StepFieldSchemas.CreateIdentifierShape(
+            "Steps with the same terminal name share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
+        {
+            MinFormatLevel = FormatLevel.Seventh,
+            GetDisplayValues = ShellStateFormatter.FormatForDisplay,
+            GetDigestValues = ShellStateFormatter.FormatForDigest,
+            Capability = PlannedTerminal.Capability,
+        },
         StepField.CreateBooleanField("check", "Whether the step was a pre-check or post-check in the included runbook.",
             s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
         new("wave", StepWave.StoredShape, (s, read) => s.Wave = StepWave.ReadStored(read) ?? s.Wave, StepWave.WriteNormalForm)

@@ -74,6 +74,7 @@ internal static partial class MarkdownCodeReader
         if (!isShell && info is not null && MarkdownCommandBlock.GetManualRollbackText(lines) is { } instructions)
             return block with { Kind = MarkdownBlockKind.Rollback, Text = instructions };
         var code = MarkdownCommandBlock.Parse(lines, firstLine) with { IsMarkedShell = isShell, IsMarkedRun = isShell && words.Contains("run") };
+        code = language is "sh" or "zsh" ? code with { Shell = language } : code;
         var command = block with
         {
             Line = code.Mark.Line,

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
@@ -19,10 +20,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
     /// <summary>The prose between each question heading and its first answer.</summary>
     private readonly Dictionary<MarkdownQuestion, string> _questionProse = [];
     private readonly MarkdownValueResolver _values = new(runbook);
-    private readonly MarkdownDirectoryTracker _directories = new();
-
-    /// <summary>The hosts of the most recent command, which its rollback also runs on.</summary>
-    private string _lastHosts = "";
+    private readonly MarkdownTerminalTracker _terminal = new();
     private readonly List<string> _prose = [];
 
     /// <summary>The manual items of a numbered list that were collected since the last command.</summary>
@@ -83,6 +81,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             _entryPointCondition = $"inputs.{MarkdownEntryPointReader.InputName} == {QuoteString(entryPoint.Name)}";
             _questionIds.Clear();
             _values.ForgetVariables();
+            _terminal.StartNewTerminal();
             AddBlocks(entryPoint.Sections.Distinct().SelectMany(section => page.Blocks.Where(b => b.Section.IsWithin(section))));
             if (Steps.Count == stepCount && !problems.HasProblems)
                 problems.Add(mark, MarkdownEntryPointReader.Field, $"The entry point \"{entryPoint.Name}\" has no steps. Remove it, or add a step.");
@@ -127,6 +126,8 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
         }
         else
         {
+            if (block.Kind != MarkdownBlockKind.Manual)
+                AddManualDirectoryChanges(code);
             ApplyConditions(block);
             if (block.Kind == MarkdownBlockKind.Manual)
                 AddManualStepForBlock(code, block.Name, block.Reason!);
@@ -158,7 +159,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             return CreateManualStep(mark, question.Text,
                 _questionProse.GetValueOrDefault(question) is { Length: > 0 } prose ? prose : question.Text, id, [.. question.Answers]);
         var next = block.Code is { } code
-            ? $"```sh\n{_directories.PrependDirectoryChanges(code.Script, GetHostsKey(code), CurrentCondition)}\n```"
+            ? $"```sh\n{code.Script}\n```"
             : block.Text;
         return question.IsFromParagraph
             ? CreateManualStep(block.Mark, MarkdownText.GetFirstSentence(question.Text),
@@ -181,29 +182,31 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
     {
         _prose.Add($"By hand, because {reason}:\n\n```sh\n{block.Script}\n```");
         Steps.Add(CreateManualStep(block.Mark, name, string.Join("\n\n", _prose), null, []));
-        _directories.TrackDirectoryChanges(block.Script, GetHostsKey(block), CurrentCondition);
+        _terminal.AddManualBlock(block, CurrentCondition);
         _prose.Clear();
+    }
+
+    /// <summary>Repeats the <c>cd</c> commands that a person ran in manual steps, so that the block runs in the same directory.</summary>
+    private void AddManualDirectoryChanges(MarkdownCommandBlock block)
+    {
+        List<string> prose = [.. _prose];
+        _prose.Clear();
+        foreach (var change in _terminal.TakeManualChanges(block))
+        {
+            CurrentCondition = change.Condition;
+            AddCommandStep(change.Block, "Change to the directory of the manual step");
+        }
+
+        _prose.AddRange(prose);
     }
 
     private void AddCommandStep(MarkdownCommandBlock block, string name)
     {
         ReportUnsetVariable(block);
-        var hosts = _lastHosts = GetHostsKey(block);
-        if (!block.IsMarkedRun && _directories.IsDirectoryConditional(block.Script, hosts, CurrentCondition))
-            problems.Add(block.Mark, "steps", "The working directory is unclear because an earlier `cd` is conditional. Start this block with "
-                + "`cd /...`, or mark it ```sh run if the directory does not matter.", ImportOpenPoints.ErrorCode);
-        var fullScript = _directories.PrependDirectoryChanges(block.Script, hosts, CurrentCondition);
-        _directories.TrackDirectoryChanges(block.Script, hosts, CurrentCondition);
-        if (_directories.IsPathTooLong(hosts))
-            problems.Add(block.Mark, "steps", "The preceding `cd` commands produce a path that is too long. Start this block with `cd /...`.");
-        if (_values.FindUnresolvedPlaceholders([fullScript], CurrentCondition) is { Count: > 0 } missing)
+        if (_values.FindUnresolvedPlaceholders([block.Script], CurrentCondition) is { Count: > 0 } missing)
             Steps.Add(_values.CreatePromptStep(block.Mark, missing, CurrentCondition));
         var id = string.Create(CultureInfo.InvariantCulture, $"block{++_idCounter}");
-        var assignedNames = MarkdownValueResolver.GetAssignedVariables(block.Script);
-        var script = _values.PrependVariableAssignments(_values.ConvertPlaceholders(fullScript));
-        // Print the variables that the block sets. Later blocks read them from the step's output, where people can also see them.
-        if (assignedNames.Count > 0)
-            script += "\n" + string.Join('\n', assignedNames.Select(v => $"printf '{v}=%s\\n' \"${v}\""));
+        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertPlaceholders(block.Script), block.Shell);
         var when = CurrentCondition;
         Steps.Add(RawNodeFactory.CreateMap(
             block.Mark,
@@ -211,18 +214,14 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
                 ("name", RawNodeFactory.CreateString(block.Mark, MakeUniqueStepName(name))),
                 ("id", RawNodeFactory.CreateString(block.Mark, id)),
                 ("description", _prose.Count == 0 ? null : RawNodeFactory.CreateString(block.Mark, MarkdownText.Truncate(string.Join("\n\n", _prose), 2000))),
-                .. CreateCommandFields(block.Mark, script),
-                ("outputs", assignedNames.Count == 0
-                    ? null
-                    : RawNodeFactory.CreateList(block.Mark, assignedNames.Select(v => RawNodeFactory.CreateMap(
-                    block.Mark, ("name", RawNodeFactory.CreateString(block.Mark, v)),
-                    ("pattern", RawNodeFactory.CreateString(block.Mark, $"(?m)^{v}=(.*)$")))))),
+                .. CreateCommandFields(block.Mark, command),
+                ("terminal", _terminal.AddCommand(block, command) is { } terminal ? RawNodeFactory.CreateString(block.Mark, terminal) : null),
                 ("when", when.Length == 0 ? null : RawNodeFactory.CreateString(block.Mark, when)),
                 .. block.Fields.Select(f => (f.Name, (RawNode?)(f.Value is RawScalar value
                     ? value with { Text = _values.ConvertPlaceholders(value.Text) }
                     : f.Value))),
             ]));
-        _values.RecordStepVariables(id, assignedNames);
+        _values.RecordVariables(block.Script);
         _prose.Clear();
     }
 
@@ -246,9 +245,8 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             return;
         }
 
-        var fullScript = _directories.PrependDirectoryChanges(block.Script, _lastHosts, CurrentCondition);
-        var rollback = RawNodeFactory.CreateMap(
-            block.Mark, CreateCommandFields(block.Mark, _values.PrependVariableAssignments(_values.ConvertPlaceholders(fullScript))));
+        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertPlaceholders(block.Script), block.Shell);
+        var rollback = RawNodeFactory.CreateMap(block.Mark, CreateCommandFields(block.Mark, command));
         AddFieldToLastStep(lastStep, "rollback", rollback);
     }
 
@@ -263,15 +261,9 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
                 $"${unset} is not set before this block. Set it in an earlier block, or write <{unset.ToLowerInvariant()}> to prompt for it.");
     }
 
-    private static string GetHostsKey(MarkdownCommandBlock block) => string.Join(' ', block.Hosts);
-
-    private static IEnumerable<(string Name, RawNode? Value)> CreateCommandFields(SourcePosition mark, string script)
-    {
-        var (words, text) = AdHocRunbookBuilder.ParseCommandText(script);
-        return words is not null
-            ? [("command", RawNodeFactory.CreateList(mark, words.Select(w => RawNodeFactory.CreateString(mark, w))))]
-            : [("command", RawNodeFactory.CreateString(mark, MarkdownPlaceholderParser.RequoteTemplates(text))), ("shell", RawNodeFactory.CreateTrue(mark))];
-    }
+    private static IEnumerable<(string Name, RawNode? Value)> CreateCommandFields(SourcePosition mark, StepCommand command) => command.Shell
+        ? [("command", RawNodeFactory.CreateString(mark, command.Argv[0])), ("shell", RawNodeFactory.CreateTrue(mark))]
+        : [("command", RawNodeFactory.CreateList(mark, command.Argv.Select(w => RawNodeFactory.CreateString(mark, w))))];
 
     /// <summary>Combines the pending consecutive manual list items into one manual step.</summary>
     private void FlushManualItems()

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
@@ -52,13 +54,13 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     }
 
     /// <summary>Forgets the variables of earlier blocks, because they belong to another entry point and do not run.</summary>
-    public void ForgetVariables() => _variableSources.Clear();
+    public void ForgetVariables() => _variables.Clear();
 
     /// <summary>For each placeholder name, the step that prompts for it and the condition under which that step runs.</summary>
     private readonly Dictionary<string, (string Step, string When)> _promptedValues = new(StringComparer.Ordinal);
 
-    /// <summary>For each variable name, the ID of the step that sets it.</summary>
-    private readonly Dictionary<string, string> _variableSources = new(StringComparer.Ordinal);
+    /// <summary>The names of the variables that earlier blocks set.</summary>
+    private readonly HashSet<string> _variables = new(StringComparer.Ordinal);
     private int _questionCount;
 
     /// <summary>Returns the placeholder names that are not inputs and have not yet been prompted for under this condition.</summary>
@@ -92,35 +94,29 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
             ? $"{{{{steps.{known.Step}.{name}}}}}"
             : $"{{{{inputs.{name}}}}}");
 
-    /// <summary>Returns the names of the variables that a script assigns.</summary>
-    public static IReadOnlyList<string> GetAssignedVariables(string script) =>
-        [.. AssignmentRegex().Matches(script).Select(m => m.Groups["name"].Value).Distinct(StringComparer.Ordinal)];
+    /// <summary>Returns the names of the variables that a script may assign, with <see cref="ShellVariable.Any"/> if it can set others.</summary>
+    public static IReadOnlyList<string> GetAssignedVariables(string script)
+    {
+        var block = ShellBlock.Analyze(new() { Argv = ["#!/bin/bash\n" + MarkdownPlaceholderParser.Replace(script, name => name)], Shell = true });
+        return block.AssignsUnknownNames ? [.. block.Assigned.Keys, ShellVariable.Any] : [.. block.Assigned.Keys];
+    }
 
     /// <summary>Returns the first variable that the script reads but that neither it nor an earlier block sets, or null.</summary>
-    public string? FindUnsetVariable(string script) => FindUnsetVariable(script, _variableSources.Keys);
+    public string? FindUnsetVariable(string script) => FindUnsetVariable(script, _variables);
 
     /// <summary>
     /// Returns the first variable that the script reads but does not set and that is not in <paramref name="knownVariables"/>, or null.
     /// </summary>
-    public static string? FindUnsetVariable(string script, IReadOnlyCollection<string> knownVariables) =>
-        GetReferencedVariables(script)
-            .FirstOrDefault(v => !knownVariables.Contains(v) && !BuiltInShellVariables.Contains(v) && !IsAssignedInScript(script, v));
-
-    /// <summary>Records the variables that a step passes to later steps.</summary>
-    public void RecordStepVariables(string stepId, IEnumerable<string> names)
+    public static string? FindUnsetVariable(string script, IReadOnlyCollection<string> knownVariables)
     {
-        foreach (var name in names)
-            _variableSources[name] = stepId;
+        var known = knownVariables.Concat(GetAssignedVariables(script)).Concat(BuiltInShellVariables).ToHashSet(StringComparer.Ordinal);
+        return known.Contains(ShellVariable.Any)
+            ? null
+            : GetReferencedVariables(script).FirstOrDefault(v => !known.Contains(v) && !IsAssignedInScript(script, v));
     }
 
-    /// <summary>Prepends assignments for the variables that the script reads from earlier blocks.</summary>
-    public string PrependVariableAssignments(string script)
-    {
-        var prologue = new StringBuilder();
-        foreach (var name in GetReferencedVariables(script).Where(v => _variableSources.ContainsKey(v) && !IsAssignedInScript(script, v)))
-            prologue.Append(CultureInfo.InvariantCulture, $"{name}={{{{steps.{_variableSources[name]}.{name}}}}}\n");
-        return prologue + script;
-    }
+    /// <summary>Records the variables that a block leaves for later blocks.</summary>
+    public void RecordVariables(string script) => _variables.UnionWith(GetAssignedVariables(script));
 
     private static IEnumerable<string> GetReferencedVariables(string script) =>
         VariableReferenceRegex().Matches(script).Where(m => m.Groups["name"].Success).Select(m => m.Groups["name"].Value)
@@ -128,9 +124,6 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
 
     private static bool IsAssignedInScript(string script, string name) => Regex.IsMatch(
         script, $@"(^|[\s;(&|]){name}=|\b(read|for|export|local)\b[^\n;]*\b{name}\b", RegexOptions.Multiline | RegexOptions.NonBacktracking);
-
-    [GeneratedRegex("^(export )?(?<name>[A-Z][A-Z0-9_]*)=", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex AssignmentRegex();
 
     // The first alternative skips single-quoted text, where the shell does not expand variables.
     [GeneratedRegex(@"'[^']*'|(?<!\\)\$\{?(?<name>[A-Z][A-Z0-9_]*)", RegexOptions.ExplicitCapture, 1000)]

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -15,7 +16,10 @@ internal static class CommandLaunchFactory
     /// Creates the launch for a command. A script with a shebang is passed to its interpreter as a file, as the kernel would do, so no
     /// interpreter-specific option is needed.
     /// </summary>
-    public static ConnectorLaunch CreateLaunch(StepCommand command) =>
+    public static ConnectorLaunch CreateLaunch(ConnectorCall call) =>
+        CreateLaunch(ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce));
+
+    private static ConnectorLaunch CreateLaunch(StepCommand command) =>
         command.Shell && ShebangInterpreter.FromScript(command.Argv[0]) is { } interpreter
             ? new()
             {

@@ -20,6 +20,7 @@ public static class PreviewStepFactory
             Command = preview.Command,
             Preview = null,
             Template = null,
+            Terminal = null,
             HostValues = default,
             Values = default,
             Keep = default,

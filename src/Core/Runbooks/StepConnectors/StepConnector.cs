@@ -122,6 +122,12 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
     /// hosts share one command.
     /// </summary>
     public ImmutableArray<StepCommand> PerHostCommands { get; init; }
+
+    /// <summary>The shell variables whose values the command reports for later steps.</summary>
+    public ImmutableArray<string> SavedVariables { get; init; } = [];
+
+    /// <summary>The environment variables that deliver secrets from earlier steps. They follow those of the step's credentials.</summary>
+    public ImmutableArray<string> SecretVariables { get; init; } = [];
 }
 
 /// <summary>How much of the worker's machine is visible inside a sandbox.</summary>

@@ -31,6 +31,14 @@ public sealed class GrantedLeaseCollection : IDisposable
 
     public void Add(GrantedLease lease) => _items = _items.Add(lease);
 
+    /// <summary>Removes a lease and returns its value, which the caller must wipe. Returns null if there is no such lease.</summary>
+    public SecretBuffer? TakeValue(string credentialId)
+    {
+        var value = _items.FirstOrDefault(lease => lease.CredentialId == credentialId)?.Value;
+        _items = _items.RemoveAll(lease => lease.CredentialId == credentialId);
+        return value;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

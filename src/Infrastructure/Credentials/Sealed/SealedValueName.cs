@@ -56,4 +56,7 @@ public static class SealedValueKinds
 
     /// <summary>A tenant's SSH CA, which signs certificates for logging in to hosts.</summary>
     public const string SshAuthority = "ssh_ca";
+
+    /// <summary>A tenant's key for the secrets that steps pass to each other in shell variables.</summary>
+    public const string ShellStateKey = "shell_state_key";
 }

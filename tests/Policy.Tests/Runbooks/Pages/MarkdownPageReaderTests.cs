@@ -131,11 +131,6 @@ public sealed class MarkdownPageReaderTests
         RunbookLoader.Load(CreatePage("## Look" + Ls + "## Empty\n## Twice\n## Twice", ", " + field), RunbookFormat.Markdown).Problems
             .ShouldContain(p => p.Line == 2 && p.Message.Contains(message, StringComparison.Ordinal));
 
-    [Fact]
-    public void Load_BlockAfterAConditionalCd_IsRefused() =>
-        RunbookLoader.Load(CreatePage("If it is old:\n\n```sh\ncd /old\n```\n\nThen:" + Ls), RunbookFormat.Markdown).Problems
-            .ShouldHaveSingleItem().Message.ShouldContain("working directory is unclear");
-
     [Theory]
     [InlineData("echo <name of the queue>", "name_of_the_queue")]
     [InlineData("N='<value from alert>'; ls <path/to/file>", "value_from_alert path_to_file")]

@@ -71,10 +71,10 @@ public sealed class PageTests
             ("Values for the next step: queue", "ask", null),
             ("Look at the queue", "queue-length {{steps.values1.queue}}", null),
             ("Look at the queue (2)", "df -h /srv", null),
-            ("Find the owner", "set -eu\nOWNER=$(queue-owner {{steps.values1.queue}})\nprintf 'OWNER=%s\\n' \"$OWNER\"", null),
+            ("Find the owner", "set -eu\nOWNER=$(queue-owner {{steps.values1.queue}})", null),
             ("Is the owner awake?", "ask", null),
             ("Yes", "ask", "steps.question4.answer == 'Yes'"),
-            ("No", "set -eu\nOWNER={{steps.block3.OWNER}}\nqueue-stop {{steps.values1.queue}} --by \"$OWNER\"", "steps.question4.answer == 'No'"),
+            ("No", "set -eu\nqueue-stop {{steps.values1.queue}} --by \"$OWNER\"", "steps.question4.answer == 'No'"),
             ("Write to support", "ask", null),
             ("Close the ticket", "close-ticket", null),
         ]);

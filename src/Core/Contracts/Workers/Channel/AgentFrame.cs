@@ -155,6 +155,14 @@ public sealed record CommandFrame : SessionFrame
     /// </summary>
     [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Hold { get; init; }
+
+    /// <summary>The shell state that earlier steps left for this one. The digest covers it.</summary>
+    [Id(20), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ShellState> ShellState { get; init; }
+
+    /// <summary>For a rollback: the shell variables that its own step set. The digest covers them.</summary>
+    [Id(21), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ShellState> ShellChanges { get; init; }
 }
 
 /// <summary>A step's rollback.</summary>
@@ -367,6 +375,9 @@ public sealed record StepResultFrame : SessionFrame
     /// on its machine.
     /// </summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ProcessesStopped { get; init; }
+
+    /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
+    [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<ShellState> ShellChanges { get; init; }
 }
 
 /// <summary>The number of times that a rule masked output. It shows that a secret was printed without revealing the secret.</summary>

@@ -110,6 +110,10 @@ internal abstract record RunEnded : SessionEvent
     /// <summary>The files that the step saved as artifacts of the run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
+
+    /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ShellState> ShellChanges { get; init; }
 }
 
 /// <summary>Recorded when a step succeeds.</summary>

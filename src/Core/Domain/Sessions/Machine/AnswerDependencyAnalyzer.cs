@@ -39,17 +39,20 @@ internal static class AnswerDependencyAnalyzer
         var last = candidates.DefaultIfEmpty().Max();
         // Maps the ID of each step that depends on an answer to the number of the manual step.
         var origins = new Dictionary<string, int>(StringComparer.Ordinal);
+        var stateOrigins = new Dictionary<int, int?>();
         var files = new AnswerFileTracker();
         foreach (var step in plan.Steps.Take(last).Where(s => s.Omitted is null))
         {
             files.TrackLinks(step);
             var valueOrigin = questions.Contains(step.Number)
                 ? step.Number
-                : FindSourceQuestion(GetValueReferences(step), origins) ?? files.FindSourceQuestion(step);
+                : FindSourceQuestion(GetValueReferences(step), origins) ?? files.FindSourceQuestion(step)
+                    ?? step.Terminal?.Sources.Select(source => stateOrigins.GetValueOrDefault(source)).FirstOrDefault(origin => origin is not null);
             if ((valueOrigin ?? FindSourceQuestion(GetConditionReferences(step), origins)) is not { } question)
                 continue;
             if (step.Ask is null && candidates.Contains(step.Number)) return (step.Number, question);
             if (step.StepId is { } id) origins.TryAdd(id, question);
+            stateOrigins[step.Number] = question;
             files.TrackNamedWrites(step, question);
             // A condition only determines whether the step runs. The step's programs never see the value, so they cannot write it to a
             // file.

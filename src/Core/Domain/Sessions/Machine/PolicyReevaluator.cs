@@ -26,6 +26,7 @@ internal static class PolicyReevaluator
             .MaxBy(DecisionStrictnessComparer.GetStrictnessLevel)!;
         return !DecisionStrictnessComparer.IsStricterThanApproved(current, step, session.Plan.ValidationMode)
                 ? FindReadAssumptionDenial(step, session.Plan.EnvironmentProfile, policy)
+                    ?? ShellStateVerifier.FindDenial(step, session.Plan.EnvironmentProfile, policy)
             : HasSameRevision(step.Decision, policy) ? CreateSubstitutionDenial(current)
             : CreatePolicyChangedDenial(current);
     }
@@ -86,8 +87,11 @@ internal static class PolicyReevaluator
     {
         var step = session.Plan.Steps[stepNumber - 1];
         if (policy is null || step.RollbackDecision is not { } planned
-            || (HasSameRevision(planned, policy) && !session.Steps[stepNumber - 1].IsFilled && step.Template?.Rollback is null))
+            || (HasSameRevision(planned, policy) && !session.Steps[stepNumber - 1].IsFilled && step.Template?.Rollback is null
+                && step.Terminal is null))
             return null;
+        if (ShellStateVerifier.FindDenial(step, session.Plan.EnvironmentProfile, policy) is { } stateDenial)
+            return stateDenial;
         return
             PerHostOutputResolver
                 .GetDistinctCommandVariants(step)

@@ -76,7 +76,7 @@ internal static partial class SessionFold
 
     private static Session ApplyStepEnded(Session session, RunEnded e, StepState state, StepReason? reason)
     {
-        var updated = RecordStepResult(session, e, state, reason);
+        var updated = ShellStateFold.RecordChanges(RecordStepResult(session, e, state, reason), e);
         return updated with
         {
             ActedOn = updated.ActedOn.Union(
@@ -123,6 +123,7 @@ internal static partial class SessionFold
                 s with
                 {
                     Outputs = [],
+                    ShellChanges = ShellStateFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
                     State = StepState.Pending,
                     ActedBefore = s.MayHaveActed,
                     Reason = null,

@@ -80,6 +80,8 @@ internal static class SessionFrameFactory
             IsRollback = isRollback,
             Values = values.IsEmpty ? default : values,
             HostValues = step.HostValues,
+            ShellState = step.Terminal?.State ?? default,
+            ShellChanges = isRollback ? step.Terminal?.Changes ?? default : default,
             Hosts = StepHostFold.SelectHostsForCommand(session, step, isRollback),
             Hold = ShouldHoldCommand(session, execution),
         };

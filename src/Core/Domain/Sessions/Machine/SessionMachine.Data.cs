@@ -28,19 +28,28 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
-        var progress = session.Steps[number - 1];
         if (step.Omitted is { } omitted)
             return SkipStep(turn, number, omitted);
         if (WaveRules.HaveAllHostsFailed(session, step))
             return SkipStep(turn, number, $"an earlier step failed on {string.Join(", ", step.Wave!.Hosts.Take(3))}");
-        if (step.Template is not { } template)
+        var needsShellState = step.Terminal is { Sources.IsEmpty: false };
+        if ((step.Template ?? (needsShellState ? new StepTemplate() : null)) is not { } template)
             return StepReadiness.Ready;
         if (StepDataFold.EvaluateCondition(session, template, turn.Budget, out var error) is not { } shouldRun)
             return FailStepForMissingValue(turn, number, $"its condition cannot be evaluated: {error}");
         if (!shouldRun)
             return SkipStep(turn, number, $"its condition is false: {template.When}");
-        if (template.Needs.IsEmpty)
-            return StepReadiness.Ready;
+        return template.Needs.IsEmpty && !needsShellState ? StepReadiness.Ready : FillStep(turn, step, template);
+    }
+
+    /// <summary>Gives the step the outputs and the shell state of earlier steps, unless it already has their current values.</summary>
+    private static StepReadiness FillStep(SessionTurn turn, PlannedStep step, StepTemplate template)
+    {
+        var (session, number) = (turn.Session, step.Number);
+        var progress = session.Steps[number - 1];
+        var withState = ShellStateFold.BindState(session, step);
+        if (ShellStateFold.ValidateState(withState) is { } stateError)
+            return FailStepForMissingValue(turn, number, stateError);
         var values = StepDataFold.ResolveValues(session, template);
         var hostValues = StepDataFold.ResolveHostValues(session, step, out var hostError);
         if (hostError is not null)
@@ -54,7 +63,8 @@ internal static partial class SessionMachine
             return FailStepForMissingValue(turn, number, $"{missing} is not available: the step that provides it did not run or did not succeed");
         if (StepOutputSubstitution.ValidateOutputValues(step, values, hostValues) is { } valueError)
             return FailStepForMissingValue(turn, number, valueError);
-        if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.AreHostValuesCurrent(step.HostValues, hostValues))
+        if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.AreHostValuesCurrent(step.HostValues, hostValues)
+            && (step.Terminal is null || step.Terminal.State.AsSpan().SequenceEqual(withState.Terminal!.State.AsSpan())))
             return StepReadiness.Ready;
         turn.EmitEvent(
             new StepFilled

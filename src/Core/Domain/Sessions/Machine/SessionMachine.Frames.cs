@@ -140,6 +140,7 @@ internal static partial class SessionMachine
     {
         var number = frame.StepNumber;
         var credentialIds = GetUsedCredentialIds(turn.Session, number, frame.CredentialIds);
+        var shellChanges = ShellStateFold.FilterReportedChanges(turn.Session.Plan.Steps[number - 1], frame.ShellChanges);
         turn.EmitEvent(
             verdict.Reason is { } reason
                 ? new StepFailed
@@ -155,10 +156,12 @@ internal static partial class SessionMachine
                     Redactions = frame.Redactions,
                     Detail = frame.Detail,
                     Reason = reason,
+                    ShellChanges = shellChanges,
                 }
                 : new StepCompleted
                 {
                     Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
+                    ShellChanges = shellChanges,
                     KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
                     Step = number,
                     ExitCode = frame.ExitCode,

@@ -128,6 +128,8 @@ internal static partial class SessionMachine
     private static PolicyDecision? FindLateRollbackDenial(SessionTurn turn, int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
+        if (step.RollbackDecision is { } decision && ShellStateFold.ValidateRollbackState(turn.Session, step) is { } problem)
+            return decision with { Verdict = Verdict.Deny, Reason = problem };
         return StepDataFold.FindMissingRollbackOutput(turn.Session, step) is { } missing && step.RollbackDecision is { } planned
             ? planned with { Verdict = Verdict.Deny, Reason = $"the rollback requires {missing}, which the step did not produce" }
             : PolicyReevaluator.FindRollbackDenial(turn.Session, number, turn.DecisionContext.Policy);

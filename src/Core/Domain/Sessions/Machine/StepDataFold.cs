@@ -15,7 +15,7 @@ internal static class StepDataFold
     {
         var number = e.Step!.Value;
         var filled = StepOutputSubstitution.SubstituteOutputs(
-            session.Plan.Steps[number - 1],
+            ShellStateFold.BindState(session, session.Plan.Steps[number - 1]),
             e.Values,
             StepOrigin.FromPlan(session.Plan),
             ResolveHostValues(session, session.Plan.Steps[number - 1], out _)

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.IO.Enumeration;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -66,7 +67,7 @@ internal static partial class StepFileNameScanner
     private static IEnumerable<string> GetCommandLines(PlannedStep step) =>
         new[] { step.Command, step.Rollback is { Ask: null } rollback ? rollback.Command : null, step.Preview?.Command }
             .OfType<StepCommand>()
-            .Select(command => string.Join(' ', command.Argv));
+            .Select(command => string.Join(' ', ShellRestoreScript.PrependState(command, step.Terminal?.Expected ?? []).Argv));
 
     private static IEnumerable<string> GetOutputFiles(PlannedStep step) =>
         step.Outputs.IsDefault ? [] : step.Outputs.Select(output => output.File).OfType<string>();

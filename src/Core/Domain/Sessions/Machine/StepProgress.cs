@@ -55,6 +55,9 @@ internal sealed record StepProgress
     /// <summary>The output values for later steps. Empty until the step succeeds.</summary>
     public ImmutableArray<NamedValue> Outputs { get; init; } = [];
 
+    /// <summary>The shell variables that the step changed, for each machine that reported them.</summary>
+    public ImmutableArray<ShellState> ShellChanges { get; init; } = [];
+
     /// <summary>The step's stored artifacts.</summary>
     public ImmutableArray<KeptFile> KeptFiles { get; init; } = [];
 

@@ -7,5 +7,5 @@ public sealed class CommandConnector : StepConnector
     public override string Name => "command";
 
     /// <inheritdoc/>
-    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call.Command);
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call);
 }

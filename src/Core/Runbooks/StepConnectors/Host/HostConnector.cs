@@ -30,7 +30,7 @@ public sealed class HostConnector : StepConnector
         step.Services.IsDefaultOrEmpty ? [ReadCapability] : [ReadCapability, ServicesCapability];
 
     /// <inheritdoc/>
-    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call.Command) with
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call) with
     {
         View = MachineView.Host,
         Services = call.Step.Services.IsDefault || call.Step.EnforceReadOnly ? [] : call.Step.Services,

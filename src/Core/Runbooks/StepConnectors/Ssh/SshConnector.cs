@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -77,12 +78,12 @@ public sealed class SshConnector : StepConnector
     private static string BuildInputScript(ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks)
     {
         var script = (become is { UsesSudoScript: true } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
-            call.Command,
+            ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce),
             call.Step.WorkingDirectory,
             marks,
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
             become: become is { UsesShell: false } ? become : null);
-        var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>();
+        var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
                 become?.ShellCommand ?? "/bin/sh", script, become is { HasPassword: true }, call.Step.Files, variables)

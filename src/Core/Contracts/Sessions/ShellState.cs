@@ -1,0 +1,109 @@
+using System.Text.Json.Serialization;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>
+/// One piece of shell state that a step passes to later steps. A variable without a value, items, sealed value or problem is unset.
+/// </summary>
+/// <param name="Name">The variable's name. <c>PWD</c> is the working directory, and <c>(umask)</c> is the file mode mask.</param>
+[GenerateSerializer, Alias("cavra.shell-variable"), Immutable]
+public sealed record ShellVariable(string Name)
+{
+    /// <summary>The name of the working directory.</summary>
+    public const string Directory = "PWD";
+
+    /// <summary>The name of the file mode mask.</summary>
+    public const string Umask = "(umask)";
+
+    /// <summary>In a plan, stands for variables whose names are known only at run time.</summary>
+    public const string Any = "*";
+
+    /// <summary>The value, unless it is an array or a secret.</summary>
+    [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Value { get; init; }
+
+    /// <summary>The elements of a bash array.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<string> Items { get; init; }
+
+    /// <summary>A secret value, encrypted with a key that only the run's workers receive. Empty in a plan.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SealedValue { get; init; }
+
+    /// <summary>Whether programs receive the variable in their environment.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Exported { get; init; }
+
+    /// <summary>The reason why the value is not available. A step that needs it does not run.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Problem { get; init; }
+
+    /// <summary>Compares all fields, and arrays element by element.</summary>
+    public bool Equals(ShellVariable? other) => other is not null
+        && (Name, Value, SealedValue, Exported, Problem) == (other.Name, other.Value, other.SealedValue, other.Exported, other.Problem)
+        && Items.IsDefault == other.Items.IsDefault && Items.AsSpan().SequenceEqual(other.Items.AsSpan());
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Name, Value, SealedValue);
+}
+
+/// <summary>The shell variables of the worker, or of one or more hosts on which they are equal.</summary>
+[GenerateSerializer, Alias("cavra.shell-state"), Immutable]
+public sealed record ShellState
+{
+    /// <summary>The maximum size of a step's state as JSON, for all of its hosts together. It must fit in a frame.</summary>
+    public const int MaxBytes = 64 * 1024;
+
+    /// <summary>The maximum size of one variable, in bytes.</summary>
+    public const int MaxValueBytes = 16 * 1024;
+
+    /// <summary>The maximum number of variables for one machine.</summary>
+    public const int MaxVariables = 256;
+
+    /// <summary>The ID under which a worker leases the key for sealed values. It is not a valid credential ID.</summary>
+    public const string KeyId = "(shell-state)";
+
+    /// <summary>The host names. Empty for the worker.</summary>
+    [Id(0)] public ImmutableArray<string> Hosts { get => field.IsDefault ? [] : field; init; }
+
+    /// <summary>The variables, ordered by name.</summary>
+    [Id(1)] public ImmutableArray<ShellVariable> Variables { get => field.IsDefault ? [] : field; init; }
+
+    /// <summary>Compares the hosts and variables element by element.</summary>
+    public bool Equals(ShellState? other) =>
+        other is not null && Hosts.AsSpan().SequenceEqual(other.Hosts.AsSpan()) && Variables.AsSpan().SequenceEqual(other.Variables.AsSpan());
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Hosts.Length, Variables.LastOrDefault());
+}
+
+/// <summary>The shell state that a step receives from earlier steps, and the state that it saves for later ones.</summary>
+[GenerateSerializer, Alias("cavra.planned-terminal"), Immutable]
+public sealed record PlannedTerminal
+{
+    /// <summary>The capability of a worker that can save and restore shell state.</summary>
+    public const string Capability = "shell-state";
+
+    /// <summary>The names that the step saves for later steps and for its rollback.</summary>
+    [Id(0)] public ImmutableArray<string> Saves { get; init; } = [];
+
+    /// <summary>The numbers of the earlier steps that the state comes from, in order.</summary>
+    [Id(1)] public ImmutableArray<int> Sources { get; init; } = [];
+
+    /// <summary>The variables that the step receives, with predicted values. Policy uses them until the real values are known.</summary>
+    [Id(2)] public ImmutableArray<ShellVariable> Expected { get; init; } = [];
+
+    /// <summary>For a step on hosts, the names that it also receives from steps that ran on the worker.</summary>
+    [Id(3)] public ImmutableArray<string> FromWorker { get; init; } = [];
+
+    /// <summary>The step's own variables that its rollback receives, with predicted values.</summary>
+    [Id(4)] public ImmutableArray<ShellVariable> ExpectedChanges { get; init; } = [];
+
+    /// <summary>The state in which the step starts. Omitted until the earlier steps have run.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ShellState> State { get; init; }
+
+    /// <summary>The step's own variables that its rollback receives. Omitted until the step has run.</summary>
+    [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ShellState> Changes { get; init; }
+}

@@ -1,0 +1,85 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.Terminals;
+
+/// <summary>Formats a step's shell state for approvers and for digests.</summary>
+internal static class ShellStateFormatter
+{
+    /// <summary>Returns a variable's name as it appears in messages.</summary>
+    public static string DescribeName(string name) => name switch
+    {
+        ShellVariable.Any => "the shell state",
+        ShellVariable.Directory => "the working directory",
+        ShellVariable.Umask => "the umask",
+        _ => "$" + name,
+    };
+
+    /// <summary>Returns the state in which the step starts, as shell commands with secrets masked.</summary>
+    public static ImmutableArray<string> FormatForDisplay(PlannedStep step) => step.Terminal switch
+    {
+        { State.IsDefault: false } terminal =>
+        [
+            .. terminal.State.Where(state => !state.Variables.IsEmpty).SelectMany(state => state.Variables.Select(FormatVariable)
+                .Prepend(terminal.State.Length > 1 ? $"# on {RangeListFormatter.FormatNames(state.Hosts)}" : null).OfType<string>()),
+        ],
+        { Expected.IsEmpty: false } terminal => [$"from earlier steps: {string.Join(", ", terminal.Expected.Select(v => DescribeName(v.Name)))}"],
+        _ => [],
+    };
+
+    /// <summary>Returns everything that determines how the step's state is restored and saved, including the encrypted values.</summary>
+    public static ImmutableArray<string> FormatForDigest(PlannedStep step) => step.Terminal is not { } terminal ? [] :
+    [
+        string.Join(' ', terminal.Saves),
+        string.Join(' ', terminal.Sources),
+        string.Join(' ', terminal.FromWorker),
+        .. FormatForDigest([new ShellState { Variables = terminal.Expected }, new ShellState { Variables = terminal.ExpectedChanges }]),
+        .. FormatForDigest(terminal.State),
+    ];
+
+    /// <summary>Encodes states as a list in which every part has a count or a prefix, so that different states give different lists.</summary>
+    public static ImmutableArray<string> FormatForDigest(ImmutableArray<ShellState> states) => states.IsDefault ? ["unknown"] :
+    [
+        FormatCount(states.Length),
+        .. states.SelectMany(state => (IEnumerable<string>)
+            [FormatCount(state.Hosts.Length), .. state.Hosts, FormatCount(state.Variables.Length), .. state.Variables.SelectMany(EncodeVariable)]),
+    ];
+
+    private static IEnumerable<string> EncodeVariable(ShellVariable variable) =>
+    [
+        variable.Name,
+        variable.Exported ? "exported" : "local",
+        .. new[] { variable.Value, variable.SealedValue, variable.Problem }.Select(text => text is null ? "" : "=" + text),
+        FormatCount(variable.Items.IsDefault ? -1 : variable.Items.Length),
+        .. variable.Items.IsDefault ? [] : variable.Items,
+    ];
+
+    private static string FormatCount(int count) => count.ToString(CultureInfo.InvariantCulture);
+
+    private static string FormatVariable(ShellVariable variable)
+    {
+        var target = (variable.Exported ? "export " : "") + variable.Name;
+        return variable switch
+        {
+            { Name: ShellVariable.Directory, Value: { } directory } => $"cd {QuoteForDisplay(directory)}",
+            { Name: ShellVariable.Umask, Value: { } mask } => $"umask {mask}",
+            { SealedValue: not null } => $"{target}=***",
+            { Items.IsDefault: false } => $"{variable.Name}=({string.Join(' ', variable.Items.Select(QuoteForDisplay))})",
+            { Value: { } value } => $"{target}={QuoteForDisplay(value)}",
+            _ => $"unset {variable.Name}",
+        };
+    }
+
+    /// <summary>Quotes a value on one line, so that it cannot imitate another variable or hide text from an approver.</summary>
+    private static string QuoteForDisplay(string value) => !value.Any(IsInvisible) ? ShellQuoting.Quote(value)
+        : "$'" + string.Concat(value.Select(c => c switch
+        {
+            '\n' => @"\n",
+            '\t' => @"\t",
+            '\\' or '\'' => $"\\{c}",
+            _ => IsInvisible(c) ? string.Create(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}") : c.ToString(),
+        })) + "'";
+
+    private static bool IsInvisible(char c) => char.GetUnicodeCategory(c)
+        is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
+}

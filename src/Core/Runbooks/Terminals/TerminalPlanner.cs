@@ -1,0 +1,141 @@
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Terminals;
+
+/// <summary>
+/// Plans which shell state each step of a terminal receives and saves. The worker and each host have their own state. As with
+/// <c>ssh HOST "COMMAND"</c>, a step on a host receives only those variables of the worker that it names.
+/// </summary>
+internal sealed class TerminalPlanner
+{
+    private readonly Dictionary<(string Name, string? Wave, int? Round), List<TerminalStep>> _terminals = [];
+    private readonly Dictionary<int, TerminalStep> _steps = [];
+
+    /// <summary>Adds the state that a step receives. Call it for each step in order, and then call <see cref="AddSavedNames"/>.</summary>
+    /// <param name="problem">The reason why the step cannot behave as it would in a terminal, or null.</param>
+    public PlannedStep AddExpectedState(PlannedStep planned, RunbookStep step, out string? problem)
+    {
+        problem = null;
+        if (step.Terminal is not { } name || planned.Omitted is not null)
+            return planned;
+        var key = (name, step.Wave?.Key, step.Wave?.Round);
+        var earlier = _terminals.TryGetValue(key, out var known) ? known : _terminals[key] = [];
+        var current = _steps[planned.Number] = new TerminalStep(planned);
+        foreach (var source in earlier)
+            current.ReceiveFrom(source, hasOwnDirectory: step.Cwd != "/work");
+        current.PlanRollback();
+        problem = current.FindUnreachableVariable(earlier);
+        earlier.Add(current);
+        return planned with { Terminal = current.ToPlannedTerminal() };
+    }
+
+    /// <summary>Adds the names that later steps need from this step.</summary>
+    public PlannedStep AddSavedNames(PlannedStep planned) =>
+        _steps.TryGetValue(planned.Number, out var step) ? planned with { Terminal = step.ToPlannedTerminal() } : planned;
+
+    private sealed class TerminalStep(PlannedStep planned)
+    {
+        private readonly PlannedStep _planned = planned;
+        private readonly ShellBlock _block = ShellBlock.Analyze(planned.Command);
+        private readonly ShellBlock? _rollback = planned.Rollback is { } rollback ? ShellBlock.Analyze(rollback.Command) : null;
+        private readonly HashSet<string> _machines = [.. ShellStates.GetMachines(planned)];
+        private readonly SortedDictionary<string, ShellVariable> _expected = new(StringComparer.Ordinal);
+        private readonly SortedDictionary<string, ShellVariable> _changes = new(StringComparer.Ordinal);
+        private readonly SortedSet<string> _saves = new(StringComparer.Ordinal);
+        private readonly SortedSet<string> _fromWorker = new(StringComparer.Ordinal);
+        private readonly SortedSet<int> _sources = [];
+
+        private bool IsOnWorker => _planned.Hosts.IsDefaultOrEmpty;
+
+        private ShellBlock[] Blocks => _rollback is null ? [_block] : [_block, _rollback];
+
+        public PlannedTerminal? ToPlannedTerminal() => _saves.Count + _sources.Count == 0 ? null : new()
+        {
+            Saves = [.. _saves],
+            Sources = [.. _sources],
+            Expected = [.. _expected.Values],
+            FromWorker = [.. _fromWorker],
+            ExpectedChanges = [.. _changes.Values],
+        };
+
+        public void ReceiveFrom(TerminalStep source, bool hasOwnDirectory)
+        {
+            var isSameMachine = _machines.Overlaps(source._machines);
+            if (!isSameMachine && !source.IsOnWorker)
+                return;
+            var setsDirectory = hasOwnDirectory || Array.TrueForAll(Blocks, b => b.StartsWithAbsoluteDirectory);
+            foreach (var name in source.ListOfferedNames(Blocks))
+            {
+                var isNeeded = isSameMachine
+                    ? (name != ShellVariable.Directory || !setsDirectory || _block.MayRead(ShellVariableRules.PreviousDirectory))
+                        && (source.AffectsEveryCommand(name) || _expected.ContainsKey(name) || Array.Exists(Blocks, b => b.MayRead(name)))
+                    : Array.Exists(Blocks, b => b.NamesVariable(name)) && !ShellVariableRules.IsMachineSetting(name)
+                        && name != ShellVariableRules.PreviousDirectory;
+                if (!isNeeded)
+                    continue;
+                _expected[name] = source.PredictVariable(name, _expected.GetValueOrDefault(name));
+                _sources.Add(source._planned.Number);
+                source._saves.Add(name);
+                if (!isSameMachine)
+                    _fromWorker.Add(name);
+            }
+        }
+
+        public void PlanRollback()
+        {
+            if (_rollback is not { } rollback)
+                return;
+            foreach (var name in ListOfferedNames([rollback]).Where(n => AffectsEveryCommand(n) || rollback.MayRead(n)))
+            {
+                if (name == ShellVariable.Directory && rollback.StartsWithAbsoluteDirectory)
+                    continue;
+                _changes[name] = PredictVariable(name, _expected.GetValueOrDefault(name));
+                _saves.Add(name);
+            }
+        }
+
+        /// <summary>Describes a variable that the step reads but that was set only on other machines, or returns null.</summary>
+        public string? FindUnreachableVariable(List<TerminalStep> earlier)
+        {
+            if (_expected.Count > 0 && _planned.Preview is not null)
+                return "A step with a preview cannot use the variables or working directory of earlier steps. Set them in the step and its preview.";
+            if (Array.Find(Blocks, b => b.UnsupportedInterpreter is not null) is { } other && _expected.Count + _changes.Count > 0)
+                return $"A {other.UnsupportedInterpreter} script cannot receive the variables or working directory of earlier steps. Use bash or sh.";
+            var names = Blocks.SelectMany(b => b.Expanded.Where(n => !b.Assigned.ContainsKey(n) && !_block.Assigned.ContainsKey(n)));
+            foreach (var name in names.Where(n => !ShellVariableRules.IsMachineSetting(n)).Order(StringComparer.Ordinal))
+            {
+                var setters = earlier.FindAll(s => s._block.Assigned.ContainsKey(name));
+                if (setters is not [.., { IsOnWorker: false } last])
+                    continue;
+                if (_machines.FirstOrDefault(m => IsOnWorker || !setters.Exists(s => s.IsOnWorker || s._machines.Contains(m))) is { } machine)
+                    return $"Step {last._planned.Number} sets ${name} separately on each of its hosts, so it is not set on "
+                        + $"{(IsOnWorker ? "the worker" : machine)}. Run both steps on the same hosts.";
+            }
+
+            return null;
+        }
+
+        private IEnumerable<string> ListOfferedNames(ShellBlock[] readers) => !_block.AssignsUnknownNames
+            ? _block.Assigned.Keys
+            : _block.Assigned.Keys.Union(readers.SelectMany(r => r.Expanded)
+                .Where(n => ShellVariableRules.CanCarry(n) && !ShellVariableRules.IsMachineSetting(n)),
+                StringComparer.Ordinal).Append(ShellVariable.Any);
+
+        // After code that exports unknown names, any variable may be exported.
+        private bool AffectsEveryCommand(string name) => name == ShellVariable.Any || ShellVariableRules.IsMachineSetting(name)
+            || _block.Exported.Contains(name) || _expected.ContainsKey(ShellVariable.Any) || _expected.GetValueOrDefault(name) is { Exported: true };
+
+        private ShellVariable PredictVariable(string name, ShellVariable? earlier)
+        {
+            if (name == ShellVariable.Any)
+                return new(name) { Value = _block.RunsHiddenCode ? ShellRestoreScript.HiddenCodeMarker : earlier?.Value };
+            var variable = new ShellVariable(name) { Exported = _block.Exported.Contains(name) || earlier is { Exported: true } };
+            if (ShellVariableRules.IsSecretName(name) || ShellVariableRules.IsAssignedFromSecretSource(_planned.Command.Argv[0], name))
+                return variable with { SealedValue = "" };
+            var placeholder = string.Create(
+                CultureInfo.InvariantCulture, $"{(name == ShellVariable.Directory ? "/" : "")}value-from-step-{_planned.Number}");
+            return variable with { Value = _block.Assigned.GetValueOrDefault(name) is { Length: <= 1024 } constant ? constant : placeholder };
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Execution.Terminals;
+
+/// <summary>Decrypts the secrets in one step execution's shell state, and collects and seals the changes that the step makes.</summary>
+/// <param name="key">The run's key, or empty if the server has none.</param>
+internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadOnlyMemory<byte> key, Redactor redactor) : IDisposable
+{
+    private const string MissingKeyProblem = "it is a secret, and the server has no encryption key for it. Set CAVRA_SECRETS__KEY_FILE on every server";
+
+    private readonly Dictionary<(string Name, string SealedValue), byte[]> _secrets = [];
+    private readonly SortedDictionary<string, ImmutableArray<ShellVariable>> _changes = new(StringComparer.Ordinal);
+    private readonly Lock _lock = new();
+
+    /// <summary>Decrypts the secrets for these machines and masks them in the step's output. Returns an error message, or null.</summary>
+    internal string? OpenSecrets(IEnumerable<string> machines)
+    {
+        foreach (var variable in machines.SelectMany(GetSealedVariables).Distinct())
+        {
+            if (ShellStateCipher.Decrypt(key.Span, variable.Name, variable.SealedValue!) is not { } value)
+                return $"${variable.Name} cannot be decrypted with this run's key";
+            _secrets[(variable.Name, variable.SealedValue!)] = value;
+            // The validator's message would quote the value.
+            if (TerminalStepBinder.ValidateOperands(isRollback ? step.Rollback!.Command : step.Command, [Reveal(variable)]) is not null)
+                return $"the secret value of ${variable.Name} would change what the command does, for example by becoming an option";
+            try
+            {
+                redactor.RegisterSecret("$" + variable.Name, value);
+            }
+            catch (SecretRefusedException error) when (error.Code != "secret_too_short")
+            {
+                return error.Message;
+            }
+            catch (SecretRefusedException)
+            {
+                // Masking a value this short would hide ordinary output.
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the environment variables that deliver a machine's secrets, in the order of its connector call.</summary>
+    internal IEnumerable<SecretVariable> GetSecretVariables(string machine) => GetSealedVariables(machine)
+        .Select(v => new SecretVariable(ShellRestoreScript.GetSecretVariableName(v.Name), _secrets[(v.Name, v.SealedValue!)]));
+
+    /// <summary>Records what the command changed on one machine. Records nothing if a snapshot is missing.</summary>
+    internal void RecordSnapshots(string machine, byte[]? first, byte[]? last, bool isSuccess)
+    {
+        var saves = step.Terminal!.Saves;
+        var savesAll = saves.Contains(ShellVariable.Any);
+        if (ShellSnapshotParser.ParseSnapshot(first) is not { } before || ShellSnapshotParser.ParseSnapshot(last) is not { } after
+            || (savesAll && !isSuccess))
+            return;
+        // The first snapshot precedes the assignments that restore the state.
+        foreach (var variable in TerminalStepBinder.GetVariables(step, machine, isRollback: false))
+            before[variable.Name] = Reveal(variable);
+        var changed = new List<ShellVariable>();
+        foreach (var name in savesAll ? before.Keys.Union(after.Keys, StringComparer.Ordinal) : saves)
+        {
+            var variable = after.GetValueOrDefault(name) ?? new(name);
+            // A step that starts with an absolute `cd` does not receive the directory, so report it even if it equals the default.
+            if (!variable.Equals(before.GetValueOrDefault(name) ?? new(name))
+                || (name == ShellVariable.Directory && isSuccess && saves.Contains(name)))
+                changed.Add(variable);
+            else if (!isSuccess)
+                changed.Add(ShellStates.CreateMissing(name, $"step {step.Number} failed before it was set"));
+        }
+
+        lock (_lock)
+            _changes[machine] = ShellStates.ApplyChanges([], changed.Select(v => SealIfSecret(v, changed)));
+    }
+
+    /// <summary>Returns the changes on all machines, or a default array if there are none or they are too large to report.</summary>
+    internal ImmutableArray<ShellState> GetChanges()
+    {
+        lock (_lock)
+        {
+            var changes = ShellStates.GroupByVariables(_changes.Select(c => (c.Key, c.Value)));
+            return changes.IsEmpty || ShellStates.IsTooLarge(changes) ? default : changes;
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var value in _secrets.Values)
+            Array.Clear(value);
+    }
+
+    private IEnumerable<ShellVariable> GetSealedVariables(string machine) =>
+        TerminalStepBinder.GetVariables(step, machine, isRollback).Where(v => v.SealedValue is not null);
+
+    private ShellVariable Reveal(ShellVariable variable) => variable.SealedValue is { } sealedValue
+        ? variable with { Value = Encoding.UTF8.GetString(_secrets[(variable.Name, sealedValue)]), SealedValue = null }
+        : variable;
+
+    private ShellVariable SealIfSecret(ShellVariable variable, List<ShellVariable> changed)
+    {
+        // A value that contains another new secret, such as a URL with a password, is a secret too.
+        var newSecrets = changed.Where(IsSecret).SelectMany(ShellStates.GetPlainValues).Where(v => v.Length >= Redactor.MinSecretLength).ToList();
+        if (!IsSecret(variable) && !ShellStates.GetPlainValues(variable).Any(v => newSecrets.Exists(s => v.Contains(s, StringComparison.Ordinal))))
+            return variable;
+        var hidden = new ShellVariable(variable.Name) { Exported = variable.Exported };
+        return variable.Value is null || variable.Name is ShellVariable.Directory or ShellVariable.Umask
+                ? hidden with { Problem = "it contains a secret, which carries over only in a plain variable" }
+            : key.IsEmpty ? hidden with { Problem = MissingKeyProblem }
+            : hidden with { SealedValue = ShellStateCipher.Encrypt(key.Span, variable.Name, variable.Value) };
+    }
+
+    private bool IsSecret(ShellVariable variable) => ShellStates.GetPlainValues(variable).Any(value =>
+        ShellVariableRules.IsSecretName(variable.Name) || ShellVariableRules.IsAssignedFromSecretSource(step.Command.Argv[0], variable.Name)
+        // The redaction rules would take PWD for a password.
+        || redactor.ContainsSecret(variable.Name is ShellVariable.Directory or "OLDPWD" ? value : $"{variable.Name}={value}")
+        || redactor.ContainsSecret(value));
+}

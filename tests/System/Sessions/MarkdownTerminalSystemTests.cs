@@ -1,0 +1,117 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.SystemTests.Sessions;
+
+/// <summary>Tests that the blocks of a Markdown runbook behave like one terminal session, on a real server and worker.</summary>
+[Collection(DefaultInstallationCollection.Name)]
+public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixture)
+{
+    /// <summary>Set <c>CAVRA_TEST_PAGES</c> to compare more pages.</summary>
+    [Fact]
+    public async Task Run_GeneratedBlocks_PrintsWhatOneBashSessionPrints()
+    {
+        var pages = int.Parse(Environment.GetEnvironmentVariable("CAVRA_TEST_PAGES") ?? "6", CultureInfo.InvariantCulture);
+        for (var seed = 1; seed <= pages; seed++)
+        {
+            var blocks = new ShellBlockGenerator(new Random(seed)).GenerateBlocks(12);
+            var page = BuildPage($"rb-generated-{seed}", [.. blocks]);
+
+            var events = await fixture.Client.WaitForEndAsync(await StartPageAsync($"rb-generated-{seed}", page));
+
+            GetEventType(events[^1]).ShouldBe("session.completed", $"{string.Join('\n', events.TakeLast(4))}\n{page}");
+            GetOutput(events).ShouldBe(await RunInBashAsync(blocks.Select(b => b.Script)), page);
+        }
+    }
+
+    [Fact]
+    public async Task Run_SecretFromEarlierBlock_ReachesLaterBlockButIsNeverStoredOrShown()
+    {
+        const string password = "klmnopqrstuvwxyz";
+        var run = await StartPageAsync("rb-sealed", BuildPage(
+            "rb-sealed",
+            ("sh", "ADMIN_PW=$(printf abcdefghijklmnop | tr a-p k-z)\nexport ZONE=$(echo fra) DSN=\"db:$ADMIN_PW\""),
+            ("bash", "# critical: true\nprintf %s \"$ADMIN_PW\" | tr k-z a-p; echo \" $ADMIN_PW\"; env | grep -c cavra_ || true")));
+
+        await fixture.Client.ReadEventsUntilAsync(run, e => e["payload"]?["to"]?.ToString() == "waiting_for_approval");
+        var waiting = await fixture.Client.GetSessionAsync(run);
+        await fixture.Client.ApproveStepAsync(run, 2);
+        var events = await fixture.Client.WaitForEndAsync(run);
+
+        waiting["steps"]![1]!["fields"]!.AsArray().Single(f => f!["name"]!.ToString() == "terminal")!["value"]!.ToString()
+            .ShouldBe("ADMIN_PW=***\nexport DSN=***\nexport ZONE=fra");
+        GetOutput(events).ShouldBe("abcdefghijklmnop ***\n0\n");
+        (string.Concat(events.Select(e => e.ToJsonString())) + waiting.ToJsonString()).ShouldNotContain(password);
+    }
+
+    [Fact]
+    public async Task Run_SourcedFile_CarriesVariablesButNotFunctions()
+    {
+        var run = await StartPageAsync("rb-sourced", BuildPage(
+            "rb-sourced",
+            ("bash", "echo 'export ZONE=fra; declare -A map=([a]=1); ls() { echo replaced; }; export -f ls' >env.sh\n. ./env.sh\nexit 0"),
+            ("bash", "printenv ZONE; ls")));
+
+        for (var step = 1; step <= 2; step++)
+        {
+            var remaining = step;
+            await fixture.Client.ReadEventsUntilAsync(run, e => e["payload"]?["to"]?.ToString() == "waiting_for_approval" && --remaining == 0);
+            await fixture.Client.ApproveStepAsync(run, step);
+            await fixture.Client.ApproveStepAsync(run, step, voter: "approver2");
+        }
+
+        GetOutput(await fixture.Client.WaitForEndAsync(run)).ShouldBe("fra\nenv.sh\n");
+    }
+
+    [Theory]
+    [InlineData("subscript", "n=$(printf 'a[$%s]' '(echo injected >&2)')", "$n is not available: its value contains an array subscript")]
+    [InlineData("large", "n=$(seq 9000)", "$n is not available: its value is larger than 16 KiB")]
+    [InlineData("replaced", "n=1\nexec true", "$n is not available: step 1 did not run to its end")]
+    public async Task Run_ValueCannotBeCarried_FailsBeforeStepThatNeedsIt(string name, string script, string expected)
+    {
+        var run = await StartPageAsync($"rb-{name}", BuildPage($"rb-{name}", ("bash", script), ("bash", "echo $((n + 1))")));
+
+        var events = await fixture.Client.WaitForEndAsync(run);
+
+        GetEventType(events[^1]).ShouldBe("session.failed");
+        (await fixture.Client.GetSessionAsync(run))["steps"]![1]!["detail"]!.ToString().ShouldStartWith(expected);
+    }
+
+    private static string BuildPage(string id, params (string Shell, string Script)[] blocks) => $"---\nrunbook: {{id: {id}}}\n---\n# Page\n\n"
+        + string.Concat(blocks.Select(b => $"```{b.Shell} run\n# confidence_score: 1\n{b.Script}\n```\n\n"));
+
+    private async Task<long> StartPageAsync(string id, string page)
+    {
+        await fixture.Client.PutRunbookAsync(id, page);
+        return await fixture.Client.StartSessionAsync(id.ToUpperInvariant(), id, "dev-flex");
+    }
+
+    private static string GetEventType(JsonNode sessionEvent) => sessionEvent["event"]!.GetValue<string>();
+
+    private static string GetOutput(List<JsonNode> events) => string.Concat(events
+        .Where(e => GetEventType(e) == "execution.step.output" && e["payload"]!["chunk_type"]!.ToString() == "stdout")
+        .Select(e => e["payload"]!["data"]!.GetValue<string>()));
+
+    private static async Task<string> RunInBashAsync(IEnumerable<string> scripts)
+    {
+        var folder = Directory.CreateTempSubdirectory("cavra-bash-");
+        try
+        {
+            var start = new ProcessStartInfo("env", ["-i", "PATH=/usr/bin:/bin", "LANG=C.UTF-8", "bash", "-euc", string.Join('\n', scripts)])
+            {
+                WorkingDirectory = folder.CreateSubdirectory("work").FullName,
+                RedirectStandardOutput = true,
+                UseShellExecute = false,
+            };
+            using var bash = Process.Start(start)!;
+            var output = await bash.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+            await bash.WaitForExitAsync(TestContext.Current.CancellationToken);
+            bash.ExitCode.ShouldBe(0);
+            return output;
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+}
