@@ -17,7 +17,7 @@ internal static class HookCommands
         HookAddCommand.Create(context),
         CreateListCommand(context),
         Resource.CreateShowCommand(context, "Show a webhook and its rules\n"
-            + "With -o json, the output is a definition that you can pass to `cavra hook add --file`.", PrintHook),
+            + "With -o json, the output is a definition that you can pass to `cavra hook add HOOK --file FILE`.", PrintHook),
         Resource.CreateRemoveCommand(context, "admin", "Remove a webhook and its delivery history\n"
             + "Runs that the webhook has already started are not stopped."),
         CreateDeliveriesCommand(context),

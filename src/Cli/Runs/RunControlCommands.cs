@@ -18,7 +18,7 @@ internal static class RunControlCommands
             "pause",
             "Pause a run\n"
                 + "If no step is running, the run pauses immediately. Otherwise, the current step first finishes on the hosts where it has already "
-                + "started. To resume the run, use `cavra run directive ID resume`.",
+                + "started. To resume the run, use `cavra run directive ID resume --reason TEXT`.",
             [afterHost, now],
             call => json =>
             {
