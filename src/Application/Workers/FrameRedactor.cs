@@ -77,7 +77,7 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
     // Never pass a mask on as a value. A step that needs the variable fails instead.
     private ShellVariable RedactVariable(ShellVariable variable) =>
         ShellStates.GetPlainValues(variable).Any(v => v is null || _redactor.ContainsSecret(v))
-        ? new(variable.Name) { Exported = variable.Exported, Problem = "the server's redaction rules found a secret in it, but the worker's did not" }
+        ? new(variable.Name) { Exported = variable.Exported, Problem = "the server detected a secret in its value that the worker did not detect" }
         : variable with { Problem = RedactText(variable.Problem) };
 
     private ImmutableArray<NamedValue> RedactValues(ImmutableArray<NamedValue> values) =>

@@ -21,8 +21,8 @@ internal sealed class VaultSourceOptions
 
     internal Option<string?> Mount { get; } = new("--vault-mount")
     {
-        Description = "Mount path of the Vault secrets engine, if it contains a slash. For example, specify team/shop with `--vault-kv "
-            + "team/shop/db#password`.",
+        Description = "Mount path of the Vault secrets engine. Use this option if the mount path contains a slash, as in "
+            + "`--vault-mount team/shop --vault-kv team/shop/db#password`.",
         HelpName = "MOUNT",
     };
 

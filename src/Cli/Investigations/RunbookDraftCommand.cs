@@ -33,7 +33,7 @@ internal static class RunbookDraftCommand
             await using (var stream = new FileStream(Path.GetFullPath(name, call.Context.CurrentDirectory), FileMode.CreateNew))
                 await stream.WriteAsync(markdown, call.CancellationToken);
             call.Printer.PrintLine(
-                $"{name}: review the open points with `{call.Context.CommandName} runbook check {name}`, then save it with "
+                $"{name}: run `{call.Context.CommandName} runbook check {name}` to see what needs fixing, then save the runbook with "
                     + $"`{call.Context.CommandName} runbook apply {name}`");
             return ExitCodes.Ok;
         });

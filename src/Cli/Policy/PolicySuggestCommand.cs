@@ -16,7 +16,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
 
     private readonly Option<string[]> _readOnly = new("--read-only")
     {
-        Description = "Declare the runbook's commands that start with these words read-only, such as 'ceph status' (repeatable)",
+        Description = "Declare commands as read-only if they start with this prefix, such as 'ceph status' (repeatable)",
         HelpName = "WORDS",
     };
 

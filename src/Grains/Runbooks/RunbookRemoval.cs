@@ -27,7 +27,7 @@ internal sealed class RunbookRemoval(TakeRunbooks command, IEnumerable<RunbookDo
                 if (!unreadPaths.Contains(current)) continue;
                 yield return new(
                     path, 1, 1,
-                    $"{id} is synced from this file, but no runbook can be read from {current}. Fix it, or delete it to archive the runbook.");
+                    $"{id} is synced from this file, but no runbook can be read from {current}. Fix that path, or delete it to archive the runbook.");
             }
         }
     }
@@ -45,5 +45,5 @@ internal sealed class RunbookRemoval(TakeRunbooks command, IEnumerable<RunbookDo
     /// <summary>Returns a reason that is true for all of the runbooks.</summary>
     public string GetCommonReason() => _pathsById.Keys.Select(GetReason).Distinct(StringComparer.Ordinal).ToList() is [var reason]
         ? reason
-        : $"it is not among the runbooks of commit {ShortCommitId}";
+        : $"it is not defined in commit {ShortCommitId}";
 }

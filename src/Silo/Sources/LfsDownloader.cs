@@ -56,7 +56,7 @@ internal sealed class LfsDownloader(HttpClient http, GitProcessRunner git, GitRe
             {
                 current = file;
                 var link = links.GetValueOrDefault(file.Pointer.ObjectId)
-                    ?? throw new SourceException(LfsClient.ErrorCode, "The server does not have its content. Run git lfs push --all.");
+                    ?? throw new SourceException(LfsClient.ErrorCode, "The file's content is missing from the server. Run git lfs push --all.");
                 await client.DownloadObjectAsync(link, file.Pointer, partialFile, cancellationToken);
                 File.Move(partialFile, GetCachePath(file), overwrite: true);
             }

@@ -27,9 +27,9 @@ internal static class PolicyFileSchema
 
     private static readonly ValueShape ToolShape = new ObjectShape("A program and its read-only subcommands.",
         new FieldShape("program", new TextShape("The program's name.", 128, "^[A-Za-z0-9_][A-Za-z0-9_.+-]*$", "a name without a directory"), true),
-        new FieldShape("reads", new ListShape("The read-only subcommands. * stands for one operand and a final ... for any number.",
+        new FieldShape("reads", new ListShape("The read-only subcommands. * matches one operand, and a final ... matches any number.",
             new CommandArgumentShape("A subcommand.", 256), 1, 500), true),
-        new FieldShape("options", new ListShape("The options that these subcommands can have.",
+        new FieldShape("options", new ListShape("The options that are allowed with these subcommands.",
             new TextShape("An option.", 64, "^--?[A-Za-z0-9][A-Za-z0-9_-]*=?$", "an option such as -v, or --format= if it takes a value"), 1, 200)),
         new FieldShape("profiles", Profiles));
 

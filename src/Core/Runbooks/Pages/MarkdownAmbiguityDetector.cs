@@ -52,7 +52,7 @@ internal sealed partial class MarkdownAmbiguityDetector
                 + "```sh ignore";
         if (ContainerLabelRegex().Match($"{precedingText}\n{code.Script.Split('\n')[0]}") is { Success: true } label
             && !ContainerToolRegex().IsMatch(code.Script))
-            return $"the text says to run this block \"{label.Value}\"; add the command that gets there, such as `kubectl exec`, or mark the block "
+            return $"the text says to run this block \"{label.Value}\"; prefix it with a command such as `kubectl exec`, or mark the block "
                 + "```sh run";
         var hosts = code.Transcript.PromptHosts.Concat(HostLabelRegex().Matches(precedingText).Select(m => m.Groups["host"].Value)).ToList();
         _firstHost ??= hosts.FirstOrDefault();

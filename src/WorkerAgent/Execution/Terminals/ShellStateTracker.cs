@@ -67,7 +67,7 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
                 || (name == ShellVariable.Directory && isSuccess && saves.Contains(name)))
                 changed.Add(variable);
             else if (!isSuccess)
-                changed.Add(ShellStates.CreateMissing(name, $"step {step.Number} failed before it was set"));
+                changed.Add(ShellStates.CreateMissing(name, $"step {step.Number} failed before setting it"));
         }
 
         lock (_lock)
@@ -105,7 +105,7 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             return variable;
         var hidden = new ShellVariable(variable.Name) { Exported = variable.Exported };
         return variable.Value is null || variable.Name is ShellVariable.Directory or ShellVariable.Umask
-                ? hidden with { Problem = "it contains a secret, which carries over only in a plain variable" }
+                ? hidden with { Problem = "it contains a secret, and only ordinary string variables can pass secrets to later steps" }
             : key.IsEmpty ? hidden with { Problem = MissingKeyProblem }
             : hidden with { SealedValue = ShellStateCipher.Encrypt(key.Span, variable.Name, variable.Value) };
     }
