@@ -15,8 +15,8 @@ internal static class BreakGlassCommands
             "break-glass",
             "Manage emergency access for a ticket\n"
                 + "Use emergency access when the required approvers are unavailable. One admin requests access, and a second admin confirms the "
-                + "request. While access is active, an admin can approve the ticket's steps in place of those approvers with `cavra approve --role "
-                + "admin`. Afterward, an auditor reviews and closes the request."
+                + "request. While access is active, an admin can approve the ticket's steps in place of those approvers with "
+                + "`cavra approve ID --role admin`. Afterward, an auditor reviews and closes the request."
         )
         {
             CreateRequestCommand(context),

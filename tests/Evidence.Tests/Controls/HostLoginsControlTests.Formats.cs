@@ -169,7 +169,7 @@ public sealed partial class HostLoginsControlTests
         var control = await EvaluateLogsAsync([CreateLogCollectorSession(8, "execution.step.output", Output)]);
 
         control.Findings.ShouldHaveSingleItem();
-        control.Limitations.ShouldContain("db-1 before 2026-02-27 03:00 UTC, when its log starts");
+        control.Limitations.ShouldContain("logins to db-1 before 2026-02-27 03:00 UTC (the start of its log)");
     }
 
     private static ImmutableArray<StoredEvent> CreateLogCollectorSession(long id, string type, string payload) => EvidenceFixture.CreateEventChain(

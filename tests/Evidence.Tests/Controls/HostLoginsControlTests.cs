@@ -77,8 +77,8 @@ public sealed partial class HostLoginsControlTests : IDisposable
     {
         var limitations = string.Join('\n', (await EvaluateLogsAsync("Feb 20 12:00:00 web-1 CRON[1]: x", "Feb 28 12:00:00 web-1 CRON[1]: x")).Limitations);
 
-        limitations.ShouldContain("web-1 before 2026-02-20 11:00 UTC, when its log starts");
-        limitations.ShouldContain("web-1 after 2026-02-28 11:00 UTC, when its log ends");
+        limitations.ShouldContain("logins to web-1 before 2026-02-20 11:00 UTC (the start of its log)");
+        limitations.ShouldContain("logins to web-1 after 2026-02-28 11:00 UTC (the end of its log)");
         limitations.ShouldContain("2 hosts that were used by runs but have no log in the input: db-1, gate");
         limitations.ShouldContain("zone");
     }

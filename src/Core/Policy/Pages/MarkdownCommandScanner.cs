@@ -101,7 +101,8 @@ public static partial class MarkdownCommandScanner
             if (FindExampleValue(script) is { } example)
                 return $"{example} appears in sample output in this document; if it is an example value, write <{MarkdownRunbookHeuristics.SuggestInputName(example)}>";
             if (MarkdownValueResolver.FindUnsetVariable(script, _assignedVariables) is { } unsetVariable)
-                return $"${unsetVariable} is not set in an earlier block; write <{unsetVariable.ToLowerInvariant()}>";
+                return $"${unsetVariable} is not set in an earlier block; set it there, "
+                    + $"or replace it with the placeholder <{unsetVariable.ToLowerInvariant()}> to make it an input";
             if (MarkdownRunbookHeuristics.SudoRegex().Match(script) is not { Success: true } sudo)
                 return null;
             var account = sudo.Groups["account"] is { Success: true } accountGroup ? accountGroup.Value : "root";

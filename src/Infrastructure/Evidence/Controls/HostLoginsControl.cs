@@ -227,9 +227,9 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
         if (archive.Archive is { } range)
         {
             if (host.FirstLineTime > range.Since + TimeSpan.FromHours(1)) _limitations.Add(
-                $"{host.Name} before {host.FirstLineTime:yyyy-MM-dd HH:mm} UTC, when its log starts");
+                $"logins to {host.Name} before {host.FirstLineTime:yyyy-MM-dd HH:mm} UTC (the start of its log)");
             if (host.LastLineTime < range.Until - TimeSpan.FromHours(1)) _limitations.Add(
-                $"{host.Name} after {host.LastLineTime:yyyy-MM-dd HH:mm} UTC, when its log ends");
+                $"logins to {host.Name} after {host.LastLineTime:yyyy-MM-dd HH:mm} UTC (the end of its log)");
         }
 
         if (host.ClockOffset is { } clockOffset && clockOffset.Duration() > TimeTolerance)

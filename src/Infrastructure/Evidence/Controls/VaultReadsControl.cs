@@ -174,8 +174,10 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
             return;
         }
 
-        if (first > _archive?.Since + CoverageTolerance) _limitations.Add($"Vault before {first:yyyy-MM-dd HH:mm} UTC, when its log starts");
-        if (last < _archive?.Until - CoverageTolerance) _limitations.Add($"Vault after {last:yyyy-MM-dd HH:mm} UTC, when its log ends");
+        if (first > _archive?.Since + CoverageTolerance)
+            _limitations.Add($"Vault reads before {first:yyyy-MM-dd HH:mm} UTC (the start of the audit log)");
+        if (last < _archive?.Until - CoverageTolerance)
+            _limitations.Add($"Vault reads after {last:yyyy-MM-dd HH:mm} UTC (the end of the audit log)");
     }
 
     private bool IsInPeriod(DateTimeOffset time) => _archive is null || (time >= _archive.Since && time < _archive.Until);
