@@ -40,7 +40,7 @@ internal static class UnchangedPlaybookImporter
         if (prompt.GetText("name") is not { } name)
             return;
         if (prompt.GetText("encrypt") is { } hash)
-            draft.AddOpenPoint(prompt.Line, $"{name}: encrypt: {hash}", "Ansible does not hash a value that is passed with -e, so pass the hash");
+            draft.AddOpenPoint(prompt.Line, $"{name}: encrypt: {hash}", "Ansible does not hash -e values, so provide a value that is already hashed");
         if (prompt["private"] is not RawScalar { IsFalsy: true })
         {
             command.SetSecretVariable(name, prompt.Line);

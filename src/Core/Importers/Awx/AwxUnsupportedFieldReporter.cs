@@ -35,7 +35,7 @@ internal static class AwxUnsupportedFieldReporter
         "ask_variables_on_launch" => "declare an input for each variable that users provide, and pass it with -e",
         "ask_job_type_on_launch" => "add a preview with --check to show the changes before they are applied",
         "ask_scm_branch_on_launch" => "a runbook includes one version of the playbook directory, so create a runbook for each branch",
-        "host_config_key" => "to let a host start a run, give it a token and have it call the API",
+        "host_config_key" => "to start a run from a host, call the API from that host with a token",
         "webhook_service" or "webhook_credential" => "use 'cavra hook add' to create a webhook that starts the runbook",
         "job_slice_count" => "a single Cavra run covers all hosts, so job slicing is not needed",
         "use_fact_cache" => "Ansible facts are not cached; each run gathers them again",

@@ -153,7 +153,7 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     public HostFile Build()
     {
         if (_problems.Count == 0) ResolveJumpsAndCheckAddresses();
-        AddListWarning("Not imported as labels (lists, templates, long values or possible secrets)", _rejectedLabels);
+        AddListWarning("Not imported as labels because they are lists, templates, long values or possible secrets", _rejectedLabels);
         AddListWarning($"Not imported because a host can have at most {InventoryHostValidator.MaxLabels} labels", _excessLabels);
         AddListWarning("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
             + "hosts", _hostsWithPasswords);

@@ -83,7 +83,8 @@ internal static class PolicyDataBinder
         var patterns = reader.GetStringList("reads").Select(text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         var tool = new DeclaredTool(reader.GetString("program")!, [.. patterns], reader.GetStringList("options"));
         if (!DeclaredTool.CanDeclare(tool.Program))
-            problems.Add(map.Mark, path + ".program", $"{tool.Program} runs other commands or changes the shell. Declare the wrapped program.");
+            problems.Add(map.Mark, path + ".program",
+                $"{tool.Program} runs other commands or changes the shell's state. Declare the program that it runs instead.");
         foreach (var pattern in tool.Patterns)
         {
             var text = string.Join(' ', pattern);

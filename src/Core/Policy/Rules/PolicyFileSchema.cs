@@ -104,7 +104,7 @@ internal static class PolicyFileSchema
         new FieldShape(
             "blast_radius",
             new ObjectShape(
-                "The number of affected hosts at which a change is rated as having a medium or high blast radius.",
+                "The number of affected hosts at which a change's blast radius becomes medium or high.",
                 new FieldShape("medium", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
                 new FieldShape("high", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
                 new FieldShape("profiles", Profiles),

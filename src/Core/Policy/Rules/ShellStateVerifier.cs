@@ -25,7 +25,7 @@ public static class ShellStateVerifier
                 : null;
             if (change is null)
                 continue;
-            var reason = $"With the variables and working directory from earlier steps, step {step.Number} {change}. Its plan does not allow this.";
+            var reason = $"Step {step.Number} is riskier than planned: it {change} with the variables and working directory from earlier steps.";
             return new PolicyDecision { Verdict = Verdict.Deny, Reason = reason, Rules = [new RuleHit(RuleId, reason)], Revision = data.Revision };
         }
 

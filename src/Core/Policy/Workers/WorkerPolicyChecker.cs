@@ -53,6 +53,6 @@ public static class WorkerPolicyChecker
         var isUnapproved = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.RunsAsAnotherUser;
         var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnapproved
             : DecisionStrictnessComparer.IsStricterThanApproved(decision, step, mode);
-        return exceeds ? $"this worker's policy requires more approval than was given: {decision.Reason}" : null;
+        return exceeds ? $"this worker's policy requires additional approval: {decision.Reason}" : null;
     }
 }

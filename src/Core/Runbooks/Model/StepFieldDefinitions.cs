@@ -75,8 +75,8 @@ internal static class StepFieldDefinitions
         new("expect", StepFieldSchemas.ExpectShape, StepFieldSchemas.ReadExpectation,
             StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
         new("on_failure", new ChoiceShape(
-            "The action to take if the step fails. In prod, you can choose an action that is more cautious than the default, but not a less "
-                + "cautious one.", "rollback", "pause", "fail", "continue"),
+            "The action to take if the step fails. In prod, the action must be at least as cautious as the "
+                + "default.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.GetEnum<OnFailure>("on_failure"),
             (json, s) => json.WriteString("on_failure", s.OnFailure?.ToWireName())),
         new("approval", StepFieldSchemas.ApprovalShape, (s, read) => s.Quorum = read.GetMap("approval")?.GetString("quorum"),
@@ -199,14 +199,14 @@ internal static class StepFieldDefinitions
             "Run the step only if this condition is true, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
             StepCondition.MaxLength), s => s.When, (s, v) => s.When = v),
         StepField.CreateStringField("terminal", StepFieldSchemas.CreateIdentifierShape(
-            "Steps with the same terminal name share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
+            "Steps that use the same terminal share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
         {
             MinFormatLevel = FormatLevel.Seventh,
             GetDisplayValues = ShellStateFormatter.FormatForDisplay,
             GetDigestValues = ShellStateFormatter.FormatForDigest,
             Capability = PlannedTerminal.Capability,
         },
-        StepField.CreateBooleanField("check", "Whether the step was a pre-check or post-check in the included runbook.",
+        StepField.CreateBooleanField("check", "Whether the step comes from the included runbook's pre-checks or post-checks.",
             s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
         new("wave", StepWave.StoredShape, (s, read) => s.Wave = StepWave.ReadStored(read) ?? s.Wave, StepWave.WriteNormalForm)
         {

@@ -277,7 +277,7 @@ internal static class StepFieldSchemas
 
     public static readonly ValueShape RolloutShape = new ObjectShape("How the step is rolled out across its hosts.",
         new FieldShape("at_once", new CountOrPercentShape("The maximum number of hosts to run on in parallel. Default: 1.")),
-        new FieldShape("stop_after", new CountOrPercentShape("Stop starting the step on more hosts after this many hosts have failed. Default: 1.")),
+        new FieldShape("stop_after", new CountOrPercentShape("The number of failed hosts that stops the rollout. Default: 1.")),
         new FieldShape("canary", new IntegerShape(
             "The number of canary hosts. The step must succeed on these hosts before it starts on the others. Default: none.", 0, 1000)));
 
@@ -308,7 +308,7 @@ internal static class StepFieldSchemas
         new("default", new CommandArgumentShape("Manual steps only. The default value.", 4096)),
         new("enum", new ListShape("Manual steps only. The allowed values.", new CommandArgumentShape("A value.", 4096), 1, 100)),
         new("max_length", new IntegerShape("Manual steps only. The maximum length of the value.", 1, 4096)),
-        new("description", new TextShape("Manual steps only. A description shown to the person who answers.", 2000, Multiline: true)),
+        new("description", new TextShape("Manual steps only. Help text for the operator who enters the value.", 2000, Multiline: true)),
     ];
 
     /// <summary>The output fields that are allowed only in command steps.</summary>

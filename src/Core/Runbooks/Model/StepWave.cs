@@ -38,7 +38,7 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     internal const string HostPrefix = "host.";
 
     private static readonly ValueShape WaveTextShape = new TextShape(
-        "A setting of the rolling update that this step belongs to.", StoredRunbookSchemaDefinition.MaxNameLength);
+        "A setting of this step's rolling update.", StoredRunbookSchemaDefinition.MaxNameLength);
 
     /// <summary>The schema of the <c>wave</c> field in canonical JSON.</summary>
     internal static readonly ValueShape StoredShape = new ObjectShape("The rolling update that the step belongs to.",

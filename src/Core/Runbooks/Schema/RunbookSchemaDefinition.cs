@@ -71,7 +71,7 @@ internal static class RunbookSchemaDefinition
         ),
         32,
         StepFieldSchemas.CreateIdentifierShape("The output name. A runbook that includes this one refers to it as {{steps.ID.NAME}}, where ID is the "
-            + "ID of the including step.")
+            + "ID of the step that includes this runbook.")
     );
 
     private static readonly FieldShape[] CommonStepFields = [.. StepFieldDefinitions.All.Where(f => !f.IsStoredOnly).Select(f => f.Schema),

@@ -223,7 +223,7 @@ internal sealed class ShapeValidator(RunbookProblemCollector problems)
     private static string? GetHostCountError(string text) =>
         HostCountOrPercent.TryParse(text, out _)
             ? null
-            : $"{QuoteForMessage(text)} is neither a number of hosts such as 2 nor a percentage from 1% to 100%.";
+            : $"{QuoteForMessage(text)} must be a number of hosts, such as 2, or a percentage from 1% to 100%.";
 
     private static string? GetDurationError(string text, DurationShape shape)
     {

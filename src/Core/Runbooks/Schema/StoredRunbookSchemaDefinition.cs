@@ -33,7 +33,7 @@ internal static class StoredRunbookSchemaDefinition
 
     private static readonly ObjectShape Value = new("A value that differs between environments.",
     [
-        new FieldShape("name", new TextShape("The name under which steps refer to this value.", MaxNameLength), true),
+        new FieldShape("name", new TextShape("The name that steps use to refer to this value.", MaxNameLength), true),
         new FieldShape("type", new ChoiceShape("The value type.", "string", "integer", "boolean", "list"), true),
         .. RunbookSchemaDefinition.PerEnvironmentFields,
     ]);

@@ -166,7 +166,7 @@ internal sealed class CodeInjectionAnalyzer(IReadOnlyList<TemplateOccurrence> pl
             ApplyQuotingOrReject(text[index], CodeQuotingRules.GetRuleForShell(contexts[index], text, index), problem);
         var parsed = ShellScriptParser.Parse(text, isBash);
         RejectTemplates(parsed.Functions.Concat(parsed.AssignedValues.Select(a => a.Name)).Select(n => new ShellWord(n)),
-            "{0} would determine the name of a function or variable in the script");
+            "{0} cannot be used in the name of a function or variable in the script");
         var outer = (_positionalArgs, _flow);
         (_positionalArgs, _flow) = (positional, new InputTaintTracker(parsed, places, _flow));
         foreach (var command in parsed.Commands)

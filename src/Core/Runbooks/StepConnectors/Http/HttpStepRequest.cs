@@ -88,7 +88,7 @@ public sealed record HttpStepRequest
                     && to >= from
                 )
                     return this with { SuccessStatusRange = (from, to) };
-                problem = $"--status {value} is neither a status such as 204 nor a range such as 200-299.";
+                problem = $"--status {value} is invalid. Use a status code such as 204 or a range such as 200-299.";
                 return this;
         }
 
