@@ -49,7 +49,7 @@ internal static class HostSettings
     public static readonly Setting TrustedProxies = new("API:TRUSTED_PROXIES", "", "comma-separated IP addresses and networks such as 10.1.0.0/16",
         "Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted (docs/guides/install.md).");
     public static readonly Setting SandboxMac = new("SANDBOX:MAC", "", "available",
-        "Allows prod-critical steps on a kernel without AppArmor. Workers also read the SANDBOX options.");
+        "Allows prod-critical steps on a kernel without AppArmor. The CAVRA_SANDBOX__* settings also apply to workers.");
     public static readonly Setting SandboxUser = new("SANDBOX:UID", $"{WorkerAgentOptions.Default.StepUserId}", "an unused user ID",
         "User ID that steps run as when the worker runs as root.");
     public static readonly Setting SandboxNetwork = new("SANDBOX:NETWORK_ALLOW", "", "comma-separated networks such as 10.1.0.0/16",
@@ -66,5 +66,5 @@ internal static class HostSettings
 
     private static Setting CreateRoleGroupsSetting(string role) => new($"ROLES:{role}", "",
         "groups, separated by commas (or by semicolons if the names contain commas)",
-        $"Groups that have the {role.ToLowerInvariant()} role. If any ROLES option is set, roles are assigned only through the ROLES options.");
+        $"Groups that have the {role.ToLowerInvariant()} role. If you use any CAVRA_ROLES__* setting, only these settings grant roles.");
 }

@@ -26,7 +26,7 @@ internal static class VaultSettingDefinitions
             "VAULT:ADDRESS",
             "",
             "comma-separated https URLs (http is allowed only on loopback)",
-            "Vault URL (docs/guides/vault.md). Default: use the built-in encrypted store. Workers also read the VAULT options."
+            "Vault URL (docs/guides/vault.md). Default: use the built-in encrypted store. Workers also read the CAVRA_VAULT__* settings."
         ),
         new("VAULT:CLUSTER", "default", "text", "Name of the Vault cluster in metrics and lease records."),
         new("VAULT:NAMESPACE", "", "text", "Namespace (Vault Enterprise)."),
@@ -43,7 +43,7 @@ internal static class VaultSettingDefinitions
             "VAULT:SERVER:AUTH",
             "",
             "approle, kubernetes, jwt, cert, aws, token or endpoint",
-            "The server's auth method. Default: approle if any other SERVER option is set."
+            "The server's auth method. Default: approle if any other CAVRA_VAULT__SERVER__* setting is used."
         ),
         .. LoginSettings.Select(setting =>
             setting with { Key = setting.Key.Insert(

@@ -112,6 +112,6 @@ public sealed partial class CredentialEditor(
         return author.CreateAuditEntry(time.GetUtcNow(), action, credential.CredentialId, detail);
     }
 
-    [LoggerMessage(5432, LogLevel.Error, "No key on this server can decrypt these values, so they stay encrypted with an older key: {Values}")]
+    [LoggerMessage(5432, LogLevel.Error, "Failed to re-encrypt these values because no key on this server can decrypt them: {Values}")]
     private partial void LogUnreadableValues(string values);
 }

@@ -160,7 +160,7 @@ public sealed partial class CredentialLeaseService(
     )
     {
         var granted = new GrantedLeaseCollection();
-        var problem = Refusal.Create(ApiError.StaleAssignment, "the run has already moved on from this step");
+        var problem = Refusal.Create(ApiError.StaleAssignment, "the run is no longer at this step");
         try
         {
             foreach (var row in rows)

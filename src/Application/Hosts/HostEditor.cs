@@ -33,7 +33,7 @@ public sealed class HostEditor(
         // A server of an earlier release would ignore this setting and log in with the stored key, or drop the field on its next update.
         if (host.Certificate && format is { Level: < FormatLevel.Third })
             return EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
-                "certificate: upgrade all servers and workers first. Some still run an earlier release.");
+                "Certificate login is unavailable until all servers and workers are upgraded. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
         var problem = ValidateHost(next, inventory);
         if (problem is not null) return problem;

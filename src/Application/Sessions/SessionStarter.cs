@@ -85,7 +85,7 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids
     /// </summary>
     public static Refusal? RefuseIfMutating(SessionPlan plan) => SessionTargetRules.HasTargets(plan)
         ? Refusal.Create(ApiError.ChangesHeldTargets,
-            "The paused run has locked these hosts. Only read-only commands can run on them until the run is resumed or ended.")
+            "The paused run has locked these hosts. Only read-only commands can run on them until the run resumes or ends.")
         : null;
 
     /// <summary>

@@ -42,7 +42,7 @@ public static class WorkerRequestValidator
         _ when !IsValidName(request.NetworkSegment, MaxNameLength) => $"network_segment must be {NameRule}",
         _ when request.Version is not null && !IsValidName(request.Version, MaxNameLength) => $"version must be {NameRule}",
         _ when request.Environments.IsDefaultOrEmpty || request.Environments.Length > 3 || !request.Environments.All(Enum.IsDefined) =>
-            "environments must list dev, staging or prod",
+            "environments must contain one or more of: dev, staging, prod",
         { MaxConcurrency: < 1 or > MaxConcurrency } => $"max_concurrency must be from 1 to {MaxConcurrency}",
         _ when request.Labels is not { Count: <= MaxItems }
             || !request.Labels.All(l => IsValidName(l.Key, MaxNameLength) && IsValidText(l.Value, MaxNameLength)) =>

@@ -55,7 +55,7 @@ internal static class ApprovalCommands
         var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the decision", HelpName = "TEXT" };
         var role = new Option<string?>("--role")
         {
-            Description = "Role or approver group that your decision counts for, if you belong to more than one",
+            Description = "Role or approver group to act as, if you belong to more than one",
             HelpName = "ROLE",
         };
         var approval = new Option<string?>("--approval-id")

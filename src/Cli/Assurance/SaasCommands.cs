@@ -32,7 +32,7 @@ internal static class SaasCommands
         var fields = new ContractFieldBinder();
         var command = new Command(
             "worker-handoff",
-            "Print a sample API request and response for handing workers over to a hosted (SaaS) Cavra service\n"
+            "Print a sample API request and response for delegating recurring checks to a hosted (SaaS) Cavra service\n"
                 + "Nothing is sent. Each option sets a field of the JSON request.")
         {
             fields.TenantArgument,
@@ -58,7 +58,7 @@ internal static class SaasCommands
         var fields = new ContractFieldBinder();
         var command = new Command(
             "operating-automation",
-            "Print a sample API request and response for automating the operation of a hosted (SaaS) Cavra service\n"
+            "Print a sample API request and response for automating operations in a hosted (SaaS) Cavra service\n"
                 + "Nothing is sent. Each option sets a field of the JSON request.")
         {
             fields.TenantArgument,

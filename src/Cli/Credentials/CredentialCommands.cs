@@ -129,7 +129,7 @@ internal static class CredentialCommands
             var failedCount = result.GetProperty("left").GetInt32();
             if (call.Printer.IsJson) call.Printer.PrintJson(result);
             else call.Printer.PrintLine($"Re-encrypted {result.GetText("sealed")} values with key {result.GetText("key_id")}.");
-            if (failedCount == 0) call.Printer.PrintStatus("You can now remove the older keys from each server's key file. Keep only the last line.");
+            if (failedCount == 0) call.Printer.PrintStatus("You can now remove the older keys: in each server's key file, keep only the last line.");
             else throw new CliFailureException(
                 $"{failedCount} values could not be decrypted with this server's key file. See the server log for their IDs.");
             return ExitCodes.Ok;

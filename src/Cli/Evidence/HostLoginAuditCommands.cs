@@ -23,7 +23,7 @@ internal static class HostLoginAuditCommands
         var trust = new OfflineEvidenceVerifier(context);
         var (logs, zone, proof) = (CreateLogFilesArgument(), CreateTimeZoneOption(), EvidenceControlCommand.CreateProofOption());
         var output = ApiCommandExtensions.CreateOutputOption();
-        var command = new Command("host-logins", "Check that every login to your hosts was made by a Cavra run") { file, logs, zone, proof, output };
+        var command = new Command("host-logins", "Check that every login to your hosts came from a Cavra run") { file, logs, zone, proof, output };
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
@@ -97,8 +97,9 @@ internal static class HostLoginAuditCommands
         var firstPass = verifyArchive(new(control.ReadCollectedLogs) { RunbookFilter = HostLoginsControl.LogCollectorRunbookId });
         if (firstPass.Verdict is (EvidenceVerdict.Intact or EvidenceVerdict.Unlisted) && !control.HasLogs)
             throw new CliFailureException(
-                $"no logs to check: {HostLoginsControl.LogCollectorRunbookId} did not run in this period, and no file with log lines was specified.\nTo collect "
-                    + $"logs from the hosts, run: {CliExecutable.Name} run start {HostLoginsControl.LogCollectorRunbookId} --ticket AUDIT-1",
+                $"no logs to check: {HostLoginsControl.LogCollectorRunbookId} did not run in this period, and no non-empty log file was "
+                    + "specified.\nTo collect logs from the hosts, run: "
+                    + $"{CliExecutable.Name} run start {HostLoginsControl.LogCollectorRunbookId} --ticket AUDIT-1",
                 ExitCodes.Usage);
         var result = firstPass.Verdict is EvidenceVerdict.Intact or EvidenceVerdict.Unlisted ? verifyArchive(new(control.ProcessSession)) : firstPass;
         return EvidenceControlCommand.ReportControlResult(printer, control, result, withProof);

@@ -25,7 +25,7 @@ internal static class VaultReadsControlCommand
             new OfflineEvidenceVerifier(context));
         var command = new Command(
             "vault-reads",
-            "Check that every read of a Vault secret was made by a Cavra run") { file, logs, paths, proof, output };
+            "Check that Vault secrets were read only by Cavra runs") { file, logs, paths, proof, output };
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>

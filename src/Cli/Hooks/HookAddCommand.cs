@@ -30,13 +30,13 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<string[]> _when = new("--when")
     {
-        Description = "Start a run only if a field of the alert has the given value. Specify the field as a JSON pointer (repeatable).",
+        Description = "Start a run only if an alert field has the given value. Specify the field as a JSON pointer (repeatable).",
         HelpName = "/labels/severity=critical",
     };
 
     private readonly Option<string?> _ticket = new("--ticket")
     {
-        Description = "Template for the ticket ID of each run. To insert a field of the alert, put its JSON pointer in double braces.",
+        Description = "Template for the ticket ID of each run. To insert an alert field, put its JSON pointer in double braces.",
         HelpName = "INC-{{/labels/alertname}}",
     };
 
@@ -55,13 +55,13 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<string[]> _inputs = new("--input", "-i")
     {
-        Description = "Runbook input in the form NAME=VALUE. The value can include fields of the alert in double braces (repeatable).",
+        Description = "Runbook input in the form NAME=VALUE. The value can include alert fields in double braces (repeatable).",
         HelpName = "path={{/labels/mountpoint}}",
     };
 
     private readonly Option<bool> _cancel = new("--cancel-on-resolved")
     {
-        Description = "Cancel a run that is still waiting if the alert that triggered it is resolved",
+        Description = "When an alert is resolved, cancel its run if the run is still waiting",
     };
 
     private readonly Option<bool> _replace = new("--replace")

@@ -32,13 +32,13 @@ internal static class AssuranceFieldParser
             subjectId ?? fields.ReadLabel("schedule_id", "The drill schedule ID"),
             fields.ReadChoice("provider", "The notification provider", null, AssuranceNames.Providers.AsSpan()),
             (sharedFields ?? fields).ReadLabel("acknowledged_by",
-                "The name or role of the person acknowledging. The signed-in user is recorded in the response"),
+                "The name or role of the person acknowledging. The response also identifies the signed-in user"),
             ReadAcknowledgementState(fields, sharedFields is null
                 ? defaultState
                 : ReadAcknowledgementState(sharedFields, defaultState, allowedStates), allowedStates),
             ReadExternalReference(fields) ?? (sharedFields is null ? null : ReadExternalReference(sharedFields)) ?? "",
             sharedFields is null || ReadNotes(fields).Length > 0 ? ReadNotes(fields) : ReadNotes(sharedFields),
-            fields.ReadOptionalLabel("plan_id", "The ID of the plan that sent the notification") ?? "",
+            fields.ReadOptionalLabel("plan_id", "The ID of the notification plan") ?? "",
             fields.ReadOptionalLabel("delivery_id", "Limit the retry plan to this delivery"),
             fields.ReadOptionalLabel("audit_id", "Limit the retry plan to deliveries of this audit package")
         );

@@ -41,7 +41,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry, new(
-            "Record a decision about planned retries. No retries are sent")
+            "Acknowledge a retry plan, for example to accept or defer it. No retries are sent")
         {
             ResponseExample = AssuranceExamples.Acknowledgement,
             ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
@@ -95,7 +95,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             AssuranceFieldParser.ReadAuditFilter(request.Fields),
             AssuranceFieldParser.ReadDeliveryOptions(request.Fields, "delivery_provider"),
             request.Fields.ReadLabel("cadence", "How often the retry worker runs (default: on_demand)", "on_demand"),
-            request.Fields.ReadOptionalLabel("schedule_ref", "A reference that identifies the schedule") ?? ""
+            request.Fields.ReadOptionalLabel("schedule_ref", "An optional label that identifies the schedule") ?? ""
         );
         return () => grains.GetGrain<IAuditDelivery>(AssuranceGrainKey.Create(request.Actor.Tenant, request.DeriveResourceId("gordackdelivery-")))
             .DeliverPackageAsync(command);

@@ -31,7 +31,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
         group.MapGet(
             "",
             ListEvidenceAsync,
-            new RouteDoc("List release assurance evidence, newest first")
+            new RouteDoc("List rollback drill and audit delivery records, newest first")
             {
                 ResponseExample = AssuranceExamples.EvidenceList,
                 UsesPlainErrors = true,

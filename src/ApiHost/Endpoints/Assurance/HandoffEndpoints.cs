@@ -44,7 +44,7 @@ internal sealed class HandoffEndpoints(IGrainFactory grains, IAssuranceReader re
             .MapPost(
                 "",
                 AcceptWorkerHandoffAsync,
-                new RouteDoc("Accept a worker handoff. Cavra then checks each of its targets at the given interval by running the runbook "
+                new RouteDoc("Schedule recurring checks (a worker handoff). At the given interval, Cavra checks each target with the runbook "
                     + "rb-check-TARGET")
                 {
                     Status = 201,

@@ -14,13 +14,13 @@ internal static class SaasContractEndpoints
         group.MapGet(
             "/control-plane/contract",
             context => WriteDocumentAsync(context, SaasContractBuilder.BuildContractDescription()),
-            new RouteDoc("Get the public SaaS contract") { ResponseExample = AssuranceExamples.SaasContractDescription }
+            new RouteDoc("Get the public SaaS API contract") { ResponseExample = AssuranceExamples.SaasContractDescription }
         );
         group.MapPost(
             "/operating-automation",
             context => HandleContractRequestAsync(context, SaasRequestParser.ParseAutomationFields,
                 fields => SaasContractBuilder.BuildOperatingAutomation(SaasAutomationRequest.FromFields(fields), CreateCorrelationId())),
-            new RouteDoc("Evaluate a request to automate SaaS operations")
+            new RouteDoc("Get the sample response to a request for automated operation of a hosted Cavra service")
             {
                 ResponseExample = AssuranceExamples.SaasRequestResponse,
                 UsesPlainErrors = true,
@@ -32,7 +32,7 @@ internal static class SaasContractEndpoints
             "/operating-automation/worker-handoff",
             context => HandleContractRequestAsync(context, SaasRequestParser.ParseHandoffFields,
                 fields => SaasContractBuilder.BuildWorkerHandoff(SaasHandoffRequest.FromFields(fields), CreateCorrelationId())),
-            new RouteDoc("Evaluate a request to hand off recurring checks to workers")
+            new RouteDoc("Get the sample response to a request for recurring checks by a hosted Cavra service")
             {
                 ResponseExample = AssuranceExamples.SaasRequestResponse,
                 UsesPlainErrors = true,

@@ -31,7 +31,7 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Tim
         });
         group.MapGet("/archive", ExportArchiveAsync, new RouteDoc(
             "Export evidence for a time range. The archive contains a bundle for each run, "
-                + $"a table and a signed manifest (at most {EvidenceReportBuilder.MaxSessions:N0} runs)")
+                + $"a CSV list of the runs and a signed manifest (at most {EvidenceReportBuilder.MaxSessions:N0} runs)")
         {
             ResponseMediaType = "application/zip",
             QueryParameters = FilterParameters,

@@ -39,7 +39,8 @@ internal static class PlanRequestReader
     }
 
     public static EnvironmentProfile? ReadEnvironmentProfile(JsonBody body) => body.OneOf<EnvironmentProfile>(
-        "environment_profile", "The environment profile (default: the strictest profile for the runbook's environment, if it has only one)");
+        "environment_profile",
+        "The environment profile. If the runbook supports only one environment, the default is that environment's strictest profile");
 
     public static ValidationMode? ReadValidationMode(JsonBody body) =>
         body.OneOf<ValidationMode>("validation_mode", "The approval mode, which determines the steps that require approval (default: set by policy)");

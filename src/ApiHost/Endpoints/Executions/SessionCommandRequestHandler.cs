@@ -54,8 +54,8 @@ internal sealed class SessionCommandRequestHandler(
     {
         Actor = actor,
         When = body.OneOf<PauseAt>("when",
-            "When to pause: after the current step (or the hosts it is running on), after the current hosts finish all their steps, "
-                + "or immediately (now)") ?? PauseAt.Step,
+            "When to pause: 'step' (after the current step, or the hosts it is running on), 'host' (after the current hosts finish "
+                + "all their steps) or 'now' (immediately)") ?? PauseAt.Step,
     };
 
     public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body)) { Actor = actor };

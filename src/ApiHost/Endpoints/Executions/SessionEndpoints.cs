@@ -34,7 +34,7 @@ internal sealed class SessionEndpoints(
         new("since", "Include only runs created at or after this time"),
         new("until", "Include only runs created before this time"),
         new("runbook_id", "Filter by runbook ID"),
-        new("parent_id", "Filter by the investigation or paused run that the run belongs to", Schema: QueryParameterDoc.IntegerSchema),
+        new("parent_id", "Filter by the ID of the parent investigation or paused run", Schema: QueryParameterDoc.IntegerSchema),
         new("host", "Include only runs that targeted this inventory host in the last 30 days"),
         new("text", "Search the ticket, runbook ID, runbook title and requester for this text"),
     ];

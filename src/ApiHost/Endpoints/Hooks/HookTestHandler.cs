@@ -75,8 +75,8 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
         if (reply.Problems.Length > 0 && !hasBreakGlass) return MarkAsRefused(result, reply.Problems[0]);
         return await sessions.FindActiveSessionAsync(hook.Tenant, sessionRequest.TicketId, cancellationToken) is { } activeSessionId
             ? MarkAsRefused(result, Refusal.Create(ApiError.TicketBusy,
-                $"The ticket already has an active run ({activeSessionId}). An alert is added to an existing run only if that run was started by the "
-                    + "same alert."))
+                $"The ticket already has an active run ({activeSessionId}). An alert can be added to that run only if it is a repeat of the "
+                    + "alert that started the run."))
             : result with { Outcome = AlertOutcome.Started };
     }
 

@@ -39,8 +39,8 @@ internal static class ScheduleRequestReader
                     MaxTextLength),
             CronDays = body.OneOf<CronDays>(
                 "cron_days",
-                "Whether a date must match either the day of month or the day of week in 'cron' (as in crontab), or both (default: "
-                    + "the schedule's current setting, or either)"),
+                "Which day fields in 'cron' (day of month, day of week) a date must match: 'either', as in crontab, or 'both' (default: "
+                    + "the schedule's current setting, otherwise 'either')"),
             Every = body.ReadString("every", "The interval between runs, such as 15m. Use this instead of 'cron'", MaxTextLength),
             TimeZone = body.ReadString("time_zone", "The IANA time zone used for 'cron' and 'quiet' (default: UTC)", MaxTextLength) ?? "UTC",
             Quiet = [.. body.ReadNameList(

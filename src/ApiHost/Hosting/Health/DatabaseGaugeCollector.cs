@@ -26,7 +26,7 @@ internal sealed partial class DatabaseGaugeCollector : PeriodicService
         ("credential_leases_open", "Active credential leases"),
         ("credential_lease_gaps",
             "Active credential leases whose revocation or renewal failed, plus leases that expired in the last day without a confirmed revocation"),
-        ("reminder_overdue_seconds", "Time since the oldest missed deadline of an active run"),
+        ("reminder_overdue_seconds", "Age of the oldest overdue timer, such as a timeout, in any active run"),
     ];
 
     private readonly IInstallationCountReader _counts;

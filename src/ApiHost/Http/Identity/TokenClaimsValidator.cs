@@ -144,7 +144,7 @@ internal sealed class TokenClaimsValidator(
     private static string FormatClaimValue(JsonElement claims, string path)
     {
         if (TokenClaimMapping.FindClaim(claims, path) is not { } value) return claims.TryGetProperty("_claim_names", out _)
-            ? "omitted by the identity provider, which stores it outside the token" : "missing";
+            ? "missing because the identity provider supplies it separately from the token" : "missing";
         var text = new string([.. value.GetRawText().Where(c => !char.IsControl(c)).Take(101)]);
         return text.Length > 100 ? text[..100] + "..." : text;
     }

@@ -19,8 +19,8 @@ internal static class ClusterCommand
         var apis = CreateCountOption("--apis", "Number of API hosts");
         var workers = CreateCountOption("--workers", "Number of local workers");
         var engines = CreateCountOption(
-            "--engines", "Number of additional workers that run inside a Cavra server process instead of as standalone "
-                + "worker processes", min: 0, defaultValue: 0);
+            "--engines", "Number of additional workers to embed in a Cavra server process. Other workers run as "
+                + "standalone processes", min: 0, defaultValue: 0);
         var transport = CreateTransportOption();
         var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
         var command = new Command(
@@ -80,8 +80,8 @@ internal static class ClusterCommand
 
     private static Option<string> CreateTransportOption() => new Option<string>("--transport")
     {
-        Description = "How local workers connect to the cluster: `orleans` connects directly to the silos, and `websocket` connects through "
-            + "the API hosts",
+        Description = "How local workers connect to the cluster: `orleans` connects directly to the silos (servers that manage run state), "
+            + "and `websocket` connects through the API hosts",
         DefaultValueFactory = _ => "orleans",
     }.AcceptOnlyFromAmong("orleans", "websocket");
 

@@ -31,7 +31,7 @@ internal static class DemoHostManager
     {
         "web-3" => "Web server (TLS, port 443); /data is full of old logs",
         "lb-1" => "Load balancer; backend states are in /etc/lb/backends",
-        "db-1" => "SSH only; deploy has no sudo access",
+        "db-1" => "SSH only; the deploy user has no sudo access",
         _ => "Web server (TLS, port 443); configured in /etc/web.conf",
     };
 
