@@ -386,7 +386,7 @@ internal sealed partial class RunbookCatalogGrain(
     )]
     private partial void LogOutdatedRunbook(string tenantId, string runbookId, int version, string problems);
 
-    [LoggerMessage(2152, LogLevel.Warning, "Tenant {TenantId}: runbook {RunbookId} can start but has an invalid condition ({Field}): {Problem}")]
+    [LoggerMessage(2152, LogLevel.Warning, "Tenant {TenantId}: runbook {RunbookId} is still usable but has an invalid condition ({Field}): {Problem}")]
     private partial void LogImpossibleCondition(string tenantId, string runbookId, string field, string problem);
 
     private PutRunbookReply CreateStoredReply(RunbookDocument document, bool isNew, bool isUnchanged) =>

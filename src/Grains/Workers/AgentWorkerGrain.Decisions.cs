@@ -68,8 +68,8 @@ internal sealed partial class AgentWorkerGrain
     private (string Rule, string Reason)? GetPendingUnavailability() =>
         _isUnregistering ? ("offline", "the worker is unregistering") : _unconfirmed?.Row switch
         {
-            { Registered: false } => ("offline", "the worker may have unregistered; waiting for the database to confirm"),
-            { State: WorkerState.Draining } => ("draining", "the worker may be draining; waiting for the database to confirm"),
+            { Registered: false } => ("offline", "the worker may have unregistered; waiting for the database to confirm its state"),
+            { State: WorkerState.Draining } => ("draining", "the worker may be draining; waiting for the database to confirm its state"),
             _ => null,
         };
 

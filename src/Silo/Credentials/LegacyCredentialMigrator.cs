@@ -64,8 +64,8 @@ internal sealed partial class LegacyCredentialMigrator(
     [LoggerMessage(
         2234,
         LogLevel.Warning,
-        "credentials_differ: the values in {Folder} differ from those in the database, which take precedence. If a step needs the value from "
-            + "the folder, save the credential again: {Credentials}"
+        "credentials_differ: the values in {Folder} differ from those in the database, which take precedence. To use a value from "
+            + "the folder, save that credential again. Affected credentials: {Credentials}"
     )]
     private partial void LogCredentialsDiffer(string folder, string credentials);
 

@@ -14,7 +14,7 @@ public sealed partial class ServerHost
     [LoggerMessage(
         5006,
         LogLevel.Warning,
-        "The wall clock jumped by {Difference}. Deadlines adjust gradually, by 1% of elapsed time, or immediately after a "
+        "The wall clock jumped by {Difference}. Deadlines adjust gradually (0.6 s per minute), or all at once after a "
             + "restart. Check NTP on this machine (docs/adr/0010)"
     )]
     private static partial void LogClockJumped(ILogger logger, TimeSpan difference);

@@ -34,7 +34,7 @@ internal sealed partial class RetentionSweeper(
 
     private readonly string _serverId = $"{Environment.MachineName}:{Guid.NewGuid():N}";
     private readonly Counter<long> _sessionCounter = meter.CreateCounter<long>(
-        "retention_sessions_total", description: "Number of finished runs processed by retention, by type of data archived or deleted");
+        "retention_sessions_total", description: "Number of finished runs whose data was archived or deleted, by data type");
     private readonly Counter<long> _failureCounter = meter.CreateCounter<long>(
         "retention_failures_total", description: "Number of runs that could not be archived; none of their data was deleted");
 

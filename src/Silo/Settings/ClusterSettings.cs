@@ -130,7 +130,7 @@ public sealed record ClusterSettings
         if (membership == MembershipStoreKind.Redis && SiloSettingTable.ClusterRedis.GetText(configuration) is null)
             throw new SettingException(
                 SiloSettingTable.ClusterMembership.VariableName,
-                $"is redis, so {SiloSettingTable.ClusterRedis.VariableName} must be {SiloSettingTable.ClusterRedis.Bounds}"
+                $"is set to redis, so {SiloSettingTable.ClusterRedis.VariableName} must be {SiloSettingTable.ClusterRedis.Bounds}"
             );
         return membership;
     }

@@ -11,7 +11,7 @@ public static class SiloSettingTable
     // Defaults come from the options classes that use them. A default is written in this table only if no options class defines one.
     private static readonly SessionOptions SessionDefaults = new();
     private static readonly WorkerTimingOptions WorkerDefaults = new();
-    private const string RetentionPeriodFormat = "an age such as 90d or 2y, or one per environment, such as dev=14d,prod=1y";
+    private const string RetentionPeriodFormat = "a period such as 90d or 2y, or one per environment, such as dev=14d,prod=1y";
     private const string PortFormat = "a port number, or 0 to select a free port";
 
     public static readonly Setting Database = new("DATABASE", "", "a PostgreSQL connection string",
@@ -27,10 +27,10 @@ public static class SiloSettingTable
         "Approval timeout in dev.");
     public static readonly Setting<TimeSpan> ApprovalRemindBefore = Setting.DefineDuration("APPROVALS:REMIND_BEFORE",
         DurationFormat.Format(SessionDefaults.ApprovalReminderLeadTime), "0s", "30d",
-        "How long before an approval expires to remind approvers, capped at half the timeout. 0s disables the reminder.");
+        "Approvers are reminded this long before a request expires. Capped at half the timeout. 0s disables the reminder.");
     public static readonly Setting<IReadOnlyList<TimeSpan>> QuestionRemindAfter = Setting.DefineDurationList("QUESTIONS:REMIND_AFTER",
         string.Join(',', SessionDefaults.QuestionReminderDelays.Select(DurationFormat.Format)), "0s", "30d",
-        "When to send reminders for an unanswered manual step, measured from when the step started waiting. 0s disables reminders.");
+        "Reminder delays for an unanswered manual step, measured from the start of the wait. 0s disables reminders.");
     public static readonly Setting<TimeSpan> AckTimeout = Setting.DefineDuration("ASSIGNMENT:ACK_TIMEOUT",
         DurationFormat.Format(SessionDefaults.AckTimeout),
         "10ms", "5m", "Timeout for a worker to acknowledge an assignment.");
@@ -53,7 +53,7 @@ public static class SiloSettingTable
         "Interval between pings on a worker's connection. The connection is considered lost after three missed pings.");
     public static readonly Setting<TimeSpan> FailoverGrace = Setting.DefineDuration("WORKERS:FAILOVER_GRACE",
         DurationFormat.Format(WorkerDefaults.FailoverGrace),
-        "10ms", "1h", "Grace period for a worker to reconnect before its runs treat it as lost.");
+        "10ms", "1h", "Grace period for a worker to reconnect before it is considered lost.");
     public static readonly Setting<TimeSpan> CheckpointInterval = Setting.DefineDuration("EVIDENCE:CHECKPOINT", "5s", "100ms", "1h",
         "How often the latest event hashes of updated runs are written to a signed checkpoint (docs/guides/evidence.md).");
     public static readonly Setting EvidenceKey = new("EVIDENCE:KEY", "", "a path",
@@ -85,7 +85,7 @@ public static class SiloSettingTable
     public static readonly Setting<int> NotificationConcurrency = Setting.DefineInteger("CONNECTORS:CONCURRENCY", 4, 1, 32,
         "Maximum number of notifications that a connector sends in parallel.");
     public static readonly Setting<bool> LiveRetries = Setting.DefineBoolean("ASSURANCE:LIVE_RETRIES",
-        "Lets scheduled jobs retry failed audit deliveries instead of only simulating the retries (docs/guides/assurance.md).");
+        "Allows scheduled jobs to retry failed audit deliveries. Otherwise, they only do a dry run (docs/guides/assurance.md).");
     public static readonly Setting HostSources = new(
         "HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/importing-hosts.md).");
     public static readonly Setting OnCallSchedulesFile = new("ON_CALL:SCHEDULES", "", "a path",

@@ -49,7 +49,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
             _problems.Add(
                 new(source.Path, 1, 1, $"The runbooks total {_totalRunbookBytes} bytes, which exceeds the limit of {MaxTotalRunbookBytes}."));
         if (_totalArchiveBytes > MaxTotalArchiveBytes)
-            _problems.Add(new(source.Path, 1, 1, $"The folders that the runbooks use exceed the limit of {MaxTotalArchiveBytes} bytes in total."));
+            _problems.Add(new(source.Path, 1, 1, $"The total size of the runbooks' folders exceeds the limit of {MaxTotalArchiveBytes} bytes."));
         var skippedFiles = _otherFiles.Where(f => f.Format == RunbookFormat.Yaml && f.Path != source.Inventory && f.Path != source.Policy)
             .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed))).Select(f => f.Path);
         return new(commit, [.. _runbooks])

@@ -94,7 +94,7 @@ internal sealed class LfsClient(HttpClient http, GitRemoteAccess access)
                 throw new SourceException(
                     ErrorCode,
                     $"{link.Url.Authority} responded with HTTP {(int)status}."
-                    + (status == HttpStatusCode.Unauthorized ? " The source's credential is sent only to the source's own server." : ""));
+                    + (status == HttpStatusCode.Unauthorized ? " The credential is sent only to the server in the repository's URL." : ""));
             // The headers can contain a token, so they never follow a redirect to another server.
             var headers = next.Authority == link.Url.Authority ? link.Headers : ImmutableDictionary<string, string>.Empty;
             link = link with { Url = next, Headers = headers };

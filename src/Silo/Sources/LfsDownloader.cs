@@ -22,7 +22,7 @@ internal sealed class LfsDownloader(HttpClient http, GitProcessRunner git, GitRe
             throw CreateException(extended, "The file uses a Git LFS extension, which is not supported.");
         _totalBytes += files.Sum(f => f.Pointer.Size);
         if (_totalBytes > MaxTotalBytes)
-            throw new SourceException("repository_too_large", $"The runbooks need more than {MaxTotalBytes >> 20} MiB of Git LFS files.");
+            throw new SourceException("repository_too_large", $"The runbooks' Git LFS files exceed the {MaxTotalBytes >> 20} MiB limit.");
         _usedObjects.UnionWith(files.Select(f => f.Pointer.ObjectId));
         var missing = files.Where(f => new FileInfo(GetCachePath(f)) is not { Exists: true } cached || cached.Length != f.Pointer.Size)
             .DistinctBy(f => f.Pointer).ToList();

@@ -30,7 +30,7 @@ internal sealed class SubmoduleFetcher(GitProcessRunner git, GitRemoteAccessProv
         // Nested submodules can have the same URL and path, and each needs its own index.
         while (!_usedClones.Add(name)) name += "+";
         if (_usedClones.Count > MaxSubmodules)
-            throw new SourceException("repository_too_large", $"The commit needs more than {MaxSubmodules} submodules. Specify a smaller folder.");
+            throw new SourceException("repository_too_large", $"Cannot fetch more than {MaxSubmodules} submodules. Specify a smaller folder.");
         var access = await accessProvider.GetAccessAsync(address, cancellationToken);
         (access, _) = await GitRefResolver.ListRefsAsync(git, access, ["HEAD"], cancellationToken);
         var clone = new GitClone(git, access, Path.Combine(cacheDirectory, name), new(commitId, commitId));

@@ -49,14 +49,14 @@ public static class WorkerOptionCatalog
             "--max-waiting",
             FormatNumber(Defaults.MaxWaiting),
             "a number from 0 to 256",
-            "The maximum number of runs that stay assigned to this worker while they wait for a person, if other runs need the worker."
+            "The maximum number of waiting or paused runs that can stay assigned to this worker when other runs need it."
         ),
         new(
             "CAVRA_WORKER__HOST_ACCESS",
             "--host-access",
             Defaults.HostAccess.ToWireName(),
             "none, read or services",
-            "The access that steps with `connector: host` have to the worker's machine."
+            "The level of access to the worker's machine for steps with `connector: host`."
         ),
         new("CAVRA_WORKER__POLICY", "--policy", "local", "local or accepted",
             "The policy that the worker enforces: its own, or the server's active policy. `CAVRA_POLICY__DATA` takes precedence."),
@@ -66,14 +66,14 @@ public static class WorkerOptionCatalog
             "",
             FormatNumber(Defaults.OutputLimitBytes),
             "bytes",
-            "The maximum output stored per step. Longer output keeps its beginning and end, with a truncation marker between them."
+            "The maximum output stored per step. Longer output is truncated in the middle, and a marker shows where."
         ),
         new(
             "CAVRA_SANDBOX__PROOF_MAX_AGE",
             "",
             DurationFormat.Format(Defaults.ProofMaxAge),
             "a duration from 1s to 24h",
-            "How recently the sandbox must have been verified for a production step to start."
+            "The maximum age of the last sandbox verification. A production step cannot start if it is older."
         ),
     ];
 

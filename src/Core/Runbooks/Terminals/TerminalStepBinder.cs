@@ -66,7 +66,7 @@ public static class TerminalStepBinder
         if (!terminal.Sources.IsEmpty && ShellStates.FindForMachine(terminal.State, machine) is null)
             return $"the shell state of earlier steps is not available{place}";
         if (isRollback && !terminal.ExpectedChanges.IsEmpty && ShellStates.FindForMachine(terminal.Changes, machine) is null)
-            return $"the rollback uses variables or a working directory that the step sets, but the step did not set all of them{place}";
+            return $"the rollback needs variables or a working directory from the step, but some of them were not set{place}";
         var command = isRollback ? step.Rollback!.Command : step.Command;
         var variables = GetVariables(step, machine, isRollback);
         foreach (var variable in variables)

@@ -137,7 +137,7 @@ internal sealed partial class DrillScheduleGrain(
     [LoggerMessage(
         2502,
         LogLevel.Warning,
-        "Drill schedule {Name}: could not set its reminder. Automatic notifications will resume the next time the schedule is saved or a notification is sent"
+        "Drill schedule {Name}: could not set its reminder. Automatic notifications are paused until you save the schedule or send one manually"
     )]
     private partial void LogReminderFailed(Exception error, string name);
 }

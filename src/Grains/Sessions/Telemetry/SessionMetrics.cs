@@ -34,7 +34,7 @@ internal sealed class SessionMetrics
         _ends = meter.CreateCounter<long>("sessions_ended_total", description: "Number of finished runs, by reason (completed for successful runs)");
         _assignments = meter.CreateCounter<long>(
             "worker_assignments_total",
-            description: "Number of run assignments that started, became active or ended, by worker"
+            description: "Number of run assignment status changes, by worker and status"
         );
         _violations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",

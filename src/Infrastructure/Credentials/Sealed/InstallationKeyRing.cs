@@ -111,7 +111,7 @@ public sealed class InstallationKeyRing : IDisposable
                 $"{FilePath} does not contain the key {keyId}, {KeyPurpose} (it has {string.Join(", ", _keys)}). Copy the file from a working server, or "
                     + $"restore it from a backup. {LostKeyHint}")
             : new("installation_key_missing",
-                $"this server has no file with the key {keyId}, {KeyPurpose}. Copy the key file from another server or a backup to {FilePath} (mode "
+                $"this server is missing the file for key {keyId}, {KeyPurpose}. Copy the key file from another server or a backup to {FilePath} (mode "
                     + $"0600), or set CAVRA_SECRETS__KEY_FILE to its path. {LostKeyHint}");
     }
 

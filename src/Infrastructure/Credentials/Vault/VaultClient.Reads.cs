@@ -11,7 +11,7 @@ public sealed partial class VaultClient
         var (apiPath, fieldPrefix) = await LocateKvSecretAsync(token, mount, path, operation, cancellationToken);
         using var response = await SendKvReadAsync(token, apiPath, fieldPrefix + field, operation, cancellationToken);
         var value = response.DetachSecret(fieldPrefix + field)
-            ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}") { RequestId = response.RequestId };
+            ?? throw new VaultException($"the secret {mount}/{path} has no string value in the field {field}") { RequestId = response.RequestId };
         // In KV version 1, `lease_duration` is only a refresh hint (32 days by default). There is no lease.
         return new VaultSecret(value, response.RequestId);
     }
@@ -67,7 +67,7 @@ public sealed partial class VaultClient
         catch (VaultException error) when (error.Status == 400)
         {
             // Version 1 returns the value of a field named "error" as the error message, so the reason may be the secret.
-            throw new VaultException($"{operation}: Vault returned 400. If the secret has a field named 'error', rename it", error.Status);
+            throw new VaultException($"{operation}: Vault returned 400. A secret field named 'error' can cause this; if so, rename the field", error.Status);
         }
     }
 

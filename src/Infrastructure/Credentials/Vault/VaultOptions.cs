@@ -115,7 +115,7 @@ public sealed partial record VaultOptions
         var seconds = text.EndsWith('s') ? text[..^1] : text;
         return int.TryParse(seconds, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number is >= 1 and <= 60
             ? TimeSpan.FromSeconds(number)
-            : throw new VaultSettingException("TIMEOUT", "must be 1s to 60s");
+            : throw new VaultSettingException("TIMEOUT", "must be between 1s and 60s");
     }
 
     private static string? GetTrimmedSetting(Func<string, string?> getSetting, string name) =>

@@ -16,7 +16,7 @@ internal sealed class EmergencyReviewControl : AuditControl
 
     public override string Name => "emergencies";
 
-    public override string Question => "Was every emergency reviewed on time by a second person?";
+    public override string Question => "Was every emergency change reviewed on time by a second person?";
 
     /// <inheritdoc/>
     public override string SubjectDescription => "emergencies";

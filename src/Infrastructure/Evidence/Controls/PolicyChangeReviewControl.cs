@@ -19,7 +19,7 @@ internal sealed class PolicyChangeReviewControl : AuditControl
 
     /// <inheritdoc/>
     public override IReadOnlyCollection<string> Limitations =>
-        ["changes to a policy that is loaded from a file on the servers"];
+        ["changes to a policy file stored on the servers"];
 
     /// <inheritdoc/>
     public override void CompleteEvaluation(EvidenceVerificationResult archive)

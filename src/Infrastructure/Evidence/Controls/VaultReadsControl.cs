@@ -69,7 +69,7 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
             else AddFinding(CreateUnmatchedFinding(read));
         }
 
-        if (unmatchedFailures > 0) _limitations.Add($"{unmatchedFailures} requests from outside any run, which failed and returned no secret");
+        if (unmatchedFailures > 0) _limitations.Add($"{unmatchedFailures} failed requests that belong to no run and returned no secret");
         if (pathPrefixes.Count > 0) _limitations.Add("reads outside " + string.Join(", ", pathPrefixes));
         if (_archive?.Environment is { } environment) _limitations.Add($"runs outside {environment}; their reads are listed as exceptions");
         _limitations.Add("entries that were removed from the log or filtered out by the audit device");

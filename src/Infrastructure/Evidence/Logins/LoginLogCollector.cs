@@ -101,7 +101,7 @@ internal sealed class LoginLogCollector(DateTimeOffset referenceTime, TimeZoneIn
                 ReportProblem($"{source}:{lineNumber}: unknown message format: {FormatExcerpt(text)}", line.At);
             else if (message is not null && _eventCount < MaxEvents && log.TryAdd(line.At, message, source)
                 && ++_eventCount == MaxEvents)
-                ReportProblem($"{source}:{lineNumber}: the logs have more than {MaxEvents:N0} events, and the rest is ignored. Pass fewer files.");
+                ReportProblem($"{source}:{lineNumber}: the logs have more than {MaxEvents:N0} events; the rest were skipped. Pass fewer files.");
             return (log, line.At);
         }
         catch (RegexMatchTimeoutException)

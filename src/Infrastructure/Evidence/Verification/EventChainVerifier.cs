@@ -46,7 +46,7 @@ internal sealed class EventChainVerifier(TenantId tenant, SessionId session, Ver
         _eventIds.Add(storedEvent.EventId);
         if (_firstBreak is not null) return;
         if (storedEvent.SessionId != session) RecordBreak(lineNumber, $"is an event from run {storedEvent.SessionId}");
-        else if (storedEvent.EventId != lineNumber) RecordBreak(lineNumber, $"has event {storedEvent.EventId} where event {lineNumber} is expected");
+        else if (storedEvent.EventId != lineNumber) RecordBreak(lineNumber, $"has event {storedEvent.EventId} instead of event {lineNumber}");
         else AdvanceChain(storedEvent, lineNumber);
     }
 

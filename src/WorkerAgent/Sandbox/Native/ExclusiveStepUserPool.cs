@@ -28,7 +28,7 @@ internal sealed class ExclusiveStepUserPool(StepUser baseUser)
                     return new StepUser(id) { Groups = _groups.Value };
         }
 
-        throw new SandboxException("start", $"the limit of {MaxUsers} concurrent steps with access to this machine has been reached");
+        throw new SandboxException("start", $"too many concurrent steps with access to this machine (limit: {MaxUsers})");
     }
 
     /// <summary>Returns a user to the pool. Call it after the user's last process has exited.</summary>

@@ -56,7 +56,7 @@ internal static class SudoDenialDetector
         var hostMessage = GetLastLine(output.Replace(SudoScriptBuilder.ShellMarker + "\n", "", StringComparison.Ordinal)).TrimEnd('.');
         var file = become.Method == BecomeMethod.Doas ? "doas.conf" : "sudoers (visudo)";
         var advice = rules.Count == 0
-            ? $". No {file} rule can allow exactly these arguments. Put the command in a root-owned script and allow that script"
+            ? $". These arguments cannot be matched exactly in {file}. Put the command in a root-owned script and allow that script"
             : $". To allow exactly this command, add the following to {file} on the host: {string.Join(" and: ", rules)}";
         var refusal =
             $"{host.Name} does not allow {host.User} to run commands as {become.Account}{(hostMessage.Length > 0 ? ": " + hostMessage : "")}";
