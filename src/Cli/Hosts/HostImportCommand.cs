@@ -23,7 +23,7 @@ internal sealed class HostImportCommand(CliContext context)
     private readonly Option<string?> _source = new("--source")
     {
         Description =
-            "Source name to record for the imported hosts (default: DIRECTORY/FILENAME of the file). When you import from the same source again, "
+            "Source name to record for the imported hosts (default: the file's parent directory and name). When you import from the same source again, "
                 + "hosts that are no longer in the file are marked as missing.",
         HelpName = "NAME",
     };

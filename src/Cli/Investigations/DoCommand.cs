@@ -186,7 +186,7 @@ internal sealed class DoCommand
     /// </summary>
     private static async Task CancelForLateInputAsync(ApiCommandContext call, WatchedSession watched)
     {
-        call.Printer.PrintStatus($"stdin_not_delivered: standard input arrived after run {watched.Id} was submitted without it. "
+        call.Printer.PrintStatus($"stdin_not_delivered: run {watched.Id} was submitted before standard input arrived. "
             + $"Save the input to a file first, then use: {CliExecutable.Name} do ... < FILE");
         if (watched.HasEnded || watched.State is "executing" or "rollback") return;
         try

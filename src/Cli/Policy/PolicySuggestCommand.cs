@@ -40,7 +40,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
         if (!call.Printer.IsJson && hasAddition)
             call.Printer.WriteLines(suggestion.GetText("addition"));
         else if (!shouldPropose && !call.Printer.TryPrintJson(suggestion))
-            call.Printer.PrintStatus(problems.Count == 0 ? "the active policy already allows every command" : "no policy addition would help");
+            call.Printer.PrintStatus(problems.Count == 0 ? "the active policy already allows every command" : "adding policy rules cannot fix these problems");
         foreach (var problem in problems)
             call.Printer.PrintStatus("problem: " + problem);
         if (shouldPropose)

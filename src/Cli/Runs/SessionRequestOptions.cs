@@ -32,7 +32,7 @@ internal sealed class SessionRequestOptions
     };
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
-        Description = "When the run stops for approval: per_step (before each step), per_phase (before the pre-checks, the main steps and the "
+        Description = "Approval mode: per_step (before each step), per_phase (before the pre-checks, the main steps and the "
             + "post-checks), critical_only (before steps that are critical or not approved automatically), final_only (before critical steps and at "
             + "the end) or once (a single approval for all steps). By default, the policy sets the mode.",
         HelpName = "MODE",

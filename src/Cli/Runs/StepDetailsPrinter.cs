@@ -94,7 +94,7 @@ internal static class StepDetailsPrinter
         if (hosts.Count == 0) return step.ValueKind != JsonValueKind.Object || IsManualStep(step) ? "" : step.GetText("connector") switch
         {
             "" or "command" => "in a sandbox on the worker",
-            "host" => "on the worker's own machine, read-only",
+            "host" => "on the worker's machine, read-only",
             _ => "",
         };
         return $"{FormatHostRollout(step, hosts)}, without a sandbox";

@@ -26,7 +26,7 @@ internal sealed class ScheduleAddCommand
 
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
-        Description = "When each run stops for approval, such as per_step (before each step) or per_phase (before the pre-checks, the main steps and "
+        Description = "Approval mode for each run, such as per_step (before each step) or per_phase (before the pre-checks, the main steps and "
             + "the post-checks). By default, the policy sets the mode.",
         HelpName = "MODE",
     };

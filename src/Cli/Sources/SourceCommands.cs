@@ -55,7 +55,7 @@ internal static class SourceCommands
         var skipped = source.GetByPath("state") is { ValueKind: JsonValueKind.Object } state ? state.GetItems("left_out") : [];
         call.Printer.PrintFields(
             ("source", source.GetText("name")), ("repository", $"{source.GetText("url")} {source.GetText("ref")} {source.GetText("path")}".TrimEnd()),
-            ("sync", $"every {interval}, and when the Git server posts to {pushUrl}"),
+            ("sync", $"every {interval}, and on each push webhook sent to {pushUrl}"),
             ("credential", source.GetText("credential")), ("signers", source.GetText("signers").Length > 0 ? "commits must be signed" : ""),
             ("commit", FormatCommit(source, "state.commit")), ("taken", source.GetLocalTimeText("state.taken_at")),
             ("runbooks", source.GetText("state.runbooks")),

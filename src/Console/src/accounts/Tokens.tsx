@@ -24,7 +24,7 @@ export function Tokens({ account, onChange }: { account: ServiceAccount; onChang
     setMade(answer)
   }
   const create = () => confirm({ title: `Create a token for ${account.name}?`, effect: 'The token is valid for 90 days and is shown only once.', verb: 'Create token', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens', { params: { path }, body: {} })) })
-  const rotate = (t: AccountToken) => confirm({ title: `Rotate token ${t.id}?`, effect: 'You get a new token. The old token stays valid for one more hour, so you can switch without downtime.', verb: 'Rotate', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens/{token}/rotate', { params: { path: { ...path, token: t.id } }, body: {} })) })
+  const rotate = (t: AccountToken) => confirm({ title: `Rotate token ${t.id}?`, effect: 'A new token will be created. The old token stays valid for one more hour, so you can switch without downtime.', verb: 'Rotate', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens/{token}/rotate', { params: { path: { ...path, token: t.id } }, body: {} })) })
   const revoke = (t: AccountToken) =>
     confirm({
       title: `Revoke token ${t.id}?`,

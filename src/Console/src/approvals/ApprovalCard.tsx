@@ -91,7 +91,7 @@ export function UnderGlass({ glass, eligible }: { glass: BreakGlass; eligible: b
         Break-glass access is active for this ticket (<Countdown to={glass.expires_at} /> left).
       </strong>{' '}
       {standsIn
-        ? 'You are overriding the usual approvers. Your decision is flagged and audited afterward.'
+        ? 'You are overriding the usual approvers. Your decision will be flagged for audit.'
         : 'Admins can approve or reject this step without the usual approvers.'}
       <p className="muted">
         <UserText>{glass.requested_by}</UserText>

@@ -59,7 +59,7 @@ export function Handoff() {
       <Note icon="info">
         <strong>{response.message}</strong>
         <p>{sentence(summary.boundary)}.</p>
-        <p className="muted">The private service is responsible for the scheduler, worker runtime, connectors, retries, evidence sink, billing, support and customer success.</p>
+        <p className="muted">A separate, private service handles scheduling, workers, connectors, retries, evidence storage, billing, support and customer success.</p>
       </Note>
       <div className="two">
         <Json title="Request" value={asked} />

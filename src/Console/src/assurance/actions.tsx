@@ -123,7 +123,7 @@ export function useActions(health: Health | undefined): Action[] {
       ask: {
         verb: 'Plan',
         needsReason: false,
-        effect: 'Determines whether to retry each failed delivery now, later or never. Nothing is sent.',
+        effect: 'Determines which failed deliveries to retry, and when. Nothing is sent.',
         run: async () => {
           const { plan: made } = (await post(`${audit}/retry-plan`, { body: by })) as { plan: { retryable_count: number; waiting_count: number } }
           await say('ok', `Plan recorded: ${count(made.retryable_count, 'retry', 'retries')} to review, ${made.waiting_count} due later.`)
@@ -168,7 +168,7 @@ export function useActions(health: Health | undefined): Action[] {
       first: undecided.plan ? 'Plan retries' : undefined,
       ask: {
         verb: 'Accept',
-        effect: `Records your decision on ${count(retries.length, 'retry', 'retries')} in the latest plan. Nothing is sent.`,
+        effect: `The latest plan has ${count(retries.length, 'retry', 'retries')} to review. This only records your decision. Nothing is sent.`,
         choices: retryChoices,
         run: async (notes, state) => {
           for (const r of retries) {

@@ -19,10 +19,10 @@ export interface Retry {
 
 /** What can be decided about a retry; the API knows the same five. */
 export const retryChoices: readonly Choice[] = [
-  { value: 'accepted', verb: 'Accept', effect: 'The worker retries the delivery on its next run (dry runs excluded).' },
-  { value: 'deferred', verb: 'Defer', effect: 'The delivery is not retried until someone accepts the retry.' },
+  { value: 'accepted', verb: 'Accept', effect: 'The delivery will be retried the next time the worker runs in live mode.' },
+  { value: 'deferred', verb: 'Defer', effect: 'The retry is postponed until someone accepts it.' },
   { value: 'escalated', verb: 'Escalate', effect: 'The delivery is escalated for review and is not retried.' },
-  { value: 'resolved', verb: 'Resolve', effect: 'Marks the cause of the failure as fixed. The worker retries the delivery on its next run (dry runs excluded).' },
+  { value: 'resolved', verb: 'Resolve', effect: 'Marks the cause of the failure as fixed. The delivery will be retried the next time the worker runs in live mode.' },
   { value: 'dismissed', verb: 'Dismiss', effect: 'The delivery is not retried.' },
 ]
 
@@ -51,7 +51,7 @@ export function withoutRetry(plans: readonly EvidenceRow[], failing: number, now
   const due = decisions.flatMap((d) => (d.action === 'wait' && d.next_retry_at ? [Date.parse(d.next_retry_at)] : [])).sort((a, b) => a - b)[0]
   if (failing === 0) return { reason: 'No deliveries need a retry', plan: false }
   if (due !== undefined && due > now) return { reason: `Nothing to review until the next retry is due at ${minute(due)}`, plan: false }
-  if (due !== undefined) return { reason: 'A retry has become due since the last retry plan was created', plan: true }
+  if (due !== undefined) return { reason: 'The retry plan is out of date because a retry is now due', plan: true }
   if (decisions.length > 0) return { reason: 'The failed deliveries have reached the retry limit', plan: false }
   return { reason: 'A delivery failed and has no retry plan yet', plan: true }
 }
@@ -66,9 +66,9 @@ export function runResult({ run }: RunAnswer, isRepeated: boolean): { tone: Tone
     const [from, until] = [run.generated_at, run.schedule.window_end].map((at) => minute(Date.parse(at)))
     return { tone: 'wait', text: `The retry worker did not run again, because nothing has changed since its run at ${from}. The result of that run is valid until ${until}.` }
   }
-  if (run.status === 'failed') return { tone: 'bad', text: 'The worker run failed. The failure was recorded.' }
+  if (run.status === 'failed') return { tone: 'bad', text: 'The retry worker failed. The failed run has been logged.' }
   const selected = count(run.summary.selected_retry_count, 'retry', 'retries')
-  return { tone: 'ok', text: run.dry_run ? `Dry run recorded: ${selected} would be sent.` : `Run recorded: ${selected} sent.` }
+  return { tone: 'ok', text: run.dry_run ? `Dry run recorded: ${selected} would be sent.` : `The retry worker sent ${selected}.` }
 }
 
 const minute = (at: number): string => new Date(at).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' })

@@ -1,6 +1,6 @@
 import { toast } from '../shell/toasts'
 
-const instead = 'Updates will appear in this corner while the console is open.'
+const instead = 'Notifications will appear in the console while it is open.'
 
 /** Asks for the right to notify. Browsers let a page do that when somebody clicked, and people know then what it is for. */
 export async function mayNotify(): Promise<boolean> {

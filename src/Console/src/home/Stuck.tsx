@@ -133,6 +133,6 @@ function WaitingLine({ run, why }: { run: Session; why: Why | undefined }) {
 function reasonOf(why: Why | undefined): string {
   if (!why) return 'Waiting for a worker'
   const said = why.workers.filter((w) => !w.fits).map((w) => `${w.worker_id} ${w.detail ?? w.rule ?? w.state}`)
-  if (said.length === 0) return why.workers.length === 0 ? 'No worker is registered for this run' : `Waiting for ${why.waiting_for}`
+  if (said.length === 0) return why.workers.length === 0 ? 'No registered worker can take this run' : `Waiting for ${why.waiting_for}`
   return `No worker is available: ${said[0]}${said.length > 1 ? `, and ${said.length - 1} more` : ''}`
 }

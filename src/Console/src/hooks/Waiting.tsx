@@ -23,7 +23,7 @@ export function Waiting({ name }: { name: string }) {
     <section className="panel" aria-label="Queued alerts">
       <header>
         <h2>Queued alerts</h2>
-        <span className="muted small">These alerts are waiting because the webhook has reached a limit on starting runs. Their runs will start in the order shown.</span>
+        <span className="muted small">These alerts are waiting because the webhook has reached one of its run limits. Their runs will start in the order shown.</span>
         <span className="grow" />
         {me.can('admin') && (
           <button

@@ -42,7 +42,7 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
   const propose = () =>
     confirm({
       title: 'Propose this policy?',
-      effect: 'Other admins see the proposal and your reason. The current policy stays active until one of them accepts it.',
+      effect: 'Other admins will see the proposal and your reason. The current policy stays active until one of them accepts it.',
       verb: 'Propose',
       run: async (reason) => {
         await post('/api/v1/policy/proposals', { body: { data: text, reason } })

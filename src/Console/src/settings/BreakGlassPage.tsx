@@ -30,7 +30,7 @@ export function BreakGlassPage() {
       </div>
       <p className="muted">
         Use break-glass access when no approver is available. An admin can then approve or reject steps for one ticket, for up to four hours. Each
-        of these votes is flagged, and the access must be reviewed before anyone can use break-glass again. Emergency changes by on-call engineers
+        decision is flagged, and break-glass access cannot be used again until it has been reviewed. Emergency changes by on-call engineers
         are also reviewed here.
       </p>
       {me.can('admin') && <Ask />}
@@ -186,7 +186,7 @@ function Item({ glass }: { glass: BreakGlass }) {
       </p>
       {glass.review_overdue && (
         <Note tone="bad" icon="clock">
-          The review is overdue.{!glass.session_id && ' No one can use break-glass again until the review is complete.'}
+          The review is overdue.{!glass.session_id && ' Break-glass access is unavailable until the review is complete.'}
         </Note>
       )}
     </article>

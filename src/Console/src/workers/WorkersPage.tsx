@@ -73,7 +73,7 @@ function Card({ worker, running, failure }: CardProps) {
             <Ago at={worker.last_heartbeat_at} />
             {worker.round_trip_ms != null && <span className="faint"> · Latency {worker.round_trip_ms} ms</span>}
           </dd>
-          <dt>Last lost run</dt>
+          <dt>Last failed assignment</dt>
           <dd>{failure ? <Failure failure={failure} /> : <span className="muted">none in the last 24 hours</span>}</dd>
           <dt>Environments</dt>
           <dd>{worker.environments.join(', ')}</dd>

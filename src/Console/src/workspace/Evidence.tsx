@@ -57,7 +57,7 @@ function Chain({ session, last }: { session: Session; last: number }) {
         <Note tone="ok" icon="completed">
           <strong>Intact.</strong> Hash chain verified
           for {found.events === 1 ? 'the stored event' : `all ${count(found.events, 'stored event')}`}.
-          {last >= found.events ? ' This page has loaded all of the run’s events, and none are missing.' : ` This page has loaded ${last} of the run’s events so far.`}
+          {last >= found.events ? ' This page has loaded all of the run’s events, and none are missing.' : ` Events loaded so far: ${last}.`}
           <div className="faint small">
             Latest hash: <code className="mono hash">{found.head}</code>
           </div>
@@ -78,7 +78,7 @@ function Export({ session }: { session: number }) {
   return (
     <section className="stack tight">
       <h2>Signed evidence</h2>
-      <p className="muted">The evidence is a single file that contains the run’s events, policy decisions, approvals, credential leases and output. This instance signs the file and records a checkpoint outside the database, so that tampering can be detected. Anyone with the instance’s public key can verify it offline:</p>
+      <p className="muted">The evidence is a single file that contains the run’s events, policy decisions, approvals, credential leases and output. To make tampering detectable, this instance signs the file and stores a checkpoint outside the database. Anyone with the instance’s public key can verify it offline:</p>
       <code className="command">./cavra evidence verify {evidenceFile(session)}</code>
       {isAllowed ? (
         <div className="row">

@@ -141,7 +141,7 @@ function retry(session: Session, run: Commands, { effect, steps }: Directive): R
   if (step?.reason === 'rejected')
     return {
       word: 'Request approval again',
-      ask: { title: `Request approval for step ${step.step_number} again?`, effect: 'The approvers get a new request for the same step. In your reason, explain what has changed.', verb: 'Request approval', run: go },
+      ask: { title: `Request approval for step ${step.step_number} again?`, effect: 'A new approval request will be sent for this step. In your reason, explain what has changed.', verb: 'Request approval', run: go },
     }
   const caution = step?.state === 'failed' && step.outcome === 'unknown' ? 'The previous attempt may still be running. Make sure the step is safe to run twice.' : 'Steps that require approval must be approved again.'
   return { word: `Retry ${stepsWord(steps)}`, ask: { title: `Retry ${stepsText(steps)}?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry steps' : 'Retry step', run: go } }

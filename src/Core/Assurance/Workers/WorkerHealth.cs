@@ -80,7 +80,7 @@ public static class RetryWorkerHealthEvaluator
             .. CreateAlertIf(failed, "critical", "failed_worker_run", "The last run of the audit retry worker failed."),
             .. CreateAlertIf(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be retried."),
             .. CreateAlertIf(
-                failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries have not reached all their connectors."),
+                failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries failed for at least one connector."),
             .. CreateAlertIf(stale, "warning", "stale_retry_plan", "The retry plan is missing or stale."),
             .. CreateAlertIf(disabled, "warning", "disabled_schedule", "The schedule of the audit retry worker is disabled."),
         ];
@@ -165,7 +165,7 @@ public static class RetryWorkerHealthEvaluator
     private static string GetRecommendation(string category) =>
         category switch
         {
-            "missed_worker_run" => "Run the audit retry worker manually. This also starts its schedule.",
+            "missed_worker_run" => "Run the audit retry worker manually. It then continues to run on its schedule.",
             "failed_worker_run" => "Review the last run, then run the worker again.",
             "retryable_deliveries" => "Accept the retries proposed in the latest retry plan, then run the audit retry worker in live mode.",
             "connector_failure" => "Review the failed deliveries, and check the connector's URL, credentials and responses.",

@@ -26,11 +26,11 @@ public sealed record ApiError
     public static readonly ApiError AgentsStopped = Declare("agents_stopped", 403, "All AI agents are stopped");
     public static readonly ApiError Forbidden = Declare("forbidden", 403, "Permission denied");
     public static readonly ApiError InsecureTransport = Declare("insecure_transport", 403, "Secure connection required");
-    public static readonly ApiError NotAuthor = Declare("not_author", 403, "You are not the author");
+    public static readonly ApiError NotAuthor = Declare("not_author", 403, "You are not the author of this comment");
     public static readonly ApiError NotEligible = Declare("not_eligible", 403, "You are not an eligible approver");
     public static readonly ApiError OriginNotAllowed = Declare("origin_not_allowed", 403, "Origin not allowed");
     public static readonly ApiError PersonRequired = Declare("person_required", 403, "This action must be performed by a human user");
-    public static readonly ApiError RoleNotHeld = Declare("role_not_held", 403, "You do not have this role");
+    public static readonly ApiError RoleNotHeld = Declare("role_not_held", 403, "You do not have the selected role");
     public static readonly ApiError SelfApproval = Declare("self_approval", 403, "You cannot approve your own run");
     public static readonly ApiError SelfConfirm = Declare("self_confirm", 403, "You cannot confirm your own request");
     public static readonly ApiError SelfReview = Declare("self_review", 403, "You cannot review your own break-glass request");

@@ -160,7 +160,7 @@ internal static class ApprovalMachine
         if (approval.Reason != SlaReason)
             return Refusal.Create(ApiError.NotAwaitingApproval, "This approval is no longer valid because the steps that it covers "
                 + "have changed or finished.");
-        var refusal = Refusal.Create(ApiError.ApprovalExpired, "This approval has expired. Review the approval that replaced it.");
+        var refusal = Refusal.Create(ApiError.ApprovalExpired, "This approval request has expired. Review the new request instead.");
         return GetSuccessorId(approval) is { } successor ? refusal.WithExtra("successor", successor.Value) : refusal;
     }
 }
