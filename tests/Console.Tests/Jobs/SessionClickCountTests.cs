@@ -101,13 +101,13 @@ public sealed class SessionClickCountTests(ConsoleFixture fixture)
     public async Task ViewFailureReason_FromHome_TakesNoClicks()
     {
         await VolumeRunbook.SaveAsync(fixture);
-        var id = await VolumeRunbook.RunToCompletionAsync(fixture, "INC-7006", "/srv/why", code: 3);
+        var id = await VolumeRunbook.RunToCompletionAsync(fixture, "INC-7006", "/srv/summary", code: 3);
         await using var person = await fixture.SignInAsync("viewer");
         var clicks = await ClickCounter.StartAtHomePageAsync(person);
         var sessionRequested = false;
         person.Page.Request += (_, request) => sessionRequested |= request.Url.Contains($"/executions/{id}", StringComparison.Ordinal);
 
-        const string FailureSummary = "Step 2 (Clean), exit 3: no space left on /srv/why";
+        const string FailureSummary = "Step 2 (Clean), exit 3: no space left on /srv/summary";
         await person.Page.GetByRole(AriaRole.Region, new() { Name = "Latest runs" }).GetByText(FailureSummary).WaitForAsync();
         (await clicks.GetCountAsync()).ShouldBe(0);
         await GetLink(person, "Runs").ClickAsync();

@@ -89,7 +89,7 @@ public sealed class NuGetToolTests : IDisposable
 
     [Theory]
     [InlineData("", "--output is missing")]
-    [InlineData("--output", "--output needs a value")]
+    [InlineData("--output", "--output requires a value")]
     [InlineData("--output x --only rpm", "--only must be a comma-separated list of: tool, tarball, deb, chart, notes, sbom")]
     [InlineData("--output x --since v0.0", "--since is not a tag or commit")]
     [InlineData("--output x --sign none", "cannot read the --sign key file")]
