@@ -34,7 +34,7 @@ internal sealed partial class MarkdownTerminalTracker
         return new() { Argv = [MarkdownPlaceholderParser.RequoteTemplates(shebang + script)], Shell = true };
     }
 
-    /// <summary>Returns the terminal name for the next command step, or null if no block so far leaves anything behind.</summary>
+    /// <summary>Returns the terminal name for the next command step, or null if no earlier block changes shell state.</summary>
     public string? AddCommand(MarkdownCommandBlock block, StepCommand command)
     {
         if (block.Fields.Any(f => f is { Name: "connector", Value: RawScalar { Text: not ("command" or "ssh" or "host") } }))

@@ -351,7 +351,7 @@ public enum StepStopCause
 }
 
 /// <summary>Explains why a connector's command did not complete normally.</summary>
-/// <param name="Outcome">What is known about the command's effect.</param>
+/// <param name="Outcome">The known effect of the command.</param>
 /// <param name="Reason">The stable reason code.</param>
 /// <param name="Detail">A user-facing explanation. It must not contain secrets.</param>
 public sealed record ConnectorFailure(StepOutcome Outcome, StepReason Reason, string Detail);

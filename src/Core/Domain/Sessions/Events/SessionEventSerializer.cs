@@ -55,7 +55,7 @@ internal static class SessionEventSerializer
     public static string Serialize(SessionEvent sessionEvent) => JsonSerializer.Serialize(sessionEvent, TypeInfoByName[sessionEvent.Type]);
 
     /// <summary>
-    /// Deserializes a stored event. Unknown properties are ignored. An unknown event type throws (hazard F04), because skipping an event
+    /// Deserializes a stored event. Unknown properties are ignored. An unknown event type throws (invariant F04), because skipping an event
     /// would silently corrupt the session state.
     /// </summary>
     public static SessionEvent Deserialize(StoredEvent stored)
