@@ -83,7 +83,7 @@ internal sealed class LocalRunbookResolver(
     private (VersionedRunbook? Runbook, string? Problem) LoadLocalRunbook(string id, RunbookFile file)
     {
         if (_loadingStack.Contains(id))
-            return (null, $"A runbook cannot use itself: {string.Join(" -> ", _loadingStack.SkipWhile(o => o != id).Append(id))}.");
+            return (null, $"A runbook cannot include itself: {string.Join(" -> ", _loadingStack.SkipWhile(o => o != id).Append(id))}.");
         _loadingStack.Add(id);
         var loaded = file.LoadRunbook(this);
         _loadingStack.RemoveAt(_loadingStack.Count - 1);

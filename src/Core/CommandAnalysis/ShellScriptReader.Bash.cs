@@ -29,7 +29,7 @@ internal sealed partial class ShellScriptReader
                 _position++;
         }
 
-        throw new ShellScriptSyntaxException("a [[ is not closed");
+        throw new ShellScriptSyntaxException("a [[ test has no closing ]]");
     }
 
     /// <summary>Reads the elements of <c>name=(...)</c>, starting after the opening parenthesis.</summary>

@@ -102,7 +102,7 @@ internal static partial class DraftRepairer
             draft.ReportMissing(
                 input.Line,
                 $"arbitrary values for {input.Name}: the step '{step.Name}' uses it in code, so only letters, digits and _.,/:@%+- are allowed",
-                "allow more characters in 'pattern' only after you change the step so that the value cannot run as code"
+                "to allow more characters, first change the step so that the value cannot run as code, then edit 'pattern'"
             );
             isRestricted = true;
         }

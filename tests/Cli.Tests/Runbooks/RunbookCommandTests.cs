@@ -314,7 +314,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "a.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("A runbook cannot use itself: rb-b -> rb-c -> rb-b.");
+        cli.Out.ShouldContain("A runbook cannot include itself: rb-b -> rb-c -> rb-b.");
     }
 
     [Theory]

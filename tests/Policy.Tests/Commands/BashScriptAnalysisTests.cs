@@ -35,7 +35,7 @@ public sealed class BashScriptAnalysisTests
 
     [Theory]
     [InlineData("coproc ls", "coproc")]
-    [InlineData("[[ -f x; ls", "[[ is not closed")]
+    [InlineData("[[ -f x; ls", "[[ test has no closing ]]")]
     [InlineData("a=(x; ls", "array is not closed")]
     public void Analyze_UnparsableScript_ReportsReason(string script, string reason) =>
         CommandAnalyzer.Analyze(new StepCommand { Argv = ["bash", "-c", script] })

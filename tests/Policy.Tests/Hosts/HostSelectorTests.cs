@@ -75,7 +75,7 @@ public sealed class HostSelectorTests
     [InlineData("roel=web", "No dev hosts have the label 'roel'. Did you mean role?")]
     [InlineData("role=wbe", "No dev hosts match 'role=wbe'. Did you mean role=web?")]
     [InlineData("site=singapore", "No dev hosts match 'site=singapore'. Known values: ams, fra.")]
-    [InlineData("role=db, site=ams", "No dev hosts match all of 'role=db, site=ams', although each label matches at least one host.")]
+    [InlineData("role=db, site=ams", "No dev hosts match all the labels in 'role=db, site=ams', although each label matches at least one host.")]
     public void SelectHosts_NoMatch_ReturnsReasonAndSuggestion(string selector, string problem)
     {
         var selection = SelectDevHosts(selector);

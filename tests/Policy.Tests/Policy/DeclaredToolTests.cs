@@ -45,8 +45,8 @@ public sealed class DeclaredToolTests
     [InlineData("{program: timeout, reads: ['...']}", "timeout runs other commands")]
     [InlineData("{program: eval, reads: ['...']}", "eval runs other commands")]
     [InlineData("{program: /opt/ceph, reads: [status]}", "a name without a directory")]
-    [InlineData("{program: ceph, reads: [osd ... ls]}", "... must be the last word")]
-    [InlineData("{program: ceph, reads: [status -v], options: [-v]}", "also in `options`")]
+    [InlineData("{program: ceph, reads: [osd ... ls]}", "'...' must be the last word")]
+    [InlineData("{program: ceph, reads: [status -v], options: [-v]}", "also listed in `options`")]
     [InlineData("{program: ceph, reads: [status], options: [format]}", "an option such as -v")]
     public void Load_InvalidTool_NamesTheProblem(string tool, string expected)
     {

@@ -17,7 +17,7 @@ public sealed class ImpossibleConditionTests
         """;
 
     [Theory]
-    [InlineData("now.weekday == 'Firday'", "now.weekday is never 'Firday'. It is one of 'monday', ", "Did you mean 'friday'? (character 16)")]
+    [InlineData("now.weekday == 'Firday'", "now.weekday is never 'Firday'. Its value is one of 'monday', ", "Did you mean 'friday'? (character 16)")]
     [InlineData("now.weekday == 'Friday'", "'Friday'", "Did you mean 'friday'?")]
     [InlineData("'fri' != now.weekday", "'fri'", "Did you mean 'friday'? (character 1)")]
     [InlineData("now['weekday'] in ['saturday', ticket, 'Sunday']", "'Sunday'", "Did you mean 'sunday'?")]
@@ -36,7 +36,7 @@ public sealed class ImpossibleConditionTests
     [InlineData("now.time > '23:59'", "`now.time > '23:59'`", "'00:00' to '23:59'")]
     [InlineData("now.date == '2026-02-30'", "'2026-02-30'", "'2026-12-24'")]
     [InlineData("now.date >= '24.12.2026'", "'24.12.2026'", "'2026-12-24'")]
-    [InlineData("now.hour >= 22 && now.hour < 6", "`now.hour >= 22 && now.hour < 6` is never true", "join them with ||")]
+    [InlineData("now.hour >= 22 && now.hour < 6", "`now.hour >= 22 && now.hour < 6` is never true", "join the comparisons with ||")]
     [InlineData("now.date >= '2026-12-24' && now.date <= '2026-01-06'", "is never true", "||")]
     [InlineData("environment == 'prod' && (ticket == 'A' && environment == 'dev')", "is never true", "'staging'")]
     [InlineData("environment == 'production'", "'production'", "Did you mean 'prod'?")]
@@ -98,7 +98,7 @@ public sealed class ImpossibleConditionTests
     }
 
     [Theory]
-    [InlineData("steps.decide.answer != 'wait'", "steps.decide.answer is never 'wait'. It is one of 'Switch', 'Wait'. Did you mean 'Wait'?")]
+    [InlineData("steps.decide.answer != 'wait'", "steps.decide.answer is never 'wait'. Its value is one of 'Switch', 'Wait'. Did you mean 'Wait'?")]
     [InlineData("steps.decide.answer in ['Switch', 'done']", "never 'done'")]
     [InlineData("steps.decide.answer != 'Switch' && steps.decide.answer != 'Wait'", "is never true")]
     [InlineData("'ber' == steps.decide.site", "one of 'fra', 'ams'")]

@@ -131,7 +131,7 @@ public sealed class PolicyDataTests : IDisposable
     }
 
     [Theory]
-    [InlineData("redis-cli -p 26379 --scan", false, "redis-cli -p 26379 --scan is not on", "It is allowed in staging-standard and prod-standard")]
+    [InlineData("redis-cli -p 26379 --scan", false, "redis-cli -p 26379 --scan is not on", "The command is allowed in staging-standard and prod-standard")]
     [InlineData("uptime | wc -l", true, "/bin/sh is not on", "prod-critical does not allow scripts. Write the command as a list of arguments")]
     public void Evaluate_AllowedOnlyInOtherProfiles_ReasonSuggestsAlternative(string command, bool shell, string expectedStart, string expectedHint)
     {

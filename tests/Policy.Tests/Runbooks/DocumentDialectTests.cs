@@ -15,7 +15,7 @@ public sealed class DocumentDialectTests
     [InlineData("a: NULL", "Null NULL", "Text NULL", "Text NULL")]
     [InlineData("a: 'true'", "Text true", "Text true", "Text true")]
     [InlineData("b: &b {c: 1}\na: {<<: *b}", "map <<", "map <<", "map <<")]
-    [InlineData("a: !vault x", "1: Tags are not allowed: !vault", "a list", "Text x!vault")]
+    [InlineData("a: !vault x", "1: YAML tags are not allowed: !vault", "a list", "Text x!vault")]
     [InlineData("a: 1\na: 2", "2: Duplicate field a.", "2: Duplicate key 'a'.", "2: duplicate field a")]
     public void ReadYaml_SameText_AppliesRulesOfEachDialect(string text, string runbook, string inventory, string import) =>
         ReadWithAllDialects(text, isJson: false).ShouldBe([runbook, inventory, import]);

@@ -9,12 +9,12 @@ namespace Cavra.Actors.CommandAnalysis.Code;
 /// </summary>
 internal static class InterpreterCatalog
 {
-    private const string PositionalHint = "pass it as an argument after the code, [{1}, ..., \"{0}\"], and read it from the argument list";
+    private const string PositionalHint = "pass it as an argument after the code, as in [{1}, ..., \"{0}\"], and read it from the argument list";
     private const string QuotedHint = "put the value inside a string literal in the code, such as '{0}'";
     private const string ShellHint = "use it as a separate word in the script, outside comments, here-documents and arithmetic";
 
     private static readonly InterpreterSyntax PosixShell = new(Shell,
-        "write [{1}, -c, 'echo \"$1\"', {1}, \"{0}\"], or {0} as a separate word in the script",
+        "write [{1}, -c, 'echo \"$1\"', {1}, \"{0}\"], or use {0} as a separate word in the script",
         Code: "c", CodeIsFlag: true, Values: "oO", ValueOptions: ["--rcfile", "--init-file"],
         EndsAtOperand: true, ReadsStdin: true);
 

@@ -81,7 +81,7 @@ internal sealed class ReadOnlyCommandVerifier
     {
         if (!ReadOnlyVariableRules.IsAssignmentAllowed(name, isExported, values, _credentials))
             throw new UnsupportedShellException(name == "KUBECONFIG"
-                ? "a KUBECONFIG that is not a credential of the step"
+                ? "a KUBECONFIG that is not one of the step's credentials"
                 : $"the variable {SanitizeNameForDisplay(name)}, which may change what a program does");
     }
 
@@ -113,7 +113,7 @@ internal sealed class ReadOnlyCommandVerifier
         IReadOnlyList<ShellWord> inner = [];
         if (_credentials.HasUndeclaredKubeconfig(program, arguments))
         {
-            _failureReason ??= $"{program} uses a kubeconfig that is not a credential of the step";
+            _failureReason ??= $"{program} uses a kubeconfig that is not one of the step's credentials";
         }
         else if (ReadOnlyBuiltinRules.IsReadOnlyCall(program, arguments)
             ?? ReadOnlyRuleCatalog.IsReadOnlyCall(program, arguments, hasInput, out inner))
@@ -132,7 +132,7 @@ internal sealed class ReadOnlyCommandVerifier
         else
         {
             _failureReason ??= arguments.Any(a => a.Dynamic) && ReadOnlyRuleCatalog.HasRuleForProgram(program)
-                ? $"an argument of {program} is computed at run time and could become an option or an action"
+                ? $"an argument of {program} is computed at run time and could be interpreted as an option or a subcommand"
                 : $"{SanitizeNameForDisplay(program)} is not known to be read-only with these arguments";
         }
     }
@@ -145,7 +145,7 @@ internal sealed class ReadOnlyCommandVerifier
         if (start >= words.Count)
             return;
         if (proven.Count > MaxWrappers)
-            throw new UnsupportedShellException("too many wrappers");
+            throw new UnsupportedShellException("too many nested wrapper commands");
         CheckInvocation(words[start].Dynamic ? null : words[start].Text, [.. words.Skip(start + 1)], hasInput, proven);
     }
 

@@ -35,7 +35,7 @@ internal sealed partial class StrictShellParser
         ThrowUnlessSupported(
             !expandsBraces || _text.AsSpan(start, _position - start).IndexOfAny("$`\\") < 0, "an expansion next to a brace expansion");
         ThrowUnlessSupported(
-            !expandsBraces || !braced.Contains("..", StringComparison.Ordinal) || !braced.Any(char.IsAsciiLetter), "a range of letters");
+            !expandsBraces || !braced.Contains("..", StringComparison.Ordinal) || !braced.Any(char.IsAsciiLetter), "a brace expansion with a range of letters");
         return new UnexpandedWord(expandsBraces ? [new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: false)] : pieces);
     }
 
@@ -215,7 +215,7 @@ internal sealed partial class StrictShellParser
             var length = Current is '=' or '!' or '<' or '>' && Peek(1) == '=' && Peek(-1) is not ('<' or '>') ? 2 : 1;
             ThrowUnlessSupported((length == 2 || " \t+-*/%()<>!&|?:".Contains(Current, StringComparison.Ordinal)) && !IsAtText("++")
                 && !IsAtText("--"),
-                "arithmetic that assigns or evaluates");
+                "arithmetic that may assign a variable or run code");
             openParentheses += Current switch { '(' => 1, ')' => -1, _ => 0 };
             ThrowUnlessSupported(openParentheses >= 0, "unexpected shell syntax");
             _position += length;
@@ -245,6 +245,6 @@ internal sealed partial class StrictShellParser
             _script.ArithmeticOperands.Add(new UnexpandedWord([ParseExpansion(isQuoted: true)]));
         }
 
-        ThrowUnlessSupported(Current is not ('$' or '_') && !char.IsAsciiLetterOrDigit(Current), "arithmetic that assigns or evaluates");
+        ThrowUnlessSupported(Current is not ('$' or '_') && !char.IsAsciiLetterOrDigit(Current), "arithmetic that may assign a variable or run code");
     }
 }

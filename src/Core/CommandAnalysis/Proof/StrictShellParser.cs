@@ -187,7 +187,7 @@ internal sealed partial class StrictShellParser
         SkipBlanks();
         ParseWord();
         SkipNewlines();
-        ThrowUnlessSupported(TryConsumeWord("in"), "a case without in");
+        ThrowUnlessSupported(TryConsumeWord("in"), "a case statement without the 'in' keyword");
         for (SkipNewlines(); !TryConsumeWord("esac"); SkipNewlines())
         {
             TryConsume("(");
@@ -216,7 +216,7 @@ internal sealed partial class StrictShellParser
 
         for (var i = 0; i < words.Count; i++)
         {
-            ThrowUnlessSupported(words[i].Literal is not ("-v" or "-R"), "a test of a variable name");
+            ThrowUnlessSupported(words[i].Literal is not ("-v" or "-R"), "the -v or -R test operator");
             if (words[i].Literal is "-eq" or "-ne" or "-lt" or "-le" or "-gt" or "-ge")
                 _script.ArithmeticOperands.AddRange(words.Skip(i - 1).Take(3).Where((_, index) => index != 1));
         }

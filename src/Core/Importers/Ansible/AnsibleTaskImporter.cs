@@ -142,7 +142,7 @@ internal sealed class AnsibleTaskImporter(AnsibleVariableResolver variables, Run
             problem = new($"become_user: {becomeUser}", "add the command and set 'become' to the username");
         else if (becomeUser is not null && step.Hosts is null)
             problem = new(
-                $"become: {becomeUser}", "add the command and set 'hosts' on the step, because steps on the worker's machine run unprivileged");
+                $"become: {becomeUser}", "steps on the worker cannot run as another user, so add the command as a step and set 'hosts' on it");
         else if (script is not null)
             problem = StepScriptConverter.SetStepCommand(step, script, AnsibleVariableResolver.JinjaTemplateRegex(), variables.ResolveReference);
         if (problem is null)

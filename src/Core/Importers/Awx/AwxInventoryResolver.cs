@@ -100,7 +100,7 @@ internal sealed class AwxInventoryResolver
             if (AwxFilterTranslator.ToSelector(inventory.HostFilter, others) is { } selector)
             {
                 draft.ReportMissing(line, $"the inventory {key.Name}, which selects hosts with a filter",
-                    $"the selector {selector} searches all hosts in the environment, so import the hosts of every inventory");
+                    $"the selector {selector} searches all hosts in the environment, so import the hosts from all of your AWX inventories");
                 return new(selector, others, IncludesAllHosts: false);
             }
 

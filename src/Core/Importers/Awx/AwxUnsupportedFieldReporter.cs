@@ -28,13 +28,13 @@ internal static class AwxUnsupportedFieldReporter
 
     private static string GetWorkaround(string field) => field switch
     {
-        "forks" => "a playbook runs on up to 20 hosts in parallel; set 'at_once' to run the whole playbook in waves",
+        "forks" => "a playbook runs on up to 20 hosts in parallel; set 'at_once' to run the whole playbook on one batch of hosts at a time",
         "execution_environment" or "custom_virtualenv" =>
             "playbooks run with the worker's Ansible, so put roles and collections in the playbook directory",
         "allow_simultaneous" => "a run locks its hosts; set 'lock: false' on the step to allow concurrent runs",
         "ask_variables_on_launch" => "declare an input for each variable that users provide, and pass it with -e",
         "ask_job_type_on_launch" => "add a preview with --check to show the changes before they are applied",
-        "ask_scm_branch_on_launch" => "a runbook includes one version of the playbook directory, so create a runbook for each branch",
+        "ask_scm_branch_on_launch" => "a runbook stores a single version of the playbook directory, so create a runbook for each branch",
         "host_config_key" => "to start a run from a host, call the API from that host with a token",
         "webhook_service" or "webhook_credential" => "use 'cavra hook add' to create a webhook that starts the runbook",
         "job_slice_count" => "a single Cavra run covers all hosts, so job slicing is not needed",

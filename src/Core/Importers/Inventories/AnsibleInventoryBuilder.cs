@@ -122,7 +122,7 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
 
         if (visitedCount == _groups.Count) return depths;
         var cyclic = pendingParents.First(w => w.Value > 0).Key;
-        throw new HostFileException(_groups[cyclic].Line, $"The group {HostSelector.SanitizeForMessage(cyclic)} contains itself.");
+        throw new HostFileException(_groups[cyclic].Line, $"The group {HostSelector.SanitizeForMessage(cyclic)} contains itself. Remove the cycle from its child groups.");
     }
 
     private sealed class InventoryGroupEntry(int line)

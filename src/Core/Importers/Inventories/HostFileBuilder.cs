@@ -129,7 +129,7 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
             var isAccepted = !value.Contains(' ', StringComparison.Ordinal) && InventoryHostValidator.ValidateLabel(key, value) is null
                 && length + value.Length < InventoryHostValidator.MaxListLabelLength;
             if (isAccepted) accepted.Add(value);
-            else AddWarning($"Value not imported for the label {key}: {HostSelector.SanitizeForMessage(value)}.");
+            else AddWarning($"The value '{HostSelector.SanitizeForMessage(value)}' of the label {key} is invalid or too long and was not imported.");
             length += isAccepted ? value.Length + 1 : 0;
         }
 
@@ -153,8 +153,8 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     public HostFile Build()
     {
         if (_problems.Count == 0) ResolveJumpsAndCheckAddresses();
-        AddListWarning("Not imported as labels because they are lists, templates, long values or possible secrets", _rejectedLabels);
-        AddListWarning($"Not imported because a host can have at most {InventoryHostValidator.MaxLabels} labels", _excessLabels);
+        AddListWarning("These fields were not imported as labels because they are lists, templates, long values or possible secrets", _rejectedLabels);
+        AddListWarning($"These labels were not imported because a host can have at most {InventoryHostValidator.MaxLabels} labels", _excessLabels);
         AddListWarning("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
             + "hosts", _hostsWithPasswords);
         foreach (var (account, hosts) in _hostsByBecomeUser.Take(MaxMessages))

@@ -64,7 +64,7 @@ public sealed class HostImportPlanner
         if (existing is not null && existing.Source != _options.Source && !_options.Adopt)
         {
             var owner = existing.Source is { } source ? $"belongs to the source {source}" : "was added manually";
-            AddProblem(listed, $"{owner}. Allow the import to adopt it (--adopt), or remove it from the file.");
+            AddProblem(listed, $"{owner}. To let this import manage the host, use --adopt. Otherwise, remove the host from the file.");
             return;
         }
 

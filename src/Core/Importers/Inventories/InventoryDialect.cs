@@ -44,7 +44,7 @@ internal static class InventoryDialect
             {
                 TreeReadError.UnpairedSurrogate => "a string contains an unpaired surrogate.",
                 TreeReadError.DuplicateKey =>
-                    $"Duplicate property '{HostSelector.SanitizeForMessage(error.Detail)}' encountered during deserialization.",
+                    $"The property '{HostSelector.SanitizeForMessage(error.Detail)}' appears more than once.",
                 _ => error.Detail,
             });
         }

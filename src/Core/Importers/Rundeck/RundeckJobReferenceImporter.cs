@@ -38,7 +38,7 @@ internal static partial class RundeckJobReferenceImporter
             draft.AddOpenPoint(job.Line, $"nodeStep for {id}",
                 "the referenced runbook selects its own hosts; to override them, pass an input of type 'hosts'");
         foreach (var field in job.Fields.Where(f => !KnownFields.Contains(f.Name)))
-            draft.AddOpenPoint(field.Line, $"{field.Name} for {id}", "the steps of another runbook cannot be overridden");
+            draft.AddOpenPoint(field.Line, $"{field.Name} for {id}", "the steps of another runbook cannot be overridden; edit that runbook instead");
         return draftStep;
     }
 

@@ -28,7 +28,7 @@ public static class PolicyCaseParser
             + "columns.", new ChoiceShape(
             "The expected policy verdict.", "allow", "approval", "keys", "deny"), 4, 4), true),
         new FieldShape("rule", new TextShape("A rule that is expected to match.", 128)),
-        new FieldShape("approval", new TextShape("The approvers that are expected to be required, such as 2 of sre. Applies to environment profiles "
+        new FieldShape("approval", new TextShape("The expected approval requirement, such as 2 of sre. Applies to environment profiles "
             + "that require approval.", 500)),
         new FieldShape("blast_radius", new ChoiceShape("The step's blast radius.", "low", "medium", "high")),
         new FieldShape("destructive", new BooleanShape("Whether the step is marked destructive.")),

@@ -38,7 +38,7 @@ public static class EmergencyEvaluator
         foreach (var rule in rules)
         {
             var scope = new EmergencyScope(rule, data, plan, change, budget);
-            var location = $"emergency {rule.Id} in {data.Source}, line {rule.Line}";
+            var location = $"emergency rule {rule.Id} in {data.Source}, line {rule.Line}";
             var problem = FindRuleViolation(rule, scope, data, plan, [.. stepsByMutating[true]]);
             var hit = new RuleHit(
                 RuleId,
@@ -91,16 +91,16 @@ public static class EmergencyEvaluator
     {
         var hostCount = AffectedHostResolver.ListForSteps(plan, mutatingSteps).Count();
         if (hostCount > rule.MaxHosts)
-            return $"The run changes {hostCount} hosts, but the limit for an emergency change is {rule.MaxHosts} (emergency {rule.Id}).";
+            return $"The run changes {hostCount} hosts, but the limit for an emergency change is {rule.MaxHosts} (emergency rule {rule.Id}).";
         if (mutatingSteps.Find(s => s.Irreversible || s.Rollback is null) is { } irreversibleStep)
             return $"Step {irreversibleStep.Number} ({irreversibleStep.Name}) has no rollback. An emergency change must be reversible.";
         if (mutatingSteps.Find(s => !scope.CoversStep(s, isMutating: true)) is not { } uncoveredStep)
             return null;
         var isAboutHosts = rule.When.Facts.Any(f => f is ("hosts", _) or ("run", "hosts"));
-        return $"Step {uncoveredStep.Number} ({uncoveredStep.Name}) does not meet the condition for an emergency change: {rule.When.Text} (emergency {rule.Id}, "
+        return $"Step {uncoveredStep.Number} ({uncoveredStep.Name}) does not meet the condition for an emergency change: {rule.When.Text} (emergency rule {rule.Id}, "
             + $"line {rule.Line} of {data.Source})."
             + (isAboutHosts && !scope.ActsOnItsHosts(uncoveredStep, isMutating: true)
-                ? " If the condition refers to hosts, only steps that run on those "
+                ? " The condition refers to hosts, so only steps that run on those "
                 + "hosts can meet it." : "");
     }
 }

@@ -54,7 +54,7 @@ internal sealed class GatePlanner(
         if (first >= 0)
         {
             var covered = knownSteps[first..];
-            var modeRule = new RuleHit("gate.once", "One approval covers every step that is known before the run starts.");
+            var modeRule = new RuleHit("gate.once", "One approval covers all steps whose commands are known before the run starts.");
             gates = gates.Append(CreateGate(covered, [.. covered.Select(s => s.Planned.Number)], covered[0].Planned.Number, modeRule));
         }
 
@@ -126,7 +126,7 @@ internal sealed class GatePlanner(
     {
         if (unit is [var only])
             return CreateStepGate(only, modeRule, forceManual);
-        var groupRule = new RuleHit("gate.per-group", $"{unit[0].Step.Wave!.Name}: requires one approval, before the first host.");
+        var groupRule = new RuleHit("gate.per-group", $"{unit[0].Step.Wave!.Name}: one approval is required before the rolling update starts.");
         return CreateGate(unit, [.. unit.Select(s => s.Planned.Number)], unit[0].Planned.Number, groupRule, forceManual);
     }
 

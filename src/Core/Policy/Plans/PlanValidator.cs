@@ -16,7 +16,7 @@ internal static class PlanValidator
     public static Refusal CreateEnvironmentRefusal(Runbook runbook, ProfileRules profile) =>
         Refusal.Create(
             ApiError.EnvironmentNotAllowed,
-            $"{runbook.RunbookId} can only run in {string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}, so it cannot use the profile "
+            $"{runbook.RunbookId} can only run in {string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}, so it cannot use the environment profile "
                 + $"{profile.Name}."
         );
 

@@ -21,7 +21,7 @@ internal static class OnCallQuorumFormatter
         if (schedule.Problem is not { } problem)
             return $"{people}{until}.";
         var staleNote = schedule.ReadAt is { } readAt
-            ? $" according to the last known schedule, from {IanaTimeZoneResolver.FormatLocalTime(readAt, TimeZoneInfo.Utc)}"
+            ? $" according to the schedule as of {IanaTimeZoneResolver.FormatLocalTime(readAt, TimeZoneInfo.Utc)}"
             : "";
         return $"{people}{until}{staleNote}; the schedule is currently unavailable ({problem}).";
     }

@@ -30,7 +30,7 @@ public static class DeferredReadChecker
         step.ReadAssumption == ReadAssumption.None || IsAssumptionTrue(step, profile, data) ? null : new RuleHit(
             RuleId,
             $"Step {step.Number} was planned as read-only, but it is not read-only with the current policy and the values from earlier steps. "
-                + "Start a new run, and use values that the program cannot interpret as options or actions.");
+                + "Start a new run with values that the program cannot interpret as options or subcommands.");
 
     private static bool IsAssumptionTrue(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step.ReadAssumption == ReadAssumption.Proven

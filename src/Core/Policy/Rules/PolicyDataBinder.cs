@@ -89,9 +89,9 @@ internal static class PolicyDataBinder
         {
             var text = string.Join(' ', pattern);
             if (pattern.SkipLast(1).Contains(DeclaredTool.AnyOperands))
-                problems.Add(map.Mark, path + ".reads", $"In '{text}', ... must be the last word. Use * for a single operand.");
+                problems.Add(map.Mark, path + ".reads", $"The wildcard '...' must be the last word in '{text}'. Use * to match a single operand.");
             if (pattern.FirstOrDefault(word => tool.Options.Contains(word) || tool.Options.Contains(word + "=")) is { } option)
-                problems.Add(map.Mark, path + ".reads", $"'{text}' contains {option}, which is also in `options`. Remove it from one of them.");
+                problems.Add(map.Mark, path + ".reads", $"'{text}' contains {option}, which is also listed in `options`. Remove it from either `reads` or `options`.");
         }
 
         return new AllowListEntry([tool.Program], [], StepShell: false, BindProfiles(reader))

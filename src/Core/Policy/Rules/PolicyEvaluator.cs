@@ -199,7 +199,7 @@ public static class PolicyEvaluator
     {
         if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
             return question.IsOnHosts
-                ? "Policy does not recognize these options. Set become: USER on the step instead."
+                ? "Policy does not recognize these sudo or doas options. Set become: USER on the step instead."
                 : "Steps on the worker run as unprivileged users. For a step on inventory hosts, set become: root.";
         if (data.AllowList.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
@@ -212,7 +212,7 @@ public static class PolicyEvaluator
         if (unlistedHosts.Count > 0 && data.AllowList.Any(e => CommandRuleMatcher.IsAllowedIgnoringHosts(data, e, question, command)))
             return $"The command can only connect to hosts that the step lists: add {unlistedHosts[0]} to the step's `network`.";
         if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && e.Programs.Contains(command.Program)) is { } writeEntry)
-            return $"The files that it is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
+            return $"The files that this command is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
         if (SuggestAllowListEntry(data, question, command) is { } line)
             return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
                 + "`allow` in that file.";
@@ -220,7 +220,7 @@ public static class PolicyEvaluator
             return SuggestOtherProfiles(data, question.Profile, entry);
         var readOnlyNote = !entry.IsReadOnly ? ""
             : ReadOnlyCommandCatalog.ContainsProgram(command.Program) ? "; that entry allows read-only use only"
-            : "; that entry allows read-only use only, but Cavra cannot tell which options of this program are read-only. Add an entry without reads";
+            : "; that entry allows read-only use only, but Cavra cannot tell which options of this program are read-only. Add an entry that does not set `reads`";
         return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}){readOnlyNote}.";
     }
 
@@ -231,7 +231,7 @@ public static class PolicyEvaluator
             string.Join(" and ", entry.Profiles.Select(p => EnvironmentProfileCatalog.GetRules(p).Name)));
         return entry.StepShell
             ? $"{currentProfile} does not allow scripts. Write the command as a list of arguments, or use {otherProfiles}."
-            : $"It is allowed in {otherProfiles}. Switch profiles, or add {currentProfile} to the entry's `profiles` in {data.Source} (line {entry.Line}).";
+            : $"The command is allowed in {otherProfiles}. Switch profiles, or add {currentProfile} to the entry's `profiles` in {data.Source} (line {entry.Line}).";
     }
 
     /// <summary>Returns the narrowest allow list entry that would allow the subcommand, as a line of YAML, or null if no entry would.</summary>

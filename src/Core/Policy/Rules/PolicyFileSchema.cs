@@ -27,13 +27,13 @@ internal static class PolicyFileSchema
 
     private static readonly ValueShape ToolShape = new ObjectShape("A program and its read-only subcommands.",
         new FieldShape("program", new TextShape("The program's name.", 128, "^[A-Za-z0-9_][A-Za-z0-9_.+-]*$", "a name without a directory"), true),
-        new FieldShape("reads", new ListShape("The read-only subcommands. * matches one operand, and a final ... matches any number.",
+        new FieldShape("reads", new ListShape("The read-only subcommands. Use * to match one operand, or end with ... to match any number of operands.",
             new CommandArgumentShape("A subcommand.", 256), 1, 500), true),
         new FieldShape("options", new ListShape("The options that are allowed with these subcommands.",
             new TextShape("An option.", 64, "^--?[A-Za-z0-9][A-Za-z0-9_-]*=?$", "an option such as -v, or --format= if it takes a value"), 1, 200)),
         new FieldShape("profiles", Profiles));
 
-    private static readonly ValueShape BlastRadiusCommand = new ObjectShape("A mutating command and its blast radius.",
+    private static readonly ValueShape BlastRadiusCommand = new ObjectShape("A command that makes changes, and its blast radius.",
         new FieldShape("programs", WordList, true),
         new FieldShape("arguments", WordList),
         new FieldShape("options", WordList),
@@ -82,7 +82,7 @@ internal static class PolicyFileSchema
             + "that schedule.", 64), true),
         new FieldShape(
             "when",
-            new TextShape("The condition that every mutating step must meet.", CelExpression.MaxLength, Multiline: true),
+            new TextShape("The condition that each step must meet if it makes changes.", CelExpression.MaxLength, Multiline: true),
             true),
         new FieldShape("hosts", new IntegerShape("The maximum number of hosts that the change can affect.", 0, 100), true));
 
@@ -94,7 +94,7 @@ internal static class PolicyFileSchema
         new FieldShape(
             "reading_asks_nobody",
             new ListShape(
-                "The production environment profiles in which steps that Cavra verifies as read-only run without approval. Default: none.",
+                "The production environment profiles that skip approval for steps verified as read-only. Default: none.",
                 new ChoiceShape("An environment profile.", "prod-critical", "prod-standard"),
                 1,
                 2,

@@ -25,7 +25,7 @@ public static class ShellStateVerifier
                 : null;
             if (change is null)
                 continue;
-            var reason = $"Step {step.Number} is riskier than planned: it {change} with the variables and working directory from earlier steps.";
+            var reason = $"Step {step.Number} is riskier than planned: with the variables and working directory from earlier steps, it {change}.";
             return new PolicyDecision { Verdict = Verdict.Deny, Reason = reason, Rules = [new RuleHit(RuleId, reason)], Revision = data.Revision };
         }
 

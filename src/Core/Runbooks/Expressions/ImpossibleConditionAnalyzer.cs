@@ -56,7 +56,7 @@ internal sealed class ImpossibleConditionAnalyzer
         foreach (var (value, column) in comparison.Literals.Where(literal => !isValid(literal.Value)))
         {
             var suggestion = domain.SuggestChoice(value) is { } choice ? $" Did you mean '{choice}'?" : "";
-            return $"{comparison.Name} is never {ValueDomain.FormatValue(value)}. It is {domain.Description}.{suggestion} (character {column})";
+            return $"{comparison.Name} is never {ValueDomain.FormatValue(value)}. Its value is {domain.Description}.{suggestion} (character {column})";
         }
 
         return null;
@@ -74,7 +74,7 @@ internal sealed class ImpossibleConditionAnalyzer
                 continue;
             var rule = (ParserRuleContext)part;
             var text = rule.Start.InputStream.GetText(new(rule.Start.StartIndex, rule.Stop.StopIndex));
-            var hint = part is ConditionalAndContext ? " To accept either comparison, join them with ||." : "";
+            var hint = part is ConditionalAndContext ? " To match either value, join the comparisons with ||." : "";
             return $"`{text}` is never true: {name} is {domain.Description}.{hint} (character {rule.Start.StartIndex + 1})";
         }
 

@@ -56,7 +56,7 @@ internal sealed class HostSelectorScope(IReadOnlyDictionary<string, InventoryHos
     {
         if (Hosts.IsEmpty) return NoHostsMessage;
         if (terms.FirstOrDefault(t => !Hosts.Any(t.MatchesHost)) is not { } term)
-            return $"No {_environment} hosts match all of '{HostSelector.SanitizeForMessage(string.Join(", ", terms))}', although each label matches at least one "
+            return $"No {_environment} hosts match all the labels in '{HostSelector.SanitizeForMessage(string.Join(", ", terms))}', although each label matches at least one "
                 + "host.";
         var knownValues = Hosts.SelectMany(term.GetLabelValues).Distinct(StringComparer.Ordinal).Order(NaturalStringComparer.Instance).ToList();
         if (knownValues.Count == 0)

@@ -94,8 +94,8 @@ internal static partial class ArgumentInjectionValidator
             baselineVariants ??= [baselineCommands, .. from name in BaselineValues from one in (bool[])[true, false] select SubstituteAndAnalyze(
                 command, CreateBaselineValues(values, [], name, one))];
             if (baselineVariants.Exists(o => i < o.Count && o[i].Program == actual.Program && o[i].AppearsReadOnly))
-                return $"produces \"{FormatChangedArgument(actual, baseline)}\", so {actual.Program} is no longer read-only. Use a plain name, or the form ./-x for a "
-                    + "name that starts with a dash.";
+                return $"produces \"{FormatChangedArgument(actual, baseline)}\", so {actual.Program} is no longer read-only. Use a plain name. "
+                    + "If the name starts with a dash, prefix it with ./ (for example, ./-x).";
         }
 
         return null;

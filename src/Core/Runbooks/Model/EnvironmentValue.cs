@@ -74,7 +74,7 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
     internal string? Validate(ImmutableArray<TargetEnvironment> environments)
     {
         var missing = environments.Where(e => !Texts.ContainsKey(e)).Select(e => e.ToWireName()).ToList();
-        return missing.Count > 0 ? $"No value is set for {string.Join(" and ", missing)}, where the runbook is allowed to run."
+        return missing.Count > 0 ? $"No value is set for {string.Join(" and ", missing)}. Set a value for every environment that the runbook can run in."
             : Texts.Values.Any(InputTemplateParser.HasTemplate) ? "The value must be plain text and cannot contain templates."
             : Texts.Select(t => InputValueValidator.ValidateValue(ToInputDeclaration(t.Key), t.Value))
                 .FirstOrDefault(p => p is not null) is { } problem

@@ -208,7 +208,7 @@ internal sealed partial class RunbookValidator
             return $"{name} is not a valid reference. Use inputs.NAME or steps.ID.NAME.";
         if (_useStepIds.Contains(id))
             return StepCondition.ReservedOutputNames.Contains(output)
-                ? $"{id} includes the steps of another runbook, so it has no single {output}. Use one of that runbook's outputs."
+                ? $"{id} includes the steps of another runbook, so it has no {output} of its own. Use one of that runbook's outputs."
                 : null;
         if (!_outputsByStep.TryGetValue(id, out var names))
             return $"No earlier step has the id {id}." + FormatSuggestion(id, _outputsByStep.Keys.Concat(_useStepIds));

@@ -199,7 +199,7 @@ internal static class StepFieldDefinitions
             "Run the step only if this condition is true, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
             StepCondition.MaxLength), s => s.When, (s, v) => s.When = v),
         StepField.CreateStringField("terminal", StepFieldSchemas.CreateIdentifierShape(
-            "Steps that use the same terminal share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
+            "The name of the step's terminal. Steps that use the same terminal share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
         {
             MinFormatLevel = FormatLevel.Seventh,
             GetDisplayValues = ShellStateFormatter.FormatForDisplay,

@@ -182,7 +182,7 @@ internal static class StepFieldSchemas
                 MinFormatLevel = FormatLevel.Seventh,
             },
             new FieldShape("ttl", new DurationShape(
-                "How long the step's lease on the credential is valid. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
+                "How long the credential is leased to the step. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
 
     public static StepCredential? ReadCredential(RawNode node) => node switch
     {
@@ -258,7 +258,7 @@ internal static class StepFieldSchemas
         new ListShape("Names.", HostSelectorShape, 1, 1000, Unique: true), HostSelectorShape);
 
     public static readonly ValueShape InventoryShape = new UnionShape(
-        "For Ansible steps, a selector for additional hosts whose names, addresses and labels are visible to the playbooks, such as role=db.",
+        "Ansible steps only. A selector for additional hosts, such as role=db. The playbooks can read the names, addresses and labels of these hosts.",
         new ListShape("Names.", HostSelectorShape, 1, 1000, Unique: true), HostSelectorShape);
 
     /// <summary>

@@ -23,7 +23,7 @@ internal sealed partial class MarkdownAmbiguityDetector
     {
         var plainText = precedingText.Replace("*", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
         if (ProhibitionRegex().Match(plainText) is { Success: true } prohibition)
-            return $"the text before this code block says \"{prohibition.Value}\"; mark the block ```sh ignore if it must not run, or ```sh run";
+            return $"the text before this code block says \"{prohibition.Value}\"; mark the block ```sh ignore if it must not run, or ```sh run to run it";
         if (block.Section.GetPath().Select(s => s.Ambiguity).FirstOrDefault(a => a is not null) is { } ambiguity)
             return ambiguity;
         if (block.Hosts.IsEmpty && FindUnclearTarget(code, plainText) is { } target)
@@ -45,10 +45,10 @@ internal sealed partial class MarkdownAmbiguityDetector
         if (_remoteShellCommand is { } shellCommand && !(code.Fields.Any(f => f.Name == "become") && SwitchUserRegex().IsMatch(shellCommand)))
             return $"the target is unclear because an earlier block runs `{shellCommand}`; add `# hosts:` or `# become:` at the top of this block";
         if (ShellLabelRegex().Match(precedingText) is { Success: true } shell && !code.Script.Contains(" -- ", StringComparison.Ordinal))
-            return $"the text before this block says \"{shell.Value}\", so later blocks may be meant for that shell; make each of them a complete "
-                + "command and mark this block ```sh ignore, or mark it ```sh run";
+            return $"the text before this block says \"{shell.Value}\", so later blocks may be meant for that shell; make each later block a standalone "
+                + "command and mark this block ```sh ignore, or mark this block ```sh run to run it as written";
         if (TrailingExitRegex().IsMatch(code.Script[(code.Script.LastIndexOf('\n') + 1)..]))
-            return "this block leaves a shell, so the blocks before it may be meant for another machine; add `# hosts:` to them and mark this block "
+            return "this block exits a shell, so the blocks before it may be meant for another machine; add `# hosts:` to them and mark this block "
                 + "```sh ignore";
         if (ContainerLabelRegex().Match($"{precedingText}\n{code.Script.Split('\n')[0]}") is { Success: true } label
             && !ContainerToolRegex().IsMatch(code.Script))

@@ -36,7 +36,7 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
         var isMarkedRun = block.Code is { IsMarkedRun: true };
         var path = block.Section.GetPath().ToList();
         if (named.Count > 0 && FindNamedSection(block) is null)
-            return Ignore(block, "it is not under any of the `entry_points`");
+            return Ignore(block, "it is not under a heading listed in `entry_points`");
         if (!isMarkedRun && path.Select(s => s.IgnoreReason).FirstOrDefault(r => r is not null) is { } reason)
             return Ignore(block, reason);
         // The author wrote the questions that have answers. All other conditions are inferred, so `run` overrides them.
@@ -49,7 +49,7 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
         if (code.IsRollback)
             return block;
         var manualReason = _ambiguities.IsInRemoteShell && MarkdownRunbookHeuristics.GetCommandLines(code.Script).All(l => l is "exit" or "logout")
-            ? "it leaves an interactive shell"
+            ? "it exits an interactive shell"
             : MarkdownRunbookHeuristics.GetManualOnlyReason(code.Script);
         if (manualReason is not null)
             return block with { Kind = MarkdownBlockKind.Manual, Reason = manualReason };

@@ -54,8 +54,8 @@ internal static partial class MarkdownCodeReader
                 .Select(l => l[Math.Min(indentation, l.Length - l.TrimStart().Length)..]).ToList();
             var code = ReadCode(content, firstLine + index, firstLine + index + 1, fence.Groups["info"].Value, "");
             if (code.Kind != MarkdownBlockKind.Ignored)
-                yield return Reclassify(code, MarkdownBlockKind.Unclear, "this fence is inside indented text, HTML or a directive, so Markdown treats "
-                    + "it as text; move it out to run it, or mark it ```sh ignore");
+                yield return Reclassify(code, MarkdownBlockKind.Unclear, "this code block is inside indented text, HTML or a directive, so Markdown treats "
+                    + "it as text; move it to the top level to run it, or mark it ```sh ignore");
             index += content.Count + 1;
         }
     }
@@ -70,7 +70,7 @@ internal static partial class MarkdownCodeReader
         var block = new MarkdownBlock(MarkdownBlockKind.Ignored, firstLine, NoSection, string.Join('\n', lines)) { CodeBlockLine = startLine };
         var isShell = ScriptLanguages.Contains(language) || TranscriptLanguages.Contains(language);
         if (!isShell && language is not ("" or "text" or "txt" or "plaintext"))
-            return block with { Reason = $"it is marked {MarkdownText.Truncate(words[0], 40)}, which is not a shell" };
+            return block with { Reason = $"it is marked {MarkdownText.Truncate(words[0], 40)}, which is not a shell language" };
         if (!isShell && info is not null && MarkdownCommandBlock.GetManualRollbackText(lines) is { } instructions)
             return block with { Kind = MarkdownBlockKind.Rollback, Text = instructions };
         var code = MarkdownCommandBlock.Parse(lines, firstLine) with { IsMarkedShell = isShell, IsMarkedRun = isShell && words.Contains("run") };

@@ -17,7 +17,7 @@ public static partial class MarkdownRunbookWarnings
         if (!MarkdownRunbookParser.IsRunbook(document.Source) || RunbookLoader.LoadStored(document.CanonicalJson).Runbook is not { } stored)
             return [];
         return FindDifference(stored, RunbookLoader.Load(document.Source, RunbookFormat.Markdown)) is { } difference
-            ? [$"{document.RunbookId} was saved by a release that parsed Markdown differently. This run uses the saved steps. {difference} Review "
+            ? [$"{document.RunbookId} was saved by a Cavra release that parsed Markdown differently. This run uses the saved steps. {difference} Review "
                 + "the document with `cavra runbook check`, and save it again."]
             : [.. FindIgnoredCommands(document.Source).Select(warning => warning.Message)];
     }
@@ -42,7 +42,7 @@ public static partial class MarkdownRunbookWarnings
         var (before, after) = (DescribeSteps(stored), DescribeSteps(runbook));
         var same = before.Zip(after).TakeWhile(pair => pair.First == pair.Second).Count();
         return same < after.Count ? $"This release would plan step {same + 1} (line {current.StepLines[same]}) differently."
-            : same < before.Count ? $"This release would end the run before step {same + 1}."
+            : same < before.Count ? $"This release would omit step {same + 1} and all later steps."
             : null;
     }
 

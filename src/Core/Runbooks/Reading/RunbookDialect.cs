@@ -54,7 +54,7 @@ internal static class RunbookDialect
         TreeReadError.TooManyNodes => $"The document has more than {RunbookDocumentLimits.MaxNodes} values after aliases are expanded.",
         TreeReadError.NonScalarKey => "A key must be plain text.",
         TreeReadError.UndefinedAlias => $"The alias *{error.Detail} does not refer to an earlier anchor.",
-        TreeReadError.TagNotAllowed => $"Tags are not allowed: {error.Detail}",
+        TreeReadError.TagNotAllowed => $"YAML tags are not allowed: {error.Detail}",
         _ => "Unexpected content.",
     };
 

@@ -64,7 +64,7 @@ internal static class YamlErrorFormatter
         if (message.Contains("did not find expected", StringComparison.Ordinal))
             return "Unexpected content. Check that fields at the same level have the same indentation and that no text follows a closing quote.";
         if (error is not YamlException)
-            return "An earlier [, { or quote is not closed, or a backslash escape is invalid.";
+            return "An earlier bracket, brace or quote is not closed, or a backslash escape is invalid.";
         return $"Not valid YAML: {GetFirstLine(message)}";
     }
 

@@ -73,7 +73,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         // The total can grow quickly, because the steps of a rolling update appear in the plan once per wave.
         var problem = selection.Problem
             ?? (_knownHostCount > MaxKnownHosts
-                ? $"the steps in this run would refer to more than {MaxKnownHosts} hosts. Select fewer hosts, or increase at_once."
+                ? $"the steps in this run would refer to more than {MaxKnownHosts} hosts. Select fewer hosts, or increase rollout.at_once."
                 : null);
         if (problem is not null)
             Problems.TryAdd(stepNumber, "inventory: " + problem);

@@ -47,7 +47,7 @@ internal sealed class WavePlanner(
             + steps.Where(s => s.Preview is not null).Sum(s => IsPerHostStep(s) ? hosts.Length : 1);
         problem ??= _stepCount + count <= SessionPlan.MaxSteps ? ValidateHostValues(steps, hosts)
             : $"{wave.Name} would expand to {count} steps on {hosts.Length} hosts, but a plan can have at most {SessionPlan.MaxSteps}. Increase "
-                + "at_once.";
+                + "rollout.at_once.";
         _stepCount += count;
         if (problem is null)
             return waves.SelectMany((w, i) => new WaveStepBuilder(steps, w, i + 1, CreateWaveSettings(wave, i, hosts.Length)).BuildSteps());

@@ -48,7 +48,7 @@ internal static class RunbookSchemaDefinition
     private static readonly FieldShape OpenPointsField = new(
         ImportOpenPoints.Field,
         new ListShape(
-            "Items that could not be converted during import and that affect how the runbook runs. Resolve and delete each item before you save the runbook.",
+            "Items that the import could not convert. They affect how the runbook runs. Resolve and delete each item before you save the runbook.",
             new TextShape("The unresolved item and how to resolve it.", ImportOpenPoints.MaxLength),
             0,
             ImportOpenPoints.MaxCount
@@ -70,8 +70,8 @@ internal static class RunbookSchemaDefinition
             "the output of one step, as {{steps.ID.NAME}}"
         ),
         32,
-        StepFieldSchemas.CreateIdentifierShape("The output name. A runbook that includes this one refers to it as {{steps.ID.NAME}}, where ID is the "
-            + "ID of the step that includes this runbook.")
+        StepFieldSchemas.CreateIdentifierShape("The output name. A parent runbook refers to it as {{steps.ID.NAME}}, where ID identifies "
+            + "the step that includes this runbook.")
     );
 
     private static readonly FieldShape[] CommonStepFields = [.. StepFieldDefinitions.All.Where(f => !f.IsStoredOnly).Select(f => f.Schema),

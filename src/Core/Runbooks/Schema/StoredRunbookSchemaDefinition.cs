@@ -41,7 +41,7 @@ internal static class StoredRunbookSchemaDefinition
     private static readonly ObjectShape Use = new("An included runbook.",
         new FieldShape("runbook_id", Id, true),
         Version,
-        new FieldShape("through", new ListShape("The chain of parent runbooks through which this runbook is included, starting with the "
+        new FieldShape("through", new ListShape("The chain of parent runbooks that include this runbook, starting with the "
             + "outermost.", Id, 1, 10)));
 
     /// <summary>The schema of the whole stored runbook.</summary>

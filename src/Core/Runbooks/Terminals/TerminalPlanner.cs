@@ -109,7 +109,7 @@ internal sealed class TerminalPlanner
                 if (setters is not [.., { IsOnWorker: false } last])
                     continue;
                 if (_machines.FirstOrDefault(m => IsOnWorker || !setters.Exists(s => s.IsOnWorker || s._machines.Contains(m))) is { } machine)
-                    return $"Step {last._planned.Number} sets ${name} separately on each of its hosts, so it is not set on "
+                    return $"Step {last._planned.Number} sets ${name} only on its own hosts, so the variable is not set on "
                         + $"{(IsOnWorker ? "the worker" : machine)}. Run both steps on the same hosts.";
             }
 

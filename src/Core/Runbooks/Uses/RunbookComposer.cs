@@ -226,7 +226,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsedRunbookResolver usable
             ? $"Runbooks can be nested at most {MaxNestingDepth} levels deep: {FormatUseChain([used.RunbookId, .. tooDeepUse.Through, tooDeepUse.RunbookId])}." : null;
     }
 
-    private string FormatCycleError(params string[] chain) => $"A runbook cannot use itself: {FormatUseChain(chain)}.";
+    private string FormatCycleError(params string[] chain) => $"A runbook cannot include itself: {FormatUseChain(chain)}.";
 
     private string FormatUseChain(IEnumerable<string> chain) => string.Join(" -> ", chain.Prepend(outer.RunbookId));
 

@@ -228,7 +228,7 @@ public sealed class AnsibleInventoryImportTests
         host.Labels["site"].ShouldBe("fra");
         host.Labels["group"].Split(' ').ShouldContain("service-number-60");
         InventoryHostValidator.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
-        file.Warnings.ShouldHaveSingleItem().ShouldStartWith("Not imported because a host can have at most 64 labels: aaa_");
+        file.Warnings.ShouldHaveSingleItem().ShouldStartWith("These labels were not imported because a host can have at most 64 labels: aaa_");
     }
 
     [Fact]

@@ -59,8 +59,8 @@ public sealed class HostImportPlannerTests
 
         CreatePlan(inventory, Csv, Options with { Source = "other" }).Problems.ShouldBe(
         [
-            "Line 2: Host web-1 belongs to the source cmdb. Allow the import to adopt it (--adopt), or remove it from the file.",
-            "Line 3: Host web-2 was added manually. Allow the import to adopt it (--adopt), or remove it from the file.",
+            "Line 2: Host web-1 belongs to the source cmdb. To let this import manage the host, use --adopt. Otherwise, remove the host from the file.",
+            "Line 3: Host web-2 was added manually. To let this import manage the host, use --adopt. Otherwise, remove the host from the file.",
         ]);
         CreatePlan(inventory, Csv, Options with { Source = "other", Adopt = true }).Changed.Length.ShouldBe(2);
     }

@@ -68,7 +68,7 @@ public sealed class MarkdownPageReaderTests
     [InlineData("Create run.sh with the following content:" + Ls, "content of a file")]
     [InlineData("```sh\nme@a:~$ ls\nme@b:~$ ls\n```", "both a and b")]
     [InlineData("Get a shell in the pod:\n\n```sh\nenter-pod web\n```", "says \"Get a shell\"")]
-    [InlineData("```sh\nenter-pod web\n```" + Ls + "```sh\nexit\n```", "leaves a shell")]
+    [InlineData("```sh\nenter-pod web\n```" + Ls + "```sh\nexit\n```", "exits a shell")]
     [InlineData("```sh\nkubectl exec -it db-1 -- env A=1 /bin/bash\n```" + Ls, "target is unclear")]
     public void Load_UnclearBlock_IsRefusedAtTheLineThatCheckReports(string markdown, string message)
     {
@@ -156,7 +156,7 @@ public sealed class MarkdownPageReaderTests
 
     [Theory]
     [InlineData("## Look" + Ls + "## Check" + Df, null)]
-    [InlineData("## Look" + Ls + "## Rollback" + Df, "would end the run before step 2")]
+    [InlineData("## Look" + Ls + "## Rollback" + Df, "would omit step 2 and all later steps")]
     [InlineData("## Look" + Ls + "## If it is full" + Df, "would plan step 2 (line 12) differently")]
     [InlineData("## Look" + Ls + "## Appendix" + Df, "would reject line 15")]
     public void ForStoredRunbook_StepsFromAnEarlierReader_AreFlaggedIfTheyDiffer(string markdown, string? warning)

@@ -129,7 +129,7 @@ public sealed class RunbookUseOutputTests
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [echo, '{{steps.u.proces}}']}", "steps[2].command",
         "rb-kill does not return proces. Available outputs: process, said. Did you mean process?", "output_unknown")]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [ls], when: steps.u.state == 'failed'}", "steps[2].when",
-        "no single state", null)]
+        "no state of its own", null)]
     [InlineData("{name: X, command: [echo, '{{steps.u.process}}']}\n  - {name: U, id: u, use: rb-kill, with: {pid: 1}}", "steps[1].command[1]",
         "No earlier step has the id u.", null)]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [python3, -c, 'print({{steps.u.said}})']}", "steps[2].command[2]",

@@ -27,7 +27,7 @@ public sealed class RunbookUseValidationTests
     [InlineData("use: rb-restart-servr", "use", "Unknown runbook rb-restart-servr. Did you mean rb-restart-server?")]
     [InlineData("use: rb-nothing-like-it", "use", "Unknown runbook rb-nothing-like-it.")]
     [InlineData("use: restart", "use", "must be rb-")]
-    [InlineData("use: rb-test", "use", "A runbook cannot use itself: rb-test -> rb-test.")]
+    [InlineData("use: rb-test", "use", "A runbook cannot include itself: rb-test -> rb-test.")]
     [InlineData("use: rb-restart-server", "with.server", "rb-restart-server needs the input server.")]
     [InlineData("use: rb-restart-server\nwith: {servr: a, server: a}", "with.servr", "has no input servr. Did you mean server?")]
     [InlineData("use: rb-restart-server\nwith: {server: A_B}", "with.server", "server of rb-restart-server must match")]
@@ -80,7 +80,7 @@ public sealed class RunbookUseValidationTests
         _catalog.StoreRunbook("{runbook_id: rb-a, title: A, steps: [{name: A, use: rb-b}]}");
 
         RunbookLoader.Load("{runbook_id: rb-b, title: B, steps: [{name: B, use: rb-a}]}", usableRunbooks: _catalog).Problems.ShouldHaveSingleItem()
-            .Message.ShouldBe("A runbook cannot use itself: rb-b -> rb-a -> rb-b.");
+            .Message.ShouldBe("A runbook cannot include itself: rb-b -> rb-a -> rb-b.");
     }
 
     [Fact]

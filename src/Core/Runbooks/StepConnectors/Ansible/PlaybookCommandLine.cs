@@ -78,7 +78,7 @@ public sealed partial record PlaybookCommandLine
     /// </summary>
     public static string? CheckForMultipleAssignments(string variable) =>
         variable is not ['{' or '@', ..] && SecondAssignmentRegex().IsMatch(variable)
-            ? $"{variable} would set a single variable to a value that contains an equals sign. Use a separate -e for each variable, or pass a JSON object."
+            ? $"{variable} looks like several variables, but Cavra would treat it as one. Use a separate -e for each variable, or pass a JSON object."
             : null;
 
     private PlaybookCommandLine WithPlaybook(string playbook, ref string? problem)

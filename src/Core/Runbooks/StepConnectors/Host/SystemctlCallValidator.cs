@@ -83,14 +83,14 @@ public static class SystemctlCallValidator
             else if (ValueOptions.Contains(word))
                 i++;
             else if (!FlagOptions.Contains(word) && !ValueOptions.Contains(word.Split('=')[0]))
-                return $"systemctl {word} is not available to steps";
+                return $"systemctl {word} is not allowed in a step";
         }
 
         // Without a verb, `systemctl` lists units, which is read-only.
         if (operands.Count == 0 || ReadOnlyVerbs.Contains(operands[0]))
             return null;
         if (!MutatingVerbs.Contains(operands[0]))
-            return $"systemctl {operands[0]} is not available to steps";
+            return $"systemctl {operands[0]} is not allowed in a step";
         if (operands.Count == 1)
             return $"systemctl {operands[0]} requires a unit name";
         var unlistedUnit = operands

@@ -22,7 +22,7 @@ public sealed class SshConnector : StepConnector
 
     private const string CertificateAdvice =
         " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
-        + "clock, and check that login_from matches the address in its log";
+        + "clock, and check that login_from matches the client address in its SSH log";
 
     /// <inheritdoc/>
     public override string Name => "ssh";
