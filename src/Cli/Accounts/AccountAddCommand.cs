@@ -11,7 +11,7 @@ internal sealed class AccountAddCommand(CliContext context)
 
     private readonly Option<string> _kind = new("--kind")
     {
-        Description = "Type of service account: use `account` for a script or pipeline, or `agent` for an AI agent",
+        Description = "Type of service account: `account` (a script or pipeline) or `agent` (an AI agent)",
         DefaultValueFactory = _ => "account",
         HelpName = "account|agent",
     };

@@ -64,7 +64,7 @@ internal static class AssuranceCommands
             Description = "Limit the drill notification or audit export to this drill schedule",
             HelpName = "ID",
         };
-        var force = new Option<bool>("--force") { Description = "Send even if no drill is due or the alert was already sent" };
+        var force = new Option<bool>("--force") { Description = "Send the message even if no drill is due or the same alert was already sent" };
         var command = new Command(
             "deliver",
             "Send a rollback drill notification, audit export or health alert\n"
@@ -127,7 +127,7 @@ internal static class AssuranceCommands
         };
         var acknowledgedBy = new Option<string>("--by")
         {
-            Description = "Name or role to record on the acknowledgment, in addition to the signed-in user",
+            Description = "Name or role to record with the acknowledgment, in addition to your username",
             DefaultValueFactory = _ => "cli",
             HelpName = "NAME",
         };
@@ -212,7 +212,7 @@ internal static class AssuranceCommands
             DefaultValueFactory = _ => 60,
             HelpName = "N",
         };
-        var disable = new Option<bool>("--disable") { Description = "Disable the retry worker's schedule" };
+        var disable = new Option<bool>("--disable") { Description = "Disable automatic runs of the retry worker" };
         return new Command(
             "run-worker", "Run the retry worker, which resends rollback drill records that could not be delivered to your audit systems\n"
                 + "This is a dry run unless you specify --live. After the first manual run, the worker also runs automatically at a "

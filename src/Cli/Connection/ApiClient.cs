@@ -55,7 +55,7 @@ internal sealed class ApiClient : IDisposable
             }
             catch (UnknownOutcomeException e) when (idempotencyKey is not null && retries < RetryDelays.Length)
             {
-                _reportRetry($"request not confirmed, retrying in {RetryDelays[retries].TotalSeconds:0} s (it will not be applied twice): "
+                _reportRetry($"the server did not confirm the request; retrying in {RetryDelays[retries].TotalSeconds:0} s (it will not be applied twice): "
                     + $"{e.Message.Split('\n')[0]}");
                 await _delay(RetryDelays[retries], cancellationToken);
             }

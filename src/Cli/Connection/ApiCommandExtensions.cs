@@ -49,7 +49,7 @@ internal static class ApiCommandExtensions
         var identity = new Option<string?>("--as")
         {
             Description =
-                "Test user to act as on a local development instance, from its dev.json file: all_roles, viewer, operator, operator2, approver, "
+                "Test user to act as (local development instances only). The users are defined in dev.json: all_roles, viewer, operator, operator2, approver, "
                     + "approver2, operator_approver, admin, admin2, auditor or other_tenant",
             HelpName = "NAME",
         };

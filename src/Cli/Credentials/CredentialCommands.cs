@@ -42,7 +42,7 @@ internal static class CredentialCommands
         scope.AcceptOnlyFromAmong(Environments);
         var capability = new Option<string?>("--capability")
         {
-            Description = "Allow only workers that have this capability (a label in the worker's configuration) to use the credential",
+            Description = "Restrict the credential to workers that have this capability (a label in the worker's configuration)",
             HelpName = "NAME",
         };
         var vault = new VaultSourceOptions();

@@ -10,7 +10,7 @@ internal static class CredentialLeasesCommand
     internal static Command Create(CliContext context)
     {
         var run = new Option<long?>("--run") { Description = "Filter by run", HelpName = "ID" };
-        var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are not confirmed as revoked, including active leases" };
+        var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are still active or whose revocation has not been confirmed" };
         var command = new Command(
             "leases",
             "List credential leases\n"

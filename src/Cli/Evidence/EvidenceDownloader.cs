@@ -10,7 +10,7 @@ internal static class EvidenceDownloader
     internal static async Task<string> SaveToNewFileAsync(ApiCommandContext call, string fileName, string requestPath)
     {
         var path = Path.GetFullPath(fileName, call.Context.CurrentDirectory);
-        var fileExistsError = new CliFailureException($"{path} exists. Evidence is never overwritten, so choose another file name.", ExitCodes.Usage);
+        var fileExistsError = new CliFailureException($"{path} already exists. Evidence is never overwritten, so choose another file name.", ExitCodes.Usage);
         if (File.Exists(path)) throw fileExistsError;
         var partialPath = path + ".part";
         try

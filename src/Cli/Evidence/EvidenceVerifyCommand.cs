@@ -55,7 +55,7 @@ internal static class EvidenceVerifyCommand
         EvidenceVerdict.Intact => $"intact, signed with key {result.KeyId}",
         EvidenceVerdict.Tampered => "TAMPERED",
         EvidenceVerdict.Unlisted =>
-            "POSSIBLY INCOMPLETE: each bundle is intact, but a run may be missing. Export the archive again with this version of Cavra",
+            "POSSIBLY INCOMPLETE: the evidence for each run is intact, but some runs may be missing. Export the archive again with this version of Cavra",
         EvidenceVerdict.Unreadable => "UNREADABLE: the file is truncated or is not an evidence bundle. Download it again",
         _ => "NOT TRUSTED: the signing key is not trusted, so verification stopped",
     };

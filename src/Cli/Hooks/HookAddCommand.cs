@@ -61,7 +61,7 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<bool> _cancel = new("--cancel-on-resolved")
     {
-        Description = "When an alert is resolved, cancel its run if the run is still waiting",
+        Description = "Cancel a run that is still waiting when the alert that started it is resolved",
     };
 
     private readonly Option<bool> _replace = new("--replace")

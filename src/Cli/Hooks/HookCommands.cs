@@ -81,7 +81,7 @@ internal static class HookCommands
             ("hook", hook.GetText("name")), ("kind", hook.GetText("kind")), ("address", GetWebhookUrl(call, hook)),
             ("limits", $"{hook.GetText("starts_per_minute")} runs per minute, {hook.GetText("live_runs")} active runs"),
             ("waiting", hook.GetInt64OrNull("waiting") > 0
-                ? $"{hook.GetText("waiting")} alerts; see: {CliExecutable.Name} hook waiting {hook.GetText("name")}"
+                ? $"{hook.GetText("waiting")} alerts; to list them: {CliExecutable.Name} hook waiting {hook.GetText("name")}"
                 : ""),
             ("owner", hook.GetText("owner")),
             ("updated", $"{hook.GetLocalTimeText("updated_at")} by {hook.GetText("updated_by")}, version {hook.GetText("version")}"));

@@ -14,7 +14,7 @@ internal static class HookQueueCommands
         var name = HookCommands.Resource.CreateNameArgument();
         var command = new Command("waiting",
             "List a webhook's queued alerts\n"
-                + "Alerts are queued when the webhook reaches its limit on starting runs. They are listed in the order in which they will "
+                + "Alerts are queued when the webhook reaches one of its run limits. They are listed in the order in which they will "
                 + "be processed.") { name };
         return command.WithApiHandler(context, "viewer", async call => call.Printer.PrintPage(
             await PagedListReader.ReadAllPagesAsync(call, GetQueuePath(call.GetValue(name)) + "?limit=200"),

@@ -32,13 +32,13 @@ internal sealed class HostAddCommand
 
     private readonly Option<string?> _loginFrom = new("--login-from")
     {
-        Description = "With --certificate, the IP addresses or CIDR ranges that logins may come from (default: any address)",
+        Description = "IP addresses or CIDR ranges from which the host accepts certificate logins (used with --certificate; default: any address)",
         HelpName = "ADDRESS[/BITS],...",
     };
 
     private readonly Option<string?> _method = new("--become-method")
     {
-        Description = "Program to use for steps that run as another user with `become` (default: sudo)",
+        Description = "Program used to switch users in steps that set `become` (default: sudo)",
         HelpName = "sudo|doas",
     };
 

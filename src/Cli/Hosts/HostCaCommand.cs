@@ -52,7 +52,7 @@ internal static class HostCaCommand
             return;
         }
 
-        call.Printer.PrintLine($"# On each host, {KeyFile}:");
+        call.Printer.PrintLine($"# On each host, add the following to {KeyFile}:");
         foreach (var key in response.GetItems("keys")) call.Printer.PrintLine($"{key.GetText("public_key")} cavra");
         call.Printer.PrintLine("# and in /etc/ssh/sshd_config:");
         call.Printer.PrintLine($"TrustedUserCAKeys {KeyFile}");

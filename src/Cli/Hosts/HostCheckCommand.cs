@@ -110,6 +110,6 @@ internal static class HostCheckCommand
 
         if (problem.Length > 0)
             call.Printer.PrintStatus(
-                $"Could not log in to {name} from this machine, so nothing was checked and command paths may be missing: {problem}");
+                $"Could not log in to {name} from this machine, so the sudoers rules were not checked and may lack full command paths: {problem}");
     }
 }

@@ -98,7 +98,7 @@ internal static class HostCommands
             new JsonTableColumn("EXIT", "exit_code"),
             new JsonTableColumn("BY", "requested_by"),
             new JsonTableColumn("DETAIL", "detail"));
-        if (steps.GetText("next_cursor").Length > 0) call.Printer.PrintStatus($"more: {CliExecutable.Name} run list --host {host.GetText("name")}");
+        if (steps.GetText("next_cursor").Length > 0) call.Printer.PrintStatus($"to see more: {CliExecutable.Name} run list --host {host.GetText("name")}");
     }
 
     private static string FormatLogin(JsonElement host)

@@ -24,7 +24,7 @@ internal sealed class DoCommand
     };
     private readonly Option<long?> _run = new("--run")
     {
-        Description = "ID of a paused run whose hosts you want to inspect (used instead of an investigation)",
+        Description = "ID of a paused run whose hosts you want to inspect. With this option, you do not need an investigation.",
         HelpName = "ID",
     };
     private readonly Option<string[]> _hosts = new("--hosts")
@@ -41,7 +41,7 @@ internal sealed class DoCommand
         HelpName = "COMMAND",
     };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the command has no rollback", HelpName = "TEXT" };
-    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason, shown to approvers", HelpName = "TEXT" };
+    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason to show to approvers", HelpName = "TEXT" };
     private readonly Option<string?> _use = new("--use") { Description = "Run a saved runbook instead of a command", HelpName = "RUNBOOK" };
     private readonly Option<string[]> _input = new("--input", "-i")
     {

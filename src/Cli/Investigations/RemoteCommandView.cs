@@ -60,7 +60,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         }
 
         if (_isTruncated)
-            PrintStatus($"output_not_intact: the output is too large. To get a large file, save it with 'keep' in a runbook, then: {CliExecutable.Name} run files ID");
+            PrintStatus($"output_not_intact: the output is too large. To get a large file, save it as an artifact with 'keep' in a runbook step, then run: {CliExecutable.Name} run files ID");
         if (_isMasked) PrintStatus("secrets in the output were masked");
         return _hasBinaryOutput || _isTruncated;
     }

@@ -39,7 +39,7 @@ internal static partial class StdinEmbedder
             throw CreateNotDeliveredError("the data is not text");
         if (HardcodedSecretFinding.FindSecrets(text).FirstOrDefault() is { } secret)
             throw CreateNotDeliveredError(
-                $"line {secret.Line} contains a secret, which would be visible to anyone who can view the run", "Use a runbook with a credential");
+                $"line {secret.Line} contains a secret, which would be visible to anyone who can view the run", "Save the secret as a credential and use it in a runbook");
         if (command.StartsWith("#!", StringComparison.Ordinal)) throw CreateNotDeliveredError("the command is a script that starts with #!");
 
         var target = PlainCommandParser.Parse(command) is null ? $"{{\n{command.Trim()}\n}}" : command.Trim();

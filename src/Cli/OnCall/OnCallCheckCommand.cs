@@ -32,7 +32,7 @@ internal static class OnCallCheckCommand
         if (!File.Exists(fullPath)) throw new CliFailureException($"file not found: {fullPath}", ExitCodes.Usage);
         var file = OnCallFile.Load(fullPath);
         var tenantErrors = file.Schedules.Where(s => tenants.Length > 0 && !tenants.Contains(s.Tenant, StringComparer.Ordinal))
-            .Select(s => $"schedule \"{s.Name}\": tenant \"{s.Tenant}\" does not exist. Write exactly one of: {string.Join(", ", tenants)}.");
+            .Select(s => $"schedule \"{s.Name}\": tenant \"{s.Tenant}\" does not exist. Use one of these tenants: {string.Join(", ", tenants)}.");
         if (file.Errors.AddRange(tenantErrors) is { IsEmpty: false } errors)
             throw new CliFailureException(string.Join('\n', errors.Select(e => TerminalTextEscaper.EscapeLine($"{path}: {e}"))), ExitCodes.Failed);
         var now = context.Time.GetUtcNow();
@@ -46,7 +46,7 @@ internal static class OnCallCheckCommand
     private static string DescribeCurrentShifts(OnCallSource schedule, DateTimeOffset now)
     {
         if (schedule.PagerDuty is { } source)
-            return $"PagerDuty schedule {source.Id} at {source.Url.Host} (not contacted)";
+            return $"PagerDuty schedule {source.Id} at {source.Url.Host} (not checked)";
         var shifts = schedule.Rotation?.GetShiftAt(now) is { } shift ? [shift] : schedule.Shifts.Where(s => s.IsActiveAt(now)).ToList();
         return shifts.Count == 0
             ? "nobody is on call now"

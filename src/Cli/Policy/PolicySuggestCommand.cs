@@ -11,7 +11,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
     private readonly Argument<string> _runbook = new("RUNBOOK") { Description = "Runbook ID, or the path of a runbook file" };
     private readonly Option<string> _profile = new("--profile", "-p") { Description = "Environment profile", HelpName = "PROFILE", Required = true };
     private readonly Option<string[]> _input = new("--input", "-i") { Description = "Runbook input (repeatable)", HelpName = "NAME=VALUE" };
-    private readonly Option<bool> _propose = new("--propose") { Description = "Submit the addition as a proposal for another admin to accept" };
+    private readonly Option<bool> _propose = new("--propose") { Description = "Propose the suggested rules for another admin to accept" };
     private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason for the proposal", HelpName = "TEXT" };
 
     private readonly Option<string[]> _readOnly = new("--read-only")
@@ -24,7 +24,8 @@ internal sealed class PolicySuggestCommand(CliContext context)
     {
         var suggest = new PolicySuggestCommand(context);
         suggest._profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
-        return new Command("suggest", "Print the smallest policy addition that a runbook needs\nExit codes: 0 done, 1 problems remain, 2 usage error.")
+        return new Command("suggest", "Suggest the minimal policy rules needed to allow a runbook's commands\n"
+            + "Exit codes: 0 (success), 1 (some problems remain), 2 (usage error).")
         {
             suggest._runbook, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason,
         }.WithApiHandler(context, "admin", suggest.RunAsync);

@@ -40,7 +40,7 @@ internal static class PolicyTryCommand
                 var check = await call.Api.PostAsync("/api/v1/policy/check", json => json.WriteString("data", text), null, call.CancellationToken);
                 var changes = report.GetItems("changes").ToList();
                 call.Printer.PrintLine($"{report.GetText("runs")} runs since {report.GetLocalTimeText("since")}"
-                    + (report.IsTrue("complete") ? "" : " (oldest runs only)")
+                    + (report.IsTrue("complete") ? "" : " (only the oldest runs were evaluated)")
                     + (report.GetText("unknown") is "0" ? "" : $"; {report.GetText("unknown")} could not be evaluated because data is missing"));
                 call.Printer.PrintTable(
                     changes, "no runs would be affected", new JsonTableColumn("RUNS", "runs"), new JsonTableColumn("WOULD", FormatEffect),

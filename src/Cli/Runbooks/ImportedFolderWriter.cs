@@ -10,7 +10,7 @@ internal static class ImportedFolderWriter
     internal static int WriteFilesAndPrintNextSteps(CliContext context, string path, ImportedFolder imported, string? target, string? id)
     {
         if (id is not null)
-            throw new CliFailureException("--id cannot be used with an AWX export, whose runbooks are named after their templates.", ExitCodes.Usage);
+            throw new CliFailureException("--id cannot be used with an AWX export, because each runbook is named after its AWX template.", ExitCodes.Usage);
         if (target is null)
             throw new CliFailureException(
                 $"importing {path} creates {imported.Files.Count} files. Specify a directory with --out FOLDER.", ExitCodes.Usage);
@@ -18,7 +18,7 @@ internal static class ImportedFolderWriter
         // Check for conflicts before writing anything, because a partial import would block the next attempt.
         if (imported.Files.FirstOrDefault(f => Path.Exists(Path.Combine(folder, f.Name))) is { } conflict)
             throw new CliFailureException(
-                $"cannot write {Path.Combine(target, conflict.Name)}: it exists. Choose another directory.", ExitCodes.Usage);
+                $"cannot write {Path.Combine(target, conflict.Name)}: the file already exists. Choose another directory.", ExitCodes.Usage);
         try
         {
             Directory.CreateDirectory(folder);
@@ -32,7 +32,8 @@ internal static class ImportedFolderWriter
         RunbookImportCommand.PrintMissingParts(context, path, imported.MissingParts);
         if (imported.MissingParts.Count(m => m.IsOpenPoint) is > 0 and var openCount)
             context.Error.WriteLine(
-                $"{path}: {openCount} of these items affect{(openCount == 1 ? "s" : "")} what runs. In each runbook, resolve and delete the entries under "
+                $"{path}: {openCount} of the items listed above affect{(openCount == 1 ? "s" : "")} how the runbooks run. "
+                + "In each runbook, resolve and delete the entries under "
                     + $"{ImportOpenPoints.Field} before you save it.");
         context.Out.WriteLine(
             TerminalTextEscaper.EscapeLine($"{imported.Files.Count} files written to {target}. Next, run these commands in that directory:"));

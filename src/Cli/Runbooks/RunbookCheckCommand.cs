@@ -79,7 +79,7 @@ internal static class RunbookCheckCommand
             printer.PrintLine($"{file.Path}:{problem.Line}:{problem.Column}: {problem.Message}");
         var id = file.GetDeclaredId() ?? "it";
         var onlyOpenPoints = problems.Count > 0 && problems.All(p => p.Code == ImportOpenPoints.ErrorCode);
-        printer.PrintLine($"{file.Path}: {(problems.Count == 0 ? $"valid, {id}" : onlyOpenPoints ? $"resolve the open points ({problems.Count}) before saving {id}" : "not a valid runbook")}");
+        printer.PrintLine($"{file.Path}: {(problems.Count == 0 ? $"valid, {id}" : onlyOpenPoints ? $"fix the unresolved items ({problems.Count}) before saving {id}" : "not a valid runbook")}");
         // Warn about commands without a host. They run on the worker, but the author most likely meant a specific machine.
         var stepsWithoutHost = loaded.Runbook?.Steps
             .Count(s => s is { Ask: null, Hosts.IsDefaultOrEmpty: true } && s.Connector == StepConnectorRegistry.Default) ?? 0;

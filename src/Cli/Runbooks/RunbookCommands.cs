@@ -84,7 +84,7 @@ internal static class RunbookCommands
             // Save nothing if any of the runbooks has unresolved open points.
             if (documents.SelectMany(d => d.GetOpenPoints()).ToList() is { Count: > 0 } openPoints)
             {
-                var hint = documents.Any(d => d.IsMarkdown) ? "resolve the open points first" : "resolve the open points from the import first";
+                var hint = documents.Any(d => d.IsMarkdown) ? "fix the unresolved items listed below" : "fix the unresolved import items listed below";
                 throw new CliFailureException(string.Join('\n', openPoints.Prepend($"{ImportOpenPoints.ErrorCode}: {hint}; nothing was saved")));
             }
 

@@ -77,11 +77,12 @@ internal static partial class RunbookImportCommand
     {
         if (imported.IsConvertedPlaybook)
             context.Error.WriteLine(TerminalTextEscaper.EscapeLine(
-                $"{path}: Cavra can run this playbook unchanged with connector: ansible. To get that runbook, add --connector ansible."));
+                $"{path}: to run this playbook unchanged instead of converting its tasks, import it with --connector ansible."));
         PrintMissingParts(context, path, imported.MissingParts);
         if (imported.MissingParts.Count(m => m.IsOpenPoint) is > 0 and var openCount)
             context.Error.WriteLine(
-                $"{path}: {openCount} of these items affect{(openCount == 1 ? "s" : "")} what runs. Resolve and delete the entries under "
+                $"{path}: {openCount} of the items listed above affect{(openCount == 1 ? "s" : "")} how the runbook runs. "
+                + "Resolve and delete the entries under "
                     + $"{ImportOpenPoints.Field} before you save the runbook.");
         foreach (var referencedJob in imported.UsedRunbookIds)
             context.Error.WriteLine($"{path}: uses {referencedJob}, which was not checked. Import and save that job first.");

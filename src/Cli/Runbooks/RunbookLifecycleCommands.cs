@@ -48,7 +48,7 @@ internal static class RunbookLifecycleCommands
         foreach (var dependent in response.GetItems("used_by").Select(ApiJsonExtensions.ToDisplayString))
             call.Printer.PrintStatus(dependent.StartsWith("runbook ", StringComparison.Ordinal)
                 ? $"still used by {dependent}, which keeps its own copy of the steps; remove the reference before you save that runbook again"
-                : $"still referenced by {dependent}, whose runs will be rejected");
+                : $"still referenced by {dependent}, which can no longer start this runbook");
     }
 
     private static Argument<string> CreateIdArgument() => new("RUNBOOK") { Description = "Runbook ID" };

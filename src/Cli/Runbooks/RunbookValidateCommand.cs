@@ -12,7 +12,7 @@ internal static class RunbookValidateCommand
     internal static Command Create(CliContext context)
     {
         var files = RunbookCommands.CreateFilesArgument();
-        var command = new Command("validate", "Validate runbooks without saving them (exits with 1 if any is invalid)") { files };
+        var command = new Command("validate", "Validate runbooks without saving them (exits with code 1 if any runbook is invalid)") { files };
         if (!ManagedCliLauncher.IsManagedProcess) return command.WithApiOptions(context).DelegateToManagedCli();
         return command.WithApiHandler(context, "operator", async call =>
         {

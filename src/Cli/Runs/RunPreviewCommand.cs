@@ -61,7 +61,7 @@ internal static class RunPreviewCommand
     private static string FormatSandbox(List<JsonElement> steps)
     {
         var sandboxes = steps.Where(s => !StepDetailsPrinter.RunsOnHosts(s)).Select(s => $"{s.GetText("sandbox_profile")}: {s.GetText("controls")}");
-        return sandboxes.FirstOrDefault(s => s.Length > 2) ?? (steps.Exists(StepDetailsPrinter.RunsOnHosts) ? "none: the commands run on hosts" : "");
+        return sandboxes.FirstOrDefault(s => s.Length > 2) ?? (steps.Exists(StepDetailsPrinter.RunsOnHosts) ? "none (the commands run on the target hosts)" : "");
     }
 
     private static IEnumerable<string> GetRuleIds(JsonElement step) => step.GetItems("rules").Select(r => r.GetText("id")).Distinct();

@@ -56,7 +56,7 @@ internal static class RunShowCommand
             ("ticket", session.GetText("ticket_id")),
             ("runbook", $"{session.GetText("runbook_id")} version {session.GetText("runbook_version")}"),
             ("state", FormatStateWithReason(session, StateNameFormatter.FormatSessionState) + FormatStoppedBy(session)),
-            ("waiting for", IsWaitingForPerson(session) ? "a person (meanwhile, other runs can use this run's worker slot)" : ""),
+            ("waiting for", IsWaitingForPerson(session) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
             ("profile", $"{session.GetText("environment_profile")}, approvals {session.GetText("validation_mode")}"),
             ("worker", session.GetText("worker_id")),
             ("by", session.GetText("requested_by")),

@@ -132,7 +132,7 @@ internal sealed class SessionRequestOptions
         if (call.GetValue(_profile) is not (null or DevFlex))
             throw new CliFailureException($"--ticket is required for {call.GetValue(_profile)}; it is optional only for {DevFlex}.", ExitCodes.Usage);
         if (call.GetValue(_runbook) is not { Length: > 0 })
-            throw new CliFailureException("specify a runbook, or a --ticket that matches one.", ExitCodes.Usage);
+            throw new CliFailureException("specify a runbook, or use --ticket with a ticket ID that matches a runbook.", ExitCodes.Usage);
         return "ADHOC-" + Guid.NewGuid().ToString("N")[..8];
     }
 }

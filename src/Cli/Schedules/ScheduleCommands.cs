@@ -95,7 +95,7 @@ internal static class ScheduleCommands
             var run = await call.Api.PostAsync(
                 Resource.GetResourcePath(call.GetValue(name)) + "/run", static _ => { }, Guid.NewGuid().ToString("N"), call.CancellationToken);
             return call.Printer.PrintResponse(
-                run, $"run {run.GetText("session_id")} started; see: {CliExecutable.Name} run watch {run.GetText("session_id")}");
+                run, $"run {run.GetText("session_id")} started; watch it with: {CliExecutable.Name} run watch {run.GetText("session_id")}");
         });
     }
 

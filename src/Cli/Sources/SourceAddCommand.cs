@@ -60,7 +60,7 @@ internal sealed class SourceAddCommand(CliContext context)
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "ID of the saved credential that contains the SSH private key for imported hosts that do not have a key yet",
+        Description = "ID of the saved credential (an SSH private key) to assign to imported hosts that do not have a key yet",
         HelpName = "CREDENTIAL",
     };
 

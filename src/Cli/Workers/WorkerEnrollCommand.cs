@@ -89,7 +89,7 @@ internal static class WorkerEnrollCommand
             return null;
         return devFile.AgentHosts is { Length: > 0 } hosts
             ? $"Start the worker with --api https://HOST:{workerUrl.Port}, where HOST is one of: {hosts.Replace(",", ", ", StringComparison.Ordinal)}. "
-                + "To add a name, set CAVRA_AGENT_TLS__NAMES."
+                + "To allow another hostname, set CAVRA_AGENT_TLS__NAMES."
             : "Workers on other machines cannot connect yet. Start the server with CAVRA_AGENT_ADDRESS=0.0.0.0, and set CAVRA_AGENT_TLS__NAMES to "
                 + "the server's hostnames.";
     }

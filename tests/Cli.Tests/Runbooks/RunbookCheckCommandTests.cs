@@ -39,7 +39,7 @@ public sealed class RunbookCheckCommandTests : IDisposable
 
         (await cli.RunAsync("runbook", "check", _folder.FullName)).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("resolve the open points (1) before saving rb-free-disk");
+        cli.Out.ShouldContain("fix the unresolved items (1) before saving rb-free-disk");
     }
 
     [Fact]

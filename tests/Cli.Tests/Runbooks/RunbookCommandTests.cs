@@ -99,7 +99,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "retire", "rb-x")).ShouldBe(0, cli.Error);
 
-        cli.Error.ShouldContain("still referenced by schedule nightly, whose runs will be rejected");
+        cli.Error.ShouldContain("still referenced by schedule nightly, which can no longer start this runbook");
         cli.Error.ShouldContain("still used by runbook rb-z, which keeps its own copy of the steps");
     }
 

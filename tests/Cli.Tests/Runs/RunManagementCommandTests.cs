@@ -230,7 +230,7 @@ public sealed class RunManagementCommandTests
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
-        cli.Out.ShouldContain("a person (meanwhile, other runs can use this run's worker slot)");
+        cli.Out.ShouldContain("a person (the run does not occupy a worker slot while it waits)");
         (await cli.RunAsync("run", "why", "7")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("people: approval a-1");
     }

@@ -19,7 +19,7 @@ internal static class ClusterCommand
         var apis = CreateCountOption("--apis", "Number of API hosts");
         var workers = CreateCountOption("--workers", "Number of local workers");
         var engines = CreateCountOption(
-            "--engines", "Number of additional workers to embed in a Cavra server process. Other workers run as "
+            "--engines", "Number of additional workers that run inside a Cavra server process instead of as "
                 + "standalone processes", min: 0, defaultValue: 0);
         var transport = CreateTransportOption();
         var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };

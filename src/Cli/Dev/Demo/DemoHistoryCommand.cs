@@ -9,7 +9,7 @@ internal static class DemoHistoryCommand
 {
     internal static Command Create(CliContext context)
     {
-        var days = CreatePositiveIntOption("--days", "Number of days of history", 90, 365);
+        var days = CreatePositiveIntOption("--days", "Number of days of run history to generate", 90, 365);
         var runs = CreatePositiveIntOption("--runs", "Number of runs to generate", 1200, 20_000);
         var seed = CreatePositiveIntOption("--seed", "Random seed; the same seed generates the same runs", 1, int.MaxValue);
         var remove = new Option<bool>("--remove") { Description = "Remove all sample data" };

@@ -38,7 +38,7 @@ internal static class WorkerLossScenario
         var events = await ReadEventsUntilAsync(operatorClient, sessionId, e => e.GetText("payload.to") == "paused", cancellationToken);
         VerifyRecovery(report, events, worker, killedAt);
 
-        report.PrintProgress("retrying the run with the operator role");
+        report.PrintProgress("retrying the run as an operator");
         await operatorClient.PostAsync($"/api/v1/executions/{sessionId}/directive", json =>
         {
             json.WriteString("directive", "retry");

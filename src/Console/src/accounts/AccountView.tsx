@@ -71,7 +71,7 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
     await navigate({ to: '/accounts' })
     queries.removeQueries({ queryKey: ['account', account.name] })
   }
-  const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Requests with this account’s tokens are rejected with your reason until you enable it again. Active runs continue.', verb: 'Disable', danger: true, run: async (reason) => onChange(await post('/api/v1/accounts/{id}/disable', { params, body: { reason } })) })
+  const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Requests from this account are rejected until you enable it again. The error message includes the reason you enter. Active runs continue.', verb: 'Disable', danger: true, run: async (reason) => onChange(await post('/api/v1/accounts/{id}/disable', { params, body: { reason } })) })
   const enable = () => confirm({ title: `Enable ${account.name}?`, effect: 'The account’s tokens will work again.', verb: 'Enable', needsReason: false, run: async () => onChange(await post('/api/v1/accounts/{id}/enable', { params })) })
   return (
     <div className="row wrap">

@@ -40,7 +40,7 @@ function List() {
       }
       above={
         <>
-          <p className="muted">Automation and AI agents use service accounts to start runs. Each account has its own limits, follows the same policy as users, and cannot approve.</p>
+          <p className="muted">Automation and AI agents use service accounts to start runs. Each account has its own limits, follows the same policy as users, and cannot approve steps.</p>
           <StoppedAgents />
         </>
       }

@@ -14,8 +14,8 @@ export function AgentsPage() {
         <AgentStop />
       </div>
       <p className="muted">
-        AI agents and automation act through service accounts with their own limits, or on behalf of the user who signed them in. They follow the
-        same policy as users and cannot approve.
+        AI agents and scripts either use a service account with its own limits or act on behalf of a signed-in user. They follow the
+        same policy as users and cannot approve steps.
       </p>
       <StoppedAgents />
       <Proposals />

@@ -44,7 +44,7 @@ export function Differences({ item }: { item: ApprovalItem }) {
   return (
     <div className="findings" role="group" aria-label="Planned changes">
       <p className="small muted">
-        Planned changes, previewed <Ago at={previews[0]!.ended_at} />. You approve only these changes. If the changes for a host differ from this preview when
+        Planned changes, previewed <Ago at={previews[0]!.ended_at} />. Your approval covers only these changes. If the changes for a host differ from this preview when
         the step runs, that host is left unchanged.
       </p>
       {previews.map((s) => (

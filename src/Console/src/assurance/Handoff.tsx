@@ -59,7 +59,7 @@ export function Handoff() {
       <Note icon="info">
         <strong>{response.message}</strong>
         <p>{sentence(summary.boundary)}.</p>
-        <p className="muted">A separate, private service handles scheduling, workers, connectors, retries, evidence storage, billing, support and customer success.</p>
+        <p className="muted">Scheduling, workers, connectors, retries, evidence storage, billing, support and customer success are handled by a separate hosted (SaaS) service.</p>
       </Note>
       <div className="two">
         <Json title="Request" value={asked} />
@@ -101,7 +101,7 @@ function synthetic(): HandoffAnswer {
       schema_version: 'cavra.saas_control_plane.response.v1',
       ...common,
       status: 'requires_private_service',
-      message: 'A private service is required to run these workers.',
+      message: 'These workers run in a separate hosted (SaaS) service.',
       payload: { summary: { tenant_id: 'tenant-demo', handoff_status: 'requires_private_service', worker_owner: 'operations-owner', ...payload, private_validation_required: true, boundary } },
     },
   }

@@ -33,7 +33,7 @@ export function WorkerHealth({ health, actions }: { health: Health; actions: rea
           Last run <Ago at={health.latest_run_at} />.
         </>
       ) : (
-        'The worker has not run yet.'
+        'The retry worker has not run yet.'
       )}
       <ul className="alerts">
         {health.alerts.map((a, n) => (

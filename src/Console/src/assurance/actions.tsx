@@ -148,11 +148,11 @@ export function useActions(health: Health | undefined): Action[] {
     {
       name: 'Send worker alert',
       icon: 'waiting',
-      missing: health?.alert_level === 'healthy' && 'The worker is healthy, so there is no alert to send',
+      missing: health?.alert_level === 'healthy' && 'The retry worker is healthy, so there is no alert to send',
       ask: {
         verb: 'Send',
         needsReason: false,
-        effect: 'Sends the worker’s health status to the configured connectors, unless they received the same status within the last hour.',
+        effect: 'Sends the retry worker’s health status to the configured connectors, unless they received the same status within the last hour.',
         run: async () => {
           const answer = await post(`${audit}/worker-health-alerts/deliver`, { body: by })
           const told = (answer['plan'] as { selected_providers?: string[] } | undefined)?.selected_providers
@@ -168,7 +168,7 @@ export function useActions(health: Health | undefined): Action[] {
       first: undecided.plan ? 'Plan retries' : undefined,
       ask: {
         verb: 'Accept',
-        effect: `The latest plan has ${count(retries.length, 'retry', 'retries')} to review. This only records your decision. Nothing is sent.`,
+        effect: `The latest plan has ${count(retries.length, 'retry', 'retries')} to review. Your decision is recorded, but nothing is sent yet.`,
         choices: retryChoices,
         run: async (notes, state) => {
           for (const r of retries) {

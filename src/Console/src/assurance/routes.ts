@@ -19,10 +19,10 @@ export interface Retry {
 
 /** What can be decided about a retry; the API knows the same five. */
 export const retryChoices: readonly Choice[] = [
-  { value: 'accepted', verb: 'Accept', effect: 'The delivery will be retried the next time the worker runs in live mode.' },
+  { value: 'accepted', verb: 'Accept', effect: 'The delivery will be retried the next time the retry worker runs in live mode (not as a dry run).' },
   { value: 'deferred', verb: 'Defer', effect: 'The retry is postponed until someone accepts it.' },
   { value: 'escalated', verb: 'Escalate', effect: 'The delivery is escalated for review and is not retried.' },
-  { value: 'resolved', verb: 'Resolve', effect: 'Marks the cause of the failure as fixed. The delivery will be retried the next time the worker runs in live mode.' },
+  { value: 'resolved', verb: 'Resolve', effect: 'Marks the cause of the failure as fixed. The delivery will be retried the next time the retry worker runs in live mode (not as a dry run).' },
   { value: 'dismissed', verb: 'Dismiss', effect: 'The delivery is not retried.' },
 ]
 

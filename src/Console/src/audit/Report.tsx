@@ -107,7 +107,7 @@ function Document({ range }: { range: Range }) {
         )}
         {broken.length > 0 && (
           <Note tone="bad" icon="failed">
-            <strong>{count(broken.length, 'record')} changed after being written:</strong> {broken.map((r) => `#${r.session.session_id}`).join(', ')}
+            <strong>{count(broken.length, 'record')} failed the integrity check:</strong> {broken.map((r) => `#${r.session.session_id}`).join(', ')}
           </Note>
         )}
         {isWhole && runs.length > 0 && broken.length === 0 && (

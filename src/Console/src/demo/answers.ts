@@ -89,7 +89,7 @@ function why(s: Session): WhyView {
 function preview(body: Record<string, unknown>): Answer {
   const id = body['runbook_id'] ?? /^runbook_id: (\S+)/m.exec(String(body['draft']))?.[1]
   const runbook = runbooks.find((r) => r.runbook_id === id)
-  if (!runbook) return { ...refused, detail: 'This is a demo. It can only plan the sample runbooks.' }
+  if (!runbook) return { ...refused, detail: 'In this demo, you can preview plans only for the sample runbooks.' }
   const profile = String(body['environment_profile'] ?? 'dev-flex')
   const environment = profile.split('-')[0]!
   const isAllowed = runbook.environments?.includes(environment) ?? true

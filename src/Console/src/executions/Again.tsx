@@ -29,7 +29,7 @@ export function Again({ former, runbook }: { former: Session; runbook: RunbookTe
           run {former.session_id}
         </Link>
         .
-        {same && given.length === 0 && declared.length > 0 && ' That run has no saved inputs. Either it had no inputs or they were too large to save.'}
+        {same && given.length === 0 && declared.length > 0 && ' The previous run has no saved inputs. Either it had no inputs or they were too large to save.'}
         {same && lost.length > 0 && (
           <>
             {' '}
@@ -39,7 +39,7 @@ export function Again({ former, runbook }: { former: Session; runbook: RunbookTe
       </p>
       {same && runbook.version !== former.runbook_version && (
         <p>
-          The runbook has changed since that run:{' '}
+          The runbook has changed since the previous run:{' '}
           <Link to="/runbooks/$id" params={{ id: former.runbook_id }} search={{ version: runbook.version, against: former.runbook_version }}>
             compare version {runbook.version} with version {former.runbook_version}
           </Link>

@@ -16,7 +16,7 @@ export function HostAccess({ host }: { host: Host }) {
     <section className="panel" aria-label="Access">
       <header>
         <h2 className="grow">Access</h2>
-        <span className="small muted">only through runs, subject to policy and approvals</span>
+        <span className="small muted">Users access this host only through runs, subject to policy and approvals</span>
       </header>
       <dl className="facts inside">
         <dt>

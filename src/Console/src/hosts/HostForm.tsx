@@ -19,7 +19,7 @@ const entries: readonly Entry[] = [
   { name: 'user', label: 'User', hint: 'SSH login user' },
   { name: 'port', label: 'Port' },
   { name: 'key_credential', label: 'SSH key', hint: 'ID of the credential that holds the private key. Steps need a key or a certificate to log in.' },
-  { name: 'certificate', label: 'Log in with a certificate', hint: 'Uses a certificate instead of the key. The certificate expires after a few minutes and is valid only for the approved script. See “cavra host ca”.', choices: ['no', 'yes'].map((c) => [c, c]) },
+  { name: 'certificate', label: 'Log in with a certificate', hint: 'Uses a short-lived SSH certificate instead of a saved key. The certificate expires after a few minutes and is valid only for the approved script. See “cavra host ca”.', choices: ['no', 'yes'].map((c) => [c, c]) },
   { name: 'login_from', label: 'Allowed source addresses (optional)', hint: 'Addresses from which the host accepts certificates, e.g. 192.0.2.7,198.51.100.0/24' },
   { name: 'jump_host', label: 'Jump host (optional)', hint: 'Another host in the inventory to connect through' },
   { name: 'become_method', label: 'Privilege escalation', hint: 'Method used to switch to root or another user in steps that set “become”', choices: ['sudo', 'doas'].map((m) => [m, m]) },

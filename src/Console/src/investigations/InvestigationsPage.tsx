@@ -41,7 +41,7 @@ export function InvestigationsPage() {
       table={(items) => <Table kind="investigation" id={(i) => i.investigation_id} rows={items} columns={columns} className="rows" />}
       empty={
         <Empty icon="search" title="No investigations yet">
-          <p>Open an investigation when no runbook covers a ticket. Your commands follow the same policy and are recorded as evidence.</p>
+          <p>Open an investigation when no runbook covers a ticket. Your commands are checked against the same policy as runbooks and are recorded as evidence.</p>
         </Empty>
       }
     />

@@ -16,8 +16,8 @@ export function PastRuns({ text, isReady }: { text: string; isReady: boolean }) 
   return (
     <div className="stack">
       <p className="small muted">
-        Evaluated {count(report.runs, 'run')} from the last 90 days{!report.complete && ' (oldest runs only)'}
-        {report.unknown > 0 && `; not enough data to evaluate ${report.unknown}`}
+        Evaluated {count(report.runs, 'run')} from the last 90 days{!report.complete && ' (only the oldest runs were evaluated)'}
+        {report.unknown > 0 && `; ${count(report.unknown, 'run')} could not be evaluated because data is missing`}
       </p>
       {report.changes.length === 0 && (
         <Note tone="ok" icon="completed">

@@ -41,7 +41,7 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
           onClick={() =>
             confirm({
               title: `Remove ${runbook.runbook_id}?`,
-              effect: 'All versions are deleted. You cannot remove a runbook that has runs.',
+              effect: 'All versions are deleted. You cannot remove a runbook that has already been run.',
               verb: 'Remove',
               danger: true,
               needsReason: false,

@@ -149,7 +149,7 @@ function Facts({ schedule }: { schedule: Schedule }) {
 
 function History({ runs }: { runs: ScheduleRun[] | undefined }) {
   if (!runs) return <p className="empty">Loading…</p>
-  if (runs.length === 0) return <p className="empty">No runs have been due yet.</p>
+  if (runs.length === 0) return <p className="empty">This schedule has not been triggered yet.</p>
   return <Table id={(r) => `${r.at} ${r.due_at ?? ''} ${r.code ?? ''}`} rows={runs} columns={history} className="schedules-table" />
 }
 

@@ -157,7 +157,7 @@ function Item({ glass }: { glass: BreakGlass }) {
             onClick={() =>
               confirm({
                 title: 'Complete the review?',
-                effect: 'Your reason is saved with the review. If the access is still active, it ends now.',
+                effect: 'Your reason is saved with the review. If break-glass access is still active, it ends immediately.',
                 verb: 'Complete review',
                 run: (notes) => change(post('/api/v1/break-glass/{id}/review', { params: { path: { id } }, body: { notes } })),
               })

@@ -144,13 +144,13 @@ function Backout() {
         <h2>Back out of worker orchestration</h2>
       </header>
       <div className="inside stack">
-        <p className="muted">Use this if workers are causing problems. It turns off worker orchestration, empties the queue and drains the workers. You can cancel active runs or let them finish. New runs then execute on the Cavra API server.</p>
+        <p className="muted">If workers are causing problems, you can stop using them. Backing out turns off worker orchestration, empties the run queue and drains the workers. You can cancel active runs or let them finish. New runs then execute on the Cavra API server.</p>
         {me.can('admin') ? (
           <div className="row wrap">
             <button type="button" className="button" onClick={() => confirm({ title: 'Back out and let active runs finish?', effect: 'Runs that are waiting are cancelled. Runs in progress continue until they finish.', verb: 'Back out', danger: true, run: run('drain') })}>
               Drain (let active runs finish)
             </button>
-            <button type="button" className="button danger" onClick={() => confirm({ title: 'Back out and cancel all runs now?', effect: 'All active runs in this tenant are cancelled, and their commands are stopped. Work they started on other machines may continue. Nothing is rolled back.', verb: 'Cancel all runs', danger: true, run: run('cancel') })}>
+            <button type="button" className="button danger" onClick={() => confirm({ title: 'Back out and cancel all runs now?', effect: 'All active runs in this tenant are cancelled, and their commands are stopped. Work that those commands started on other machines may continue. Nothing is rolled back.', verb: 'Cancel all runs', danger: true, run: run('cancel') })}>
               Cancel all runs now
             </button>
           </div>

@@ -23,7 +23,7 @@ export function KeptFiles({ session, step, host }: { session: number; step: Step
         {files.slice(0, mostShown).map((f) => (
           <Saved key={`${f.host ?? ''}/${f.file.name}`} session={session} {...f} />
         ))}
-        {files.length > mostShown && <span className="muted">{(files.length - mostShown).toLocaleString('en')} more. Select a host, or use `cavra run files {session}`.</span>}
+        {files.length > mostShown && <span className="muted">{(files.length - mostShown).toLocaleString('en')} more not shown. To see them, select a host or run `cavra run files {session}`.</span>}
       </dd>
     </>
   )

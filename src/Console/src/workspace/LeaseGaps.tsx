@@ -15,7 +15,7 @@ export function LeaseGaps({ session }: { session: Session }): ReactNode {
           Credential <UserText>{gap.credential_id}</UserText> of step {gap.step_number} may still be valid: <UserText>{gap.detail ?? 'Cavra could not confirm that the credential was revoked'}</UserText>
         </p>
       ))}
-      {gaps.length > maxShown && <p className="tone-hold">Unconfirmed revocations not shown: {gaps.length - maxShown}</p>}
+      {gaps.length > maxShown && <p className="tone-hold">Other credentials that may still be valid: {gaps.length - maxShown}</p>}
     </>
   )
 }

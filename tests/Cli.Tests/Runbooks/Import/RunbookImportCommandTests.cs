@@ -38,10 +38,10 @@ public sealed class RunbookImportCommandTests
 
         cli.Out.ShouldContain("TO DO: Role common");
         cli.Error.ShouldBe(
-            "site.yml: Cavra can run this playbook unchanged with connector: ansible. To get that runbook, add --connector ansible.\n"
+            "site.yml: to run this playbook unchanged instead of converting its tasks, import it with --connector ansible.\n"
             + "site.yml:2: not imported: the role common; hint: import the role's tasks and copy the steps here, "
                 + "or run the playbook unchanged with connector: ansible\n"
-            + "site.yml: 1 of these items affects what runs. Resolve and delete the entries under open_points before you save the runbook.\n");
+            + "site.yml: 1 of the items listed above affects how the runbook runs. Resolve and delete the entries under open_points before you save the runbook.\n");
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class RunbookImportCommandTests
         (await cli.RunAsync("runbook", "apply", "good.yaml", "site.yaml")).ShouldBe(1);
 
         api.Requests.ShouldBeEmpty();
-        cli.Error.ShouldContain("cavra: error: open_point: resolve the open points from the import first; nothing was saved\n");
+        cli.Error.ShouldContain("cavra: error: open_point: fix the unresolved import items listed below; nothing was saved\n");
         cli.Error.ShouldContain("site.yaml:6:5: Unresolved: strategy: free (site.yml:2): each step runs on all hosts");
     }
 

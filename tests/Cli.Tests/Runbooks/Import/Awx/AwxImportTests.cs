@@ -16,7 +16,7 @@ public sealed class AwxImportTests
         cli.Error.ShouldContain("awx.json:117: not imported: rb-deploy-shop: the secret db_pass; hint: save it with: printf 'db_pass: |-\\n  %s\\n'");
         (await cli.RunAsync("runbook", "validate", "shop/rb-deploy-shop.yaml")).ShouldBe(0, cli.Out);
         (await cli.RunAsync("runbook", "import", "awx.json", "--out", "shop")).ShouldBe(2);
-        cli.Error.ShouldContain("rb-deploy-shop.yaml: it exists");
+        cli.Error.ShouldContain("rb-deploy-shop.yaml: the file already exists");
     }
 
     [Theory]
