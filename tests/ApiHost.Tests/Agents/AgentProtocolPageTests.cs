@@ -73,7 +73,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     private static readonly Dictionary<string, string> Responses = new(StringComparer.Ordinal)
     {
         ["register"] =
-            "The response tells the worker how often to send heartbeats (`heartbeat_interval_s`), how long it can go without one before it is "
+            "The response tells the worker how often to send heartbeats (`heartbeat_interval_s`), how long it can miss heartbeats before it is "
             + "marked offline (`offline_after_s`), and the path of the WebSocket to open (`channel`). `lease_ms` is how long the worker may "
             + "start new commands after it sends a heartbeat that the server answers with `may_start: true`.",
         ["heartbeat"] =

@@ -89,7 +89,7 @@ public sealed record HostProgress
     /// <summary>The step's state on this host.</summary>
     [Id(1)] public StepState State { get; init; }
 
-    /// <summary>The known outcome. Null until the command finishes.</summary>
+    /// <summary>The outcome of the command on this host. Null until the command finishes.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepOutcome? Outcome { get; init; }
 

@@ -18,7 +18,7 @@ public sealed record ShellVariable(string Name)
     /// <summary>In a plan, stands for variables whose names are known only at run time.</summary>
     public const string Any = "*";
 
-    /// <summary>The value, unless it is an array or a secret.</summary>
+    /// <summary>The variable's value. Not set for arrays and secrets.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Value { get; init; }
 
@@ -26,15 +26,15 @@ public sealed record ShellVariable(string Name)
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Items { get; init; }
 
-    /// <summary>A secret value, encrypted with a key that only the run's workers receive. Empty in a plan.</summary>
+    /// <summary>A secret value, encrypted with a key that only the run's workers receive. Empty in a run's plan.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SealedValue { get; init; }
 
-    /// <summary>Whether programs receive the variable in their environment.</summary>
+    /// <summary>Whether the variable is exported to the environment of child processes.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Exported { get; init; }
 
-    /// <summary>The reason why the value is not available. A step that needs it does not run.</summary>
+    /// <summary>The reason why the value is unavailable, if it is. A step that needs an unavailable value does not run.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 
@@ -63,7 +63,7 @@ public sealed record ShellState
     /// <summary>The ID under which a worker leases the key for sealed values. It is not a valid credential ID.</summary>
     public const string KeyId = "(shell-state)";
 
-    /// <summary>The host names. Empty for the worker.</summary>
+    /// <summary>The hosts that these variables belong to. Empty if they belong to the worker's own shell.</summary>
     [Id(0)] public ImmutableArray<string> Hosts { get => field.IsDefault ? [] : field; init; }
 
     /// <summary>The variables, ordered by name.</summary>

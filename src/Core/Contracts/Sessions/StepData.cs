@@ -4,8 +4,8 @@ using Cavra.Actors.Runbooks;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>A named string value.</summary>
-/// <param name="Name">The name.</param>
-/// <param name="Value">The value.</param>
+/// <param name="Name">The name that identifies the value.</param>
+/// <param name="Value">The value, as a string.</param>
 [GenerateSerializer, Alias("cavra.named-value"), Immutable]
 public sealed record NamedValue(string Name, string Value);
 

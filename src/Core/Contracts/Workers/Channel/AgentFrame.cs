@@ -76,7 +76,7 @@ public sealed record AssignFrame : SessionFrame
     /// <summary>The sandbox profile that every step runs under.</summary>
     [Id(7)] public required string SandboxProfile { get; init; }
 
-    /// <summary>Milliseconds to wait for <c>session.ack</c> before the run is assigned to another worker.</summary>
+    /// <summary>How many milliseconds the server waits for <c>session.ack</c> before it assigns the run to another worker.</summary>
     [Id(8)] public int AckWithinMs { get; init; } = 5000;
 
     /// <summary>The digest (hash) of the plan. A worker can use it as the key for caching the plan's steps.</summary>
@@ -144,7 +144,7 @@ public sealed record CommandFrame : SessionFrame
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Values { get; init; }
 
-    /// <summary>The values that differ between the step's hosts. Omitted if there are none.</summary>
+    /// <summary>The outputs of earlier steps that have a different value on each host. Omitted if there are none.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostValues> HostValues { get; init; }
 
@@ -156,11 +156,11 @@ public sealed record CommandFrame : SessionFrame
     [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Hold { get; init; }
 
-    /// <summary>The shell state that earlier steps left for this one. The digest covers it.</summary>
+    /// <summary>The variables and working directory that this step inherits from earlier steps. They are included in the digest.</summary>
     [Id(20), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> ShellState { get; init; }
 
-    /// <summary>For a rollback: the shell variables that its own step set. The digest covers them.</summary>
+    /// <summary>For a rollback, the shell variables that were set by the step being rolled back. They are included in the digest.</summary>
     [Id(21), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> ShellChanges { get; init; }
 }
