@@ -60,7 +60,7 @@ public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
         var parts = output.Split("== ").Skip(1).ToDictionary(part => part.Split('\n')[0].Trim());
         string.Join(", ", parts.Keys).ShouldBe("user without profiles, user with profiles, root", output);
         foreach (var (heading, part) in parts)
-            Profiles.Where(profile => !part.Contains($"{profile}: proven", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
+            Profiles.Where(profile => !part.Contains($"{profile}: verified", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
         // The step still runs, and the message for the one missing control includes the command that enables it.
         var withoutProfiles = parts["user without profiles"];
         withoutProfiles.ShouldContain($"prod-critical: missing mac: AppArmor is enabled but the profile cavra_step is not loaded: {LoadProfileHint}");

@@ -33,7 +33,7 @@ public sealed class RedactionPatternTests
     [InlineData("abc[z-a]", "ascending order")]
     [InlineData("abc[", "not closed")]
     [InlineData("abc\\1", "not a supported escape")]
-    [InlineData("abcd{2,1}", "with m at least n")]
+    [InlineData("abcd{2,1}", "where m is at least n")]
     [InlineData("abcd{x}", "a quantifier must be")]
     [InlineData("abcd{4000}e{4000}", "bytes of lookahead")]
     [InlineData("abc$", "must be escaped with a backslash")]

@@ -41,7 +41,7 @@ internal sealed class ServerRestartScenario : IScenario
         await installation.StartApiAsync();
         var readySeconds = clock.Elapsed.TotalSeconds;
         var portOpenSeconds = (await workerPortOpened).TotalSeconds;
-        context.AddMeasurement(Name, $"agent port open, {WaitingSessionCount + RunningSessionCount} live sessions", portOpenSeconds, "s", "<= 5", portOpenSeconds <= 5);
+        context.AddMeasurement(Name, $"worker port open, {WaitingSessionCount + RunningSessionCount} live sessions", portOpenSeconds, "s", "<= 5", portOpenSeconds <= 5);
         context.AddMeasurement(Name, "API ready", readySeconds, "s");
 
         var finalEvents = await Task.WhenAll(

@@ -58,7 +58,7 @@ metadata:
 spec:
   ca: { secretName: cavra-worker-ca }
 ---
-# The agent port's; workers trust it by the same CA that signs theirs.
+# Certificate for the worker port. It is signed by the same CA as the workers' certificates, so workers trust it.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -122,7 +122,7 @@ internal sealed partial class OnCallScheduleService(
         .Where(s => !_schedules.Any(k => (k.Source.Tenant, k.Source.Name) == (tenant.Value, s.Name)))
         .Select(s => new OnCallNow(s.Name, [], null, null)
         {
-            Problem = $"the on-call file has the tenant \"{s.Tenant}\", but tenants are case-sensitive; write \"{tenant.Value}\"",
+            Problem = $"tenant names are case-sensitive; in the on-call file, change \"{s.Tenant}\" to \"{tenant.Value}\"",
         });
 
     private async Task<ImmutableArray<OnCallShift>> ReadPagerDutyAsync(

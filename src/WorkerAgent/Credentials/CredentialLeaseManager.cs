@@ -113,7 +113,7 @@ internal sealed partial class CredentialLeaseManager(
         catch (VaultException error)
         {
             throw new VaultException(
-                $"{lease.CredentialId} cannot be shortened to the step's ttl of {lease.TtlSeconds} s: {error.Message}", error.Status);
+                $"the lease for {lease.CredentialId} cannot be shortened to the step's ttl of {lease.TtlSeconds} s: {error.Message}", error.Status);
         }
     }
 

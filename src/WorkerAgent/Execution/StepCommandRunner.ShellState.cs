@@ -17,6 +17,6 @@ internal sealed partial class StepCommandRunner
         running.Step.ShellState?.RecordSnapshots(
             running.Host?.Name ?? ShellStates.Worker, snapshots.Before, snapshots.After, result.Outcome == StepOutcome.Succeeded);
         if (running.Call!.SavedVariables.Contains(ShellVariable.Any))
-            await pump.WriteStatusAsync("this step's variables carry over to later steps; functions, aliases and options that it loaded do not\n");
+            await pump.WriteStatusAsync("this step's variables carry over to later steps, but its shell functions, aliases and options do not\n");
     }
 }

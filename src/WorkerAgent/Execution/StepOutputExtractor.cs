@@ -33,7 +33,7 @@ internal static class StepOutputExtractor
             if (!rule.Ignore.IsDefault && text?.Length >= StepExpectationEvaluator.MaxSearchedChars - 1)
             {
                 // Only the tail of the output is available, but an approval must cover all of it.
-                failureReason = "the step printed more than 1 MiB, which is too much to compare";
+                failureReason = "the step printed more than 1 MiB of output, which is too large for a preview comparison";
                 return default;
             }
 

@@ -131,7 +131,7 @@ internal sealed class GatewayConnection : IAsyncDisposable
     private string? ValidateServerCertificate(X509Certificate2 certificate, SslPolicyErrors errors)
     {
         if (!Certificate.IsPeerTrusted(certificate, ServerAuthenticationOid))
-            return "the silo's certificate is not trusted by the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
+            return "the silo's certificate is not signed by the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
         return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
             ? null
             : $"the silo's certificate is not valid for {Address.Host}. Add the name to the certificate, or to CAVRA_AGENT_TLS__NAMES on the silo";

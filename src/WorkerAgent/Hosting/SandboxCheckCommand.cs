@@ -54,7 +54,7 @@ internal static class SandboxCheckCommand
                 $"{profile.Name}: {(result.IsInconclusive ? "unproven" : "broken")} {result.Control}: probe {result.Name}: {result.Failure}");
         var isVerified = proof.FirstFailure is null;
         if (isVerified)
-            Console.WriteLine($"{profile.Name}: proven by test: all {proof.Results.Length} sandbox escape attempts were blocked");
+            Console.WriteLine($"{profile.Name}: verified: all {proof.Results.Length} sandbox escape attempts were blocked");
         return isVerified && !missing.Any(check => check.IsRequired);
     }
 }

@@ -39,7 +39,7 @@ public static class WorkerOptionCatalog
             "--environments",
             string.Join(',', Defaults.Environments.Select(e => e.ToWireName())),
             "dev, staging, prod, separated by commas",
-            "The environments whose runs this worker accepts."
+            "The environments that this worker accepts runs for."
         ),
         new("CAVRA_WORKER__SEGMENT", "--segment", Defaults.Segment, "text", "The worker's network segment."),
         new("CAVRA_WORKER__MAX_CONCURRENCY", "--max-concurrency", FormatNumber(Defaults.MaxConcurrency), "a number from 1 to 256",
@@ -56,7 +56,7 @@ public static class WorkerOptionCatalog
             "--host-access",
             Defaults.HostAccess.ToWireName(),
             "none, read or services",
-            "The level of access to the worker's machine for steps with `connector: host`."
+            "How much access steps with `connector: host` have to the worker's machine."
         ),
         new("CAVRA_WORKER__POLICY", "--policy", "local", "local or accepted",
             "The policy that the worker enforces: its own, or the server's active policy. `CAVRA_POLICY__DATA` takes precedence."),
@@ -73,7 +73,7 @@ public static class WorkerOptionCatalog
             "",
             DurationFormat.Format(Defaults.ProofMaxAge),
             "a duration from 1s to 24h",
-            "The maximum age of the last sandbox verification. A production step cannot start if it is older."
+            "How long a sandbox verification stays valid. Production steps cannot start if the last verification is older than this."
         ),
     ];
 

@@ -128,7 +128,7 @@ public sealed class BreakGlassEndpointsTests(ApiFixture fixture)
             );
 
         (await EvidenceCsvReader.ReadLinesAsync(tenant)).ShouldContain(r =>
-            r.Contains($"both (approver); ada (admin) under break-glass {grantId}, in place of 2 of approver", StringComparison.Ordinal));
+            r.Contains($"both (approver); ada (admin) using break-glass access {grantId} (normally requires 2 of approver)", StringComparison.Ordinal));
 
         // The review ends the grant.
         await tenant.Auditor.PostAsync($"{BasePath}/{grantId}/review", new { notes = "seen" });

@@ -130,7 +130,7 @@ public sealed class OnCallScheduleTests : IAsyncLifetime
         await File.WriteAllTextAsync(SchedulesPath, """[{"name": "payments", "tenant": "ACME", "rotation": ["abel"], "start": "2026-01-01 09:00"}]""");
         await RefreshSchedulesAsync();
 
-        (await GetScheduleProblemAsync())!.ShouldContain("write \"acme\"");
+        (await GetScheduleProblemAsync())!.ShouldContain("to \"acme\"");
         (await _tenant.Viewer.GetAsync("/api/v1/on-call"))["items"][0].GetProperty("people").GetArrayLength().ShouldBe(0);
     }
 

@@ -8,7 +8,7 @@ public sealed class ChangeRecheckTests(ChangeRecordTests.ChangeRecordFixture fix
     [InlineData("CHG0040001", "approved", "-1", 1, null)]
     [InlineData("CHG0040002", "approved", "4", 1, "Change record CHG0040002 is cancelled")]
     [InlineData("CHG0040003", "rejected", "-1", 1, "Change record CHG0040003 is not approved")]
-    [InlineData("CHG0040004", "approved", "-1", -1, "The window of change record CHG0040004 closed at")]
+    [InlineData("CHG0040004", "approved", "-1", -1, "The change window for CHG0040004 closed at")]
     public async Task ChangeRecheck_RecordUpdatedWhileSessionWaits_UsesCurrentRecord(
         string ticket, string approval, string state, int hours, string? denial)
     {

@@ -128,7 +128,7 @@ public sealed class VaultReadsCommandTests(RealVaultFixture vault) : IClassFixtu
 
     [RealVaultTheory]
     [InlineData("truncated gzip", "the gzip data is damaged or incomplete")]
-    [InlineData("truncated line", "not a complete JSON entry")]
+    [InlineData("truncated line", "not a complete Vault audit log entry")]
     [InlineData("other log", "95 more lines could not be read")]
     [InlineData("missing file", "is not in the logs")]
     [InlineData("empty", "no audit entry from the period that the archive covers")]

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Cli.Tests.Runs;
 public sealed class RunShowCommandTests
 {
     [Theory]
-    [InlineData("""{"by":"ada","approved":true,"break_glass":"bg-7","held":["admin"]}""", "ada approved under break-glass bg-7, in place of 1 of on-call(payments)")]
+    [InlineData("""{"by":"ada","approved":true,"break_glass":"bg-7","held":["admin"]}""", "ada approved using break-glass access bg-7 (normally requires 1 of on-call(payments))")]
     [InlineData("""{"by":"ada","approved":true,"held":["on-call(payments)"]}""", "ada approved on call for payments")]
     public async Task RunShow_BreakGlassOrOnCallVote_PrintsAuthority(string vote, string expected) => (await GetShowOutputAsync($$"""
         {"session_id":7,"state":"completed","steps":[],

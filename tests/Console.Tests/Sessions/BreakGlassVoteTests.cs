@@ -32,11 +32,11 @@ public sealed class BreakGlassVoteTests(ConsoleFixture fixture)
         var run = await operators.GetFromJsonAsync<JsonElement>(new Uri($"/api/v1/executions/{session}", UriKind.Relative));
         var vote = run.GetProperty("approvals").EnumerateArray().Last().GetProperty("votes")[0];
         (vote.GetProperty("role").GetString(), vote.TryGetProperty("break_glass", out _)).ShouldBe(("admin", true));
-        var voteSummary = $"both under break-glass {breakGlassId}, in place of 1 approver";
+        var voteSummary = $"both using break-glass access {breakGlassId} (normally requires 1 approver)";
         await adminApprover.Page.GotoAsync($"/executions/{session}?step=2");
         await adminApprover.Page.Locator(".step-detail").GetByText(voteSummary).WaitForAsync();
         await adminApprover.Page.GotoAsync($"/executions/{session}?tab=events");
-        await adminApprover.Page.GetByText($"both approved under break-glass {breakGlassId}").WaitForAsync();
+        await adminApprover.Page.GetByText($"both approved using break-glass access {breakGlassId}").WaitForAsync();
         await using (var reader = await fixture.SignInAsync("auditor"))
         {
             await reader.Page.GotoAsync("/audit?tab=report&environment=dev");

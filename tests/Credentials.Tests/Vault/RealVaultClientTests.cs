@@ -51,7 +51,7 @@ public sealed class RealVaultClientTests(RealVaultFixture vault) : IClassFixture
         await vault.SendAsync(HttpMethod.Delete, "secret/data/app/allowed");
         var deletedError = await Should.ThrowAsync<VaultException>(() => client.ReadKvSecretAsync(token, "secret", "app/allowed", "password", TestCancellation));
 
-        deniedError.Message.ShouldStartWith("reading secret/app/other: Vault refused (403: permission denied)");
+        deniedError.Message.ShouldStartWith("reading secret/app/other: Vault denied the request (403: permission denied)");
         deniedError.RequestId.ShouldBeNull();
         deletedError.Status.ShouldBe(404);
         new[] { missingFieldError, deletedError }.Select(error => (string?)FindAuditEntry(error.RequestId!)["request"]!["path"])
@@ -127,7 +127,7 @@ public sealed class RealVaultClientTests(RealVaultFixture vault) : IClassFixture
     [RealVaultTheory]
     [InlineData("SECRET_ID_FILE", "planted-wrong-secret", "Vault refused the login (400: invalid role or secret ID): check the role")]
     [InlineData("CA_FILE", null, "is not trusted (PartialChain): set CAVRA_VAULT__CA_FILE")]
-    [InlineData("ADDRESS", "localhost", "is not trusted (RemoteCertificateNameMismatch): use a host name from the certificate")]
+    [InlineData("ADDRESS", "localhost", "is not trusted (RemoteCertificateNameMismatch): set CAVRA_VAULT__ADDRESS to a host name")]
     public async Task Login_WrongSetting_ErrorNamesCauseAndFix(string name, string? value, string expected)
     {
         var settings = await vault.CreateAppRoleAsync("");

@@ -43,7 +43,7 @@ public sealed class EvidenceArchiveVerificationTests : IDisposable
     public async Task Verify_BundleReplaced_ReportsTampering()
     {
         var foreign = await _given.CreateBundleAsync(EvidenceFixture.CreateHistory(session: new(9)));
-        await AssertTamperingDetectedAsync(m => m["evidence-8.zip"] = foreign, "evidence-8.zip", "is the bundle of run 9");
+        await AssertTamperingDetectedAsync(m => m["evidence-8.zip"] = foreign, "evidence-8.zip", "is the bundle for run 9");
     }
 
     [Fact]

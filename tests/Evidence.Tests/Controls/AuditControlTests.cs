@@ -26,7 +26,7 @@ public sealed class AuditControlTests : IDisposable
     }
 
     [Theory]
-    [InlineData("bg-1", "admin", "under break-glass bg-1, in place of 2 of approver")]
+    [InlineData("bg-1", "admin", "using break-glass access bg-1 (normally requires 2 of approver)")]
     [InlineData(null, "on-call(payments)", "on call for payments")]
     public async Task TwoPeople_BreakGlassOrOnCallApproval_NamesAuthority(string? breakGlassId, string heldRole, string expected)
     {

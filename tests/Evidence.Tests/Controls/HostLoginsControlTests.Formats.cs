@@ -74,8 +74,8 @@ public sealed partial class HostLoginsControlTests
     [InlineData(Header + "relay[1]: db-1 sshd[2]: " + Login, "unknown message format")]
     [InlineData("Mär  1 03:30:00 web-1 sshd[1]: " + Login, "unknown timestamp")]
     [InlineData("2026-02-30T02:30:00Z web-1 sshd[1]: " + Login, "unknown timestamp")]
-    [InlineData("no log at all", "no line is in a known log format")]
-    [InlineData(Header + "sshd[1]: pam_unix(sshd:session): session opened for user ann(uid=1) by (uid=0)", "has no Accepted line")]
+    [InlineData("no log at all", "the log format is not recognized")]
+    [InlineData(Header + "sshd[1]: pam_unix(sshd:session): session opened for user ann(uid=1) by (uid=0)", "has no matching 'Accepted' line")]
     public async Task HostLogins_UnparsedLine_IsReportedAndFailsControl(string line, string expected)
     {
         var control = await EvaluateLogsAsync(line);
@@ -146,7 +146,7 @@ public sealed partial class HostLoginsControlTests
 
     [Theory]
     [InlineData("execution.step.completed", """{"truncated":true}""", "was truncated")]
-    [InlineData("execution.step.hosts", """{"hosts":[{"host":"db-1","state":"failed"}]}""", "could not read the log of db-1")]
+    [InlineData("execution.step.hosts", """{"hosts":[{"host":"db-1","state":"failed"}]}""", "could not collect the log from db-1")]
     [InlineData("execution.step.output", """{"chunk_type":"stdout","host":"db-1","data":"unreadable log file: /a.1\n"}""", "/a.1")]
     public async Task HostLogins_IncompleteLogCollection_IsReported(string type, string payload, string expected) =>
         (await EvaluateLogsAsync([CreateLogCollectorSession(8, type, payload)])).UnreadEvidence[0].ShouldContain(expected);

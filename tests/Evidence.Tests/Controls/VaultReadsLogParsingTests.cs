@@ -18,7 +18,7 @@ public sealed class VaultReadsLogParsingTests : IDisposable
     [InlineData("\"operation\":\"read\",", "", "the entry has no request.operation")]
     [InlineData("2026-03-01T02:30:00Z", "yesterday", "the entry's time is missing or invalid")]
     [InlineData("\"type\":\"request\",", "", "not a Vault audit entry")]
-    [InlineData("}}", "", "not a complete JSON entry")]
+    [InlineData("}}", "", "not a complete Vault audit log entry")]
     public async Task VaultReads_InvalidEntry_ReportsOnlyItsCause(string original, string replacement, string problem)
     {
         var control = await EvaluateAuditLogAsync(Entry.Replace(original, replacement, StringComparison.Ordinal));

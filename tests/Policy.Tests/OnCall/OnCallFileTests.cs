@@ -16,10 +16,10 @@ public sealed class OnCallFileTests
     [InlineData(Rotation + ", 'dais': 7", "unknown field 'dais'. Did you mean 'days'?")]
     [InlineData(Rotation + ", 'days': '7'", "days '7' must be a whole number")]
     [InlineData(Rotation + ", 'tenant': 'u'", "the field 'tenant' appears 2 times")]
-    [InlineData("'rotation': ['x', null], 'start': '2026-01-01'", "rotation entry 2 null is empty or not text")]
+    [InlineData("'rotation': ['x', null], 'start': '2026-01-01'", "rotation entry 2 null is empty or not a string")]
     [InlineData("'rotation': 'x', 'start': '2026-01-01'", "rotation 'x' must be a list")]
     [InlineData("'rotation': ['x'], 'start': '21.12.2026 09:00'", "start '21.12.2026 09:00' is not a valid date and time")]
-    [InlineData("'rotation': ['x'], 'start': '2026-01-01T09:00+01:00'", "must not have an offset")]
+    [InlineData("'rotation': ['x'], 'start': '2026-01-01T09:00+01:00'", "must not include a UTC offset")]
     [InlineData("'pagerduty': 'P1'", "token_file is missing")]
     [InlineData(PagerDuty + ", 'url': 'http://pagerduty.example'", "must be an https URL")]
     [InlineData(PagerDuty + ", 'people': {'a@b': 'x', 'A@b': 'y'}", "people: A@b 'y' conflicts with 'x'")]
@@ -45,7 +45,7 @@ public sealed class OnCallFileTests
     public void Parse_InvalidFile_ReportsError(string text, string expected) => Parse(text).Errors.ShouldHaveSingleItem().ShouldContain(expected);
 
     [Theory]
-    [InlineData(" demo ", "demo", "surrounding spaces")]
+    [InlineData(" demo ", "demo", "leading or trailing spaces")]
     [InlineData("DEMO", "DEMO", "case-sensitive")]
     public void Parse_SuspiciousTenant_ReportsWarning(string tenant, string parsedTenant, string expected)
     {

@@ -50,7 +50,7 @@ public sealed class ServerRestartUnderLoadTests(ITestOutputHelper output)
             var starting = installation.StartApiAsync();
             var port = new Uri(installation.Dev.Agent).Port;
             await Poller.UntilAsync(() => IsPortOpen(port));
-            output.WriteLine($"agent port open after {clock.Elapsed.TotalSeconds:0.0} s with {SessionCount} live sessions");
+            output.WriteLine($"worker port open after {clock.Elapsed.TotalSeconds:0.0} s with {SessionCount} live sessions");
             await starting;
             output.WriteLine($"ready after {clock.Elapsed.TotalSeconds:0.0} s");
 

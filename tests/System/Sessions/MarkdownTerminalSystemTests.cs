@@ -66,7 +66,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     [Theory]
     [InlineData("subscript", "n=$(printf 'a[$%s]' '(echo injected >&2)')", "$n is not available: its value contains an array subscript")]
     [InlineData("large", "n=$(seq 9000)", "$n is not available: its value is larger than 16 KiB")]
-    [InlineData("replaced", "n=1\nexec true", "$n is not available: step 1 did not run to its end")]
+    [InlineData("replaced", "n=1\nexec true", "$n is not available: step 1 did not run to completion")]
     public async Task Run_ValueCannotBeCarried_FailsBeforeStepThatNeedsIt(string name, string script, string expected)
     {
         var run = await StartPageAsync($"rb-{name}", BuildPage($"rb-{name}", ("bash", script), ("bash", "echo $((n + 1))")));

@@ -40,7 +40,7 @@ public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<San
             step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, new RecordingStepObserver(), default);
 
         result.Outcome.ShouldBe(StepOutcome.NotRun);
-        result.Detail!.ShouldContain("too much to compare");
+        result.Detail!.ShouldContain("too large for a preview comparison");
     }
 
     [SshHostsFact]

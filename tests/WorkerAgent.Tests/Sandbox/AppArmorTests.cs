@@ -41,7 +41,7 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var error = await Should.ThrowAsync<SandboxException>(
             () => launcher.StartSandboxAsync(sandbox.CreateRequest(profile, "true"), CancellationToken.None));
 
-        error.Message.ShouldContain("identity or location");
+        error.Message.ShouldContain("namespace or AppArmor profile");
     }
 
     [Fact]

@@ -38,6 +38,6 @@ public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<San
 
         var error = await Should.ThrowAsync<SandboxException>(() => launcher.StartSandboxAsync(request, CancellationToken.None));
 
-        error.Message.ShouldContain("silo:30000 uses the port of the cluster's gateway");
+        error.Message.ShouldContain("silo:30000 uses the cluster's gateway port");
     }
 }

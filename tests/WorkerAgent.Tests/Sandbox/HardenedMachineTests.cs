@@ -22,6 +22,6 @@ public sealed class HardenedMachineTests
 
         var output = await worker.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
 
-        SandboxProfile.Names.Where(name => !output.Contains($"{name}: proven", StringComparison.Ordinal)).ShouldBeEmpty(output);
+        SandboxProfile.Names.Where(name => !output.Contains($"{name}: verified", StringComparison.Ordinal)).ShouldBeEmpty(output);
     }
 }

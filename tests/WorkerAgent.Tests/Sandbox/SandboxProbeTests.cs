@@ -205,7 +205,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1));
             output.ShouldContain($"steps run as user {user}");
             foreach (var name in new[] { "staging-standard", "dev-flex" })
-                output.ShouldContain($"{name}: proven", customMessage: output);
+                output.ShouldContain($"{name}: verified", customMessage: output);
             // The cgroups here belong to root, so the prod profiles must fail, and only because of the cgroup control.
             foreach (var line in output.Split('\n').Where(line => line.Contains(": missing ") || line.Contains(": broken ")))
                 line.ShouldContain(" cgroup: ");

@@ -3,7 +3,7 @@
 {{- $spec := .object.spec }}
 {{- $ports := list (dict "port" 30000) }}
 {{- if eq .id "StatefulSet/cavra-silo" }}
-{{- /* Workers see the agent port's certificate on the gateway, and the silos validate theirs with the same CA. */}}
+{{- /* Workers see the worker port's certificate on the gateway, and the silos validate theirs with the same CA. */}}
 {{- $pod := $spec.template.spec }}
 {{- $silo := first $pod.containers }}
 {{- $_ := set $silo "env" (concat $silo.env (list

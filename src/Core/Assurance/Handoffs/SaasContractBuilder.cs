@@ -67,7 +67,7 @@ public static class SaasContractBuilder
                 ["worker_targets"] = ToJsonArray(handoff.WorkerTargets),
                 ["handoff_boundary"] = "public request shape only; SaaS automation worker execution is private",
             },
-            "A worker handoff requires the private service, which resolves the tenant, registers the workers and runs the checks.",
+            "A worker handoff requires a separate, private service that looks up the tenant, registers the workers and runs the checks.",
             new JsonObject
             {
                 ["tenant_id"] = handoff.TenantId,
@@ -83,7 +83,7 @@ public static class SaasContractBuilder
                 ["blockers"] = ToJsonArray(handoff.Blockers),
                 ["private_validation_required"] = true,
                 ["boundary"] =
-                    "schedulers, workers, connectors, retries, evidence sinks and the customer data they process remain in the private service",
+                    "this API does not include schedulers, workers, connectors, retries, evidence storage or customer data; a separate, private service handles them",
             },
             handoff.RequiredChecks,
             "To start running the checks on their schedule, accept the handoff with POST /api/v1/handoffs."
@@ -103,7 +103,7 @@ public static class SaasContractBuilder
         summary["blockers"] = ToJsonArray(automation.Blockers);
         summary["private_validation_required"] = true;
         summary["automation_boundary"] =
-            "billing, telemetry, support, customer success, dashboards, drills and retries are run by the private service";
+            "a separate, private service handles billing, telemetry, support, customer success, dashboards, drills and retries";
         return BuildRequestResponsePair(
             AutomationOperation,
             automation.TenantId,
@@ -114,9 +114,9 @@ public static class SaasContractBuilder
                 ["automation_scope"] = automation.AutomationScope,
                 ["automation_cadence"] = automation.AutomationCadence,
                 ["required_checks"] = ToJsonArray(automation.RequiredChecks),
-                ["automation_boundary"] = "public request shape only; SaaS operating automation execution is private",
+                ["automation_boundary"] = "this API defines only the public request format; a separate, private service runs the SaaS operating automation",
             },
-            "Operating automation requires the private service, which manages the schedules and the systems being checked.",
+            "Automated operational checks require a separate, private service that manages the schedules and the systems being checked.",
             summary,
             automation.RequiredChecks,
             "To hand off the checks to workers, use POST /saas/operating-automation/worker-handoff."

@@ -82,7 +82,7 @@ public static class RetryWorkerHealthEvaluator
             .. CreateAlertIf(
                 failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries failed for at least one connector."),
             .. CreateAlertIf(stale, "warning", "stale_retry_plan", "The retry plan is missing or stale."),
-            .. CreateAlertIf(disabled, "warning", "disabled_schedule", "The schedule of the audit retry worker is disabled."),
+            .. CreateAlertIf(disabled, "warning", "disabled_schedule", "The audit retry worker's schedule is disabled."),
         ];
         return new(
             "cavra.go-backend-pilot.rollback-drill-acknowledgement-audit-delivery-worker-health.v1",

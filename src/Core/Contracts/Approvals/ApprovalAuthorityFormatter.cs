@@ -18,7 +18,7 @@ public static class ApprovalAuthorityFormatter
     /// <param name="voterRoles">The voter's roles and groups at the time of the vote.</param>
     public static string FormatVoterSuffix(string quorum, string? breakGlassId, IEnumerable<string> voterRoles)
     {
-        if (breakGlassId is { Length: > 0 }) return $" under break-glass {breakGlassId}, in place of {quorum}";
+        if (breakGlassId is { Length: > 0 }) return $" using break-glass access {breakGlassId} (normally requires {quorum})";
         var onCallRole = voterRoles.FirstOrDefault(r => OnCallRole.IsOnCallRole(r) && quorum.Contains(r, StringComparison.Ordinal));
         return onCallRole is null ? "" : $" on call for {OnCallRole.GetScheduleName(onCallRole)}";
     }

@@ -67,7 +67,7 @@ public sealed record ApiError
         Declare("idempotency_in_progress", 409, "A request with this idempotency key is in progress");
     public static readonly ApiError InvestigationClosed = Declare("investigation_closed", 409, "The investigation is closed");
     public static readonly ApiError LeaseReplayed = Declare("lease_replayed", 409, "The credentials were already issued");
-    public static readonly ApiError NoQuestion = Declare("no_question", 409, "The step is not waiting for this answer");
+    public static readonly ApiError NoQuestion = Declare("no_question", 409, "The question is not open");
     public static readonly ApiError NotAwaitingApproval = Declare("not_awaiting_approval", 409, "No approval is pending");
     public static readonly ApiError NotPaused = Declare("not_paused", 409, "The run is not paused");
     public static readonly ApiError NothingToReview = Declare("nothing_to_review", 409, "Break-glass access was never activated");
@@ -81,7 +81,7 @@ public sealed record ApiError
     public static readonly ApiError RunbookRetired = Declare("runbook_retired", 409, "The runbook is archived");
     public static readonly ApiError RunbookUsed = Declare("runbook_used", 409, "The runbook has run history and cannot be deleted");
     public static readonly ApiError ScheduleRunning = Declare("schedule_running", 409, "The schedule has an active run");
-    public static readonly ApiError StaleAssignment = Declare("stale_assignment", 409, "The worker's assignment to this run is outdated");
+    public static readonly ApiError StaleAssignment = Declare("stale_assignment", 409, "The worker's run assignment is no longer valid");
     public static readonly ApiError TicketBusy = Declare("ticket_busy", 409, "The ticket already has an active run");
     public static readonly ApiError TokenEnded = Declare("token_ended", 409, "The token has expired or was revoked");
     public static readonly ApiError TooManyComments = Declare("too_many_comments", 409, "Comment limit reached");

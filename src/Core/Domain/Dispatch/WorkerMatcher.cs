@@ -75,7 +75,7 @@ internal static class WorkerMatcher
         if (worker.State is WorkerState.Errored) return new("errored", worker.Reason ?? "reported a fault");
         return GetCooldownEnd(worker, now) is { } cooldownEnd
             ? new("recently_unhealthy",
-                FormatInvariant($"was errored or offline until {worker.LastBadAt:HH:mm:ss}; eligible again at {cooldownEnd:HH:mm:ss} UTC"))
+                FormatInvariant($"was unhealthy or offline until {worker.LastBadAt:HH:mm:ss}; eligible again at {cooldownEnd:HH:mm:ss} UTC"))
             : null;
     }
 

@@ -65,11 +65,11 @@ internal sealed class OnCallFieldReader(JsonElement item, string location, List<
         if (value is { ValueKind: JsonValueKind.String } text && text.GetString()!.Trim() is { Length: > 0 } trimmed)
         {
             if (trimmed != text.GetString())
-                warnings.Add(FormatFieldMessage(name, value, $"has surrounding spaces and is read as \"{trimmed}\". Remove them."));
+                warnings.Add(FormatFieldMessage(name, value, $"has leading or trailing spaces and is read as \"{trimmed}\". Remove them."));
             return trimmed;
         }
 
-        errors.Add(FormatFieldMessage(name, value, $"{(value is null ? "is missing" : "is empty or not text")}. Use a value such as \"{example}\"."));
+        errors.Add(FormatFieldMessage(name, value, $"{(value is null ? "is missing" : "is empty or not a string")}. Use a value such as \"{example}\"."));
         return null;
     }
 

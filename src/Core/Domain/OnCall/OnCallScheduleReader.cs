@@ -74,7 +74,7 @@ internal static class OnCallScheduleReader
         ImmutableArray<string> people = [.. (entries ?? []).Select((p, i) => fields.ReadText($"rotation entry {i + 1}", p, "ann") ?? "")];
         var start = fields.ReadTime("start") ?? default;
         if (start.Kind != DateTimeKind.Unspecified)
-            fields.AddFieldError("start", "must not have an offset from UTC. Use local time and specify the time zone in 'zone'.");
+            fields.AddFieldError("start", "must not include a UTC offset. Use local time and specify the time zone in 'zone'.");
         var days = DefaultDays;
         if (fields.FindField("days") is { } value
             && (value.ValueKind != JsonValueKind.Number || !value.TryGetInt32(out days) || days is < 1 or > MaxDays))

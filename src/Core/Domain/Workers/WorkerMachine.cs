@@ -10,7 +10,7 @@ namespace Cavra.Actors.Domain.Workers;
 internal static partial class WorkerMachine
 {
     /// <summary>The reason recorded when a worker drains itself. Such a drain ends when the worker registers again.</summary>
-    public const string SelfDrainReason = "the worker requested to be drained";
+    public const string SelfDrainReason = "the worker requested a drain";
 
     public static WorkerDecision HandleCommand(WorkerStatus status, WorkerCommand command, WorkerTimingOptions timing) => command switch
     {
@@ -49,7 +49,7 @@ internal static partial class WorkerMachine
             if (!status.IsSilent || status.Slots.Count > 0)
                 return WorkerDecision.FromRefusal(
                     ApiError.WorkerMismatch,
-                    "This worker ID is registered with a different certificate. Stop that worker and unregister it (cavra worker "
+                    "This worker ID is registered with a different certificate. Stop the existing worker and unregister it (cavra worker "
                         + "unregister), or enroll under a different name."
                 );
         }

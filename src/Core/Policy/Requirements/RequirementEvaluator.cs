@@ -55,7 +55,7 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
         { Found: false } => $" Change record {change.TicketId} was not found.",
         { Approved: false } => $" Change record {change.TicketId} is not approved.",
         var record when record.IsWithinWindow(change.At) => "",
-        var record => $" The window of change record {change.TicketId} {DescribeWindow(record, change.At)}.",
+        var record => $" The change window for {change.TicketId} {DescribeWindow(record, change.At)}.",
     };
 
     private static string DescribeWindow(ChangeRecord record, DateTimeOffset now) => record switch

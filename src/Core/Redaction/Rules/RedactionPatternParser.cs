@@ -231,7 +231,7 @@ internal sealed class RedactionPatternParser
         if (comma == text.Length - 1)
             return new RedactionRulePart(set, min, GetOpenQuantifierMax());
         if (!int.TryParse(text.AsSpan(comma + 1), System.Globalization.NumberStyles.None, null, out var max) || max < min || max == 0)
-            throw CreateSyntaxError("a quantifier must be {n}, {n,} or {n,m}, with m at least n");
+            throw CreateSyntaxError("a quantifier must be {n}, {n,} or {n,m}, where m is at least n");
         return new RedactionRulePart(set, min, max);
     }
 

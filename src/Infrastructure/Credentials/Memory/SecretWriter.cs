@@ -26,7 +26,7 @@ public sealed class SecretWriter : IBufferWriter<byte>, IDisposable
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         if (_buffer.Length - _written < Math.Max(sizeHint, 1))
-            throw new InvalidOperationException("a message that contains a secret is too large for the memory reserved for it");
+            throw new InvalidOperationException("a message that contains a secret is too large for its buffer");
         return _buffer.Memory[_written..];
     }
 

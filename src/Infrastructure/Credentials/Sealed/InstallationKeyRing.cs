@@ -105,10 +105,10 @@ public sealed class InstallationKeyRing : IDisposable
     public SealedValueException CreateUnknownKeyException(string keyId)
     {
         const string KeyPurpose = "which encrypts the secrets in the database";
-        const string LostKeyHint = "If every copy is lost, set CAVRA_SECRETS__LOST_KEY to discard the secrets that the key encrypted.";
+        const string LostKeyHint = "If all copies of the key are lost, set CAVRA_SECRETS__LOST_KEY to discard the secrets that the key encrypted.";
         return FileExists
             ? new("installation_key_wrong",
-                $"{FilePath} does not contain the key {keyId}, {KeyPurpose} (it has {string.Join(", ", _keys)}). Copy the file from a working server, or "
+                $"{FilePath} does not contain the key {keyId}, {KeyPurpose} (keys in the file: {string.Join(", ", _keys)}). Copy the file from a working server, or "
                     + $"restore it from a backup. {LostKeyHint}")
             : new("installation_key_missing",
                 $"this server is missing the file for key {keyId}, {KeyPurpose}. Copy the key file from another server or a backup to {FilePath} (mode "

@@ -55,7 +55,7 @@ public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? Ser
         && (address.Scheme == "https" || (address.Scheme == "http" && address.IsLoopback))
             ? address
             : throw new VaultSettingException(
-                "AWS_STS_ENDPOINT", "must be the https URL, without a path, of the STS endpoint that Vault uses (docs/guides/vault.md)");
+                "AWS_STS_ENDPOINT", "must be the https URL of the STS endpoint that Vault uses, without a path (see docs/guides/vault.md)");
 
     // Regional endpoints have the form `sts.REGION.DOMAIN`, optionally after a VPC endpoint prefix.
     private static string InferRegion(Uri sts) =>

@@ -67,7 +67,7 @@ internal static partial class VaultErrorReader
         return status switch
         {
             400 or 403 when isLogin => $"Vault refused the login {code}: check the role and the secret file",
-            403 => $"{operation}: Vault refused {code}: the role's policy does not allow it, or the token has expired",
+            403 => $"{operation}: Vault denied the request {code}: the role's policy does not allow it, or the token has expired",
             404 => $"{operation}: path not found in Vault {code}",
             429 => $"{operation}: Vault is in standby mode or is rate limiting requests {code}",
             503 => $"{operation}: Vault is sealed or not ready {code}",

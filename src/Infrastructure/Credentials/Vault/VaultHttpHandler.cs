@@ -157,10 +157,10 @@ public sealed class VaultHttpHandler : DelegatingHandler
         var reason = error.Message[(error.Message.LastIndexOf(':') + 1)..].Trim();
         var fix = reason switch
         {
-            _ when reason.Contains("NameMismatch", StringComparison.Ordinal) => "use a host name from the certificate in CAVRA_VAULT__ADDRESS",
+            _ when reason.Contains("NameMismatch", StringComparison.Ordinal) => "set CAVRA_VAULT__ADDRESS to a host name that the certificate lists",
             "NotTimeValid" => "renew the certificate, or correct this machine's clock",
-            _ when _options.CaFile is null => "set CAVRA_VAULT__CA_FILE to the PEM file of its CA",
-            _ => $"check that CAVRA_VAULT__CA_FILE ({_options.CaFile}) contains its CA",
+            _ when _options.CaFile is null => "set CAVRA_VAULT__CA_FILE to the PEM file of the issuing CA",
+            _ => $"check that CAVRA_VAULT__CA_FILE ({_options.CaFile}) contains the issuing CA",
         };
         return $"the TLS certificate of Vault at {node} is not trusted ({reason}): {fix}";
     }

@@ -136,12 +136,12 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
             if (IsInArchivePeriod(login.StartedAt, archive) || login.Commands.Exists(c => IsInArchivePeriod(c.At, archive)))
                 AddFinding(CreateFinding(host, login));
             else if (login.MatchedSession is null && login.StartedAt > ReadAt + TimeTolerance)
-                AddUnreadEvidence($"{DescribeLogin(host, login.StartedAt, login.Message)} is dated in the future. Pass the log's --zone, or correct the host's clock.");
+                AddUnreadEvidence($"{DescribeLogin(host, login.StartedAt, login.Message)} is dated in the future. Specify the log's time zone with --zone, or correct the host's clock.");
         }
 
         foreach (var (openedAt, pamSession) in host.Sessions.SessionsWithoutLogin.Where(s => IsInArchivePeriod(s.At, archive)))
             AddUnreadEvidence(
-                $"{DescribeLogin(host, openedAt, pamSession)} has no Accepted line. Set sshd's LogLevel to INFO and pass all of the host's logs.");
+                $"{DescribeLogin(host, openedAt, pamSession)} has no matching 'Accepted' line from sshd. Set sshd's LogLevel to INFO and pass all of the host's logs.");
     }
 
     private static string DescribeLogin(HostLog host, DateTimeOffset loginTime, LoginMessage login) =>

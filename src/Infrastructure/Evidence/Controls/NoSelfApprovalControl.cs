@@ -7,7 +7,7 @@ internal sealed class NoSelfApprovalControl : AuditControl
 {
     public override string Name => "no-self-approval";
 
-    public override string Question => "Did all runs avoid self-approval?";
+    public override string Question => "Were all runs free of self-approval?";
 
     public override string SubjectDescription => "runs with approval decisions";
 

@@ -32,7 +32,7 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
     public override string Name => "vault-reads";
 
     /// <inheritdoc/>
-    public override string Question => "Did every read of a Vault secret belong to a run?";
+    public override string Question => "Was every Vault secret read made by a run?";
 
     /// <inheritdoc/>
     public override string SubjectDescription => "reads";
@@ -69,7 +69,7 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
             else AddFinding(CreateUnmatchedFinding(read));
         }
 
-        if (unmatchedFailures > 0) _limitations.Add($"{unmatchedFailures} failed requests that belong to no run and returned no secret");
+        if (unmatchedFailures > 0) _limitations.Add($"{unmatchedFailures} failed requests that did not match any run and did not return a secret");
         if (pathPrefixes.Count > 0) _limitations.Add("reads outside " + string.Join(", ", pathPrefixes));
         if (_archive?.Environment is { } environment) _limitations.Add($"runs outside {environment}; their reads are listed as exceptions");
         _limitations.Add("entries that were removed from the log or filtered out by the audit device");

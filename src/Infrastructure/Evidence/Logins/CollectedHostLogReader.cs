@@ -16,7 +16,7 @@ internal sealed class CollectedHostLogReader(LoginLogCollector log, TimeSpan clo
 
     /// <summary>An error message for each host whose latest log collection failed without any output.</summary>
     public IEnumerable<string> FailedHostMessages => _lastAttempts.Where(a => a.Value.HasFailed).OrderBy(a => a.Key, StringComparer.Ordinal)
-        .Select(a => $"run {a.Value.Run} could not read the log of {a.Key}. Fix the cause and run {HostLoginsControl.LogCollectorRunbookId} again.");
+        .Select(a => $"run {a.Value.Run} could not collect the log from {a.Key}. Fix the cause and run {HostLoginsControl.LogCollectorRunbookId} again.");
 
     /// <summary>Reads the host logs in one session's output.</summary>
     public void ReadSessionOutput(VerifiedSessionEvidence session)
@@ -46,7 +46,7 @@ internal sealed class CollectedHostLogReader(LoginLogCollector log, TimeSpan clo
         {
             var (hasFailed, hasOutput) = (state != "succeeded", outputs.ContainsKey(host));
             if (hasFailed && hasOutput)
-                log.ReportProblem($"run {sessionId} read only part of the log of {host}: the step's state on that host is {state}");
+                log.ReportProblem($"run {sessionId} collected an incomplete log from {host} because the step did not succeed on that host (state: {state})");
             if (_lastAttempts.GetValueOrDefault(host).Run < sessionId) _lastAttempts[host] = (sessionId, hasFailed && !hasOutput);
         }
     }

@@ -57,7 +57,7 @@ internal sealed class LoginLogCollector(DateTimeOffset referenceTime, TimeZoneIn
         }
 
         if (hasText && !hasLogLine)
-            ReportProblem($"{source}: no line is in a known log format. Use syslog files or the output of `journalctl -o short-iso`, plain or gzip.");
+            ReportProblem($"{source}: the log format is not recognized. Use syslog files or the output of `journalctl -o short-iso`, as plain text or gzip-compressed.");
     }
 
     /// <summary>Records a line or file that could not be read.</summary>

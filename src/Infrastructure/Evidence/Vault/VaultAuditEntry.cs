@@ -36,7 +36,7 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
     /// <param name="problem">Why the line was rejected, if the result is null. It never quotes the line.</param>
     internal static VaultAuditEntry? Parse(string line, out string problem)
     {
-        problem = "not a complete JSON entry of a Vault audit device";
+        problem = "not a complete Vault audit log entry in JSON format";
         var start = line.IndexOf('{', StringComparison.Ordinal);
         if (start < 0) return null;
         try

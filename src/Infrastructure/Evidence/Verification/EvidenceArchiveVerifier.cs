@@ -137,7 +137,7 @@ internal sealed class EvidenceArchiveVerifier
             _findings.AddRange(result.Findings.Select(f => f with { Location = $"{name}, {f.Location}" }));
             if (result.Manifest is { } manifest
                 && (manifest.SessionId != EvidenceMemberNames.ParseBundleName(name) || (tenant is not null && manifest.TenantId != tenant)))
-                _findings.Add(new(name, $"is the bundle of run {manifest.SessionId} of tenant {manifest.TenantId}"));
+                _findings.Add(new(name, $"is the bundle for run {manifest.SessionId} in tenant {manifest.TenantId}"));
             else if (verifier.Chain is { } chain) _chains.Add(chain);
         }
         catch (InvalidDataException e)

@@ -62,7 +62,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 "session.cancelled" => $"Cancelled: {sessionLabel}",
                 "worker.lost" => $"Worker {GetFieldText("worker_id")} lost: {sessionLabel}",
                 "break_glass.requested" =>
-                    $"Break-glass access requested for {GetFieldText("ticket_id")} by {GetFieldText("requested_by")}: another admin must confirm",
+                    $"Break-glass access requested for {GetFieldText("ticket_id")} by {GetFieldText("requested_by")}: another admin must confirm the request",
                 "break_glass.activated" =>
                     $"Break-glass access active for {GetFieldText("ticket_id")} until {GetFieldText("expires_at")}: requested by {GetFieldText("requested_by")}, confirmed "
                         + $"by {GetFieldText("confirmed_by")}",
@@ -72,7 +72,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                         + $"Skipped approvers: {GetFieldText("not_asked")}. Review due by {GetFieldText("review_due_at")}",
                 "break_glass.review_due" when GetFieldText("session_id") is { Length: > 0 } id =>
                     $"The emergency change in run {id} was not reviewed in time",
-                "break_glass.review_due" => $"Break-glass for {GetFieldText("ticket_id")} was not reviewed in time",
+                "break_glass.review_due" => $"Break-glass access for {GetFieldText("ticket_id")} was not reviewed in time",
                 "schedule.refused" => $"Schedule {GetFieldText("schedule")}: {GetFieldText("refused_in_a_row")} consecutive runs could not start ({GetFieldText("reason")})",
                 "schedule.paused" => $"Schedule {GetFieldText("schedule")} (owner: {GetFieldText("owner")}) is paused: {GetFieldText("reason")}",
                 "source.refused" => $"Repository {GetFieldText("source")}: commit {GetFieldText("commit")} by {GetFieldText("author")} was rejected: {GetFieldText("problems")}",

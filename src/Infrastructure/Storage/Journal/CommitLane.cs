@@ -137,7 +137,7 @@ internal sealed class CommitLane
         FailAppend(
             pending,
             new InvalidOperationException(
-                $"The database rejected the commit for run {pending.Commit.Session} after {pending.Commit.ExpectedSeq}: {error.MessageText} "
+                $"The database rejected the commit for run {pending.Commit.Session} after event {pending.Commit.ExpectedSeq}: {error.MessageText} "
                     + $"({error.SqlState}).",
                 error
             )

@@ -67,5 +67,5 @@ internal static class SessionCommitValidator
     }
 
     private static ArgumentException CreateInvalidCommitException(SessionCommit commit, string defect)
-        => new($"The commit for run {commit.Session} after {commit.ExpectedSeq} has {defect}.", nameof(commit));
+        => new($"The commit for run {commit.Session} after event {commit.ExpectedSeq} has {defect}.", nameof(commit));
 }

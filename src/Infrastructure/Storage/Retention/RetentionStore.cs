@@ -266,6 +266,6 @@ internal sealed partial class RetentionStore(DatabaseExecutor database) : IReten
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
             _ => throw new StoreUnavailableException(
-                "The database did not confirm the hold, so it may not have been saved. Check the current state before you try again."),
+                "The database did not confirm the legal hold, so it may not have been saved. Check the current state before you try again."),
         };
 }

@@ -7,13 +7,13 @@ internal static partial class SchemaMigratorLog
     [LoggerMessage(3000, LogLevel.Information, "Applied migration {Name}")]
     internal static partial void LogMigrationApplied(this ILogger logger, string name);
 
-    [LoggerMessage(5521, LogLevel.Information, "creating index {Name} in the background; lists that need it are slow until it exists")]
+    [LoggerMessage(5521, LogLevel.Information, "creating index {Name} in the background; list queries that use it will be slow until it is ready")]
     internal static partial void LogCreatingIndex(this ILogger logger, string name);
 
     [LoggerMessage(5522, LogLevel.Information, "created index {Name} in {Seconds:0.0} s")]
     internal static partial void LogIndexCreated(this ILogger logger, string name, double seconds);
 
-    [LoggerMessage(5523, LogLevel.Warning, "failed to create an index; lists that need it are slow until it is retried at the next startup")]
+    [LoggerMessage(5523, LogLevel.Warning, "failed to create an index; list queries that use it will be slow until Cavra retries at the next startup")]
     internal static partial void LogIndexCreationFailed(this ILogger logger, Exception error);
 
     [LoggerMessage(5524, LogLevel.Information,

@@ -99,7 +99,7 @@ internal sealed class StoredPlanCache(DatabaseExecutor database)
             ReadPlansAsync, cancellationToken);
         foreach (var digest in missing)
         {
-            var plan = loaded.GetValueOrDefault(digest) ?? throw new InvalidOperationException($"The plan {digest} of a stored run is missing.");
+            var plan = loaded.GetValueOrDefault(digest) ?? throw new InvalidOperationException($"A stored run refers to plan {digest}, which is missing.");
             result[digest] = plan;
             // Clearing the full cache is rare, and simpler than evicting entries.
             ImmutableInterlocked.Update(ref _plans, p => (p.Count < Capacity ? p : p.Clear()).SetItem((tenant.Value, digest), plan));

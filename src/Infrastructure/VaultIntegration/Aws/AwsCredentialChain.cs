@@ -46,7 +46,7 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         var metadata = FindMetadataUrl();
         if (metadata is not null) return await FetchFromInstanceAsync(metadata, cancellationToken);
         throw AwsCredentialHttpClient.CreateError(
-            $"no source is configured. Set AWS_ACCESS_KEY_ID, {WebIdentityFile} or {ContainerFullUri}, or on EC2 CAVRA_VAULT__AWS_METADATA_ENDPOINT");
+            $"no credential source is configured. Set AWS_ACCESS_KEY_ID, {WebIdentityFile} or {ContainerFullUri}. On EC2, you can instead set CAVRA_VAULT__AWS_METADATA_ENDPOINT");
     }
 
     private async Task<AwsCredentials> AssumeRoleAsync(string tokenFile, CancellationToken cancellationToken)

@@ -20,7 +20,7 @@ internal sealed class HttpConnectorProgram(HttpStepRequest call, StepCancellatio
     {
         if (call.TokenVariable is { } variable && Environment.GetEnvironmentVariable(variable) is not { Length: > 0 })
             return await PrintErrorAsync(
-                $"{variable} is not set: give the step a credential with env: {variable}", RemoteClientConnector.ExitUsageError);
+                $"{variable} is not set. Add a credential to the step with 'env: {variable}'", RemoteClientConnector.ExitUsageError);
         using var client = ConnectorHttpClient.Create(call.CaFile, out var problem);
         return client is null
             ? await PrintErrorAsync(problem!, RemoteClientConnector.ExitUsageError)

@@ -21,7 +21,7 @@ internal static class McpConnectorProgram
         {
             if (Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } token)
                 return await PrintErrorAsync(
-                    $"{variable} is not set: give the step a credential with env: {variable}", RemoteClientConnector.ExitUsageError);
+                    $"{variable} is not set. Add a credential to the step with 'env: {variable}'", RemoteClientConnector.ExitUsageError);
             headers["Authorization"] = "Bearer " + token.TrimEnd('\r', '\n');
         }
 

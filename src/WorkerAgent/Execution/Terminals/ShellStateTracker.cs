@@ -25,7 +25,7 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             _secrets[(variable.Name, variable.SealedValue!)] = value;
             // The validator's message would quote the value.
             if (TerminalStepBinder.ValidateOperands(isRollback ? step.Rollback!.Command : step.Command, [Reveal(variable)]) is not null)
-                return $"the secret value of ${variable.Name} would change what the command does, for example by becoming an option";
+                return $"the secret value of ${variable.Name} would change what the command does, for example by being parsed as a command-line option";
             try
             {
                 redactor.RegisterSecret("$" + variable.Name, value);

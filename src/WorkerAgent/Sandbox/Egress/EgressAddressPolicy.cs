@@ -65,7 +65,7 @@ internal sealed record EgressAddressPolicy(ImmutableArray<IPNetwork> AllowedNetw
     /// silo.
     /// </summary>
     internal static string FormatGatewayPortError(string host, int port) =>
-        $"{host}:{port} uses the port of the cluster's gateway, which steps cannot reach from a worker with --transport orleans";
+        $"{host}:{port} uses the cluster's gateway port. Steps cannot connect to this port when the worker uses --transport orleans";
 
     /// <summary>Converts an IPv4-mapped or NAT64 IPv6 address to IPv4. Other addresses are returned unchanged.</summary>
     internal static IPAddress NormalizeAddress(IPAddress address)

@@ -132,7 +132,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
             Environment.FailFast(
                 $"a thread could not restore its original user and namespace: {Marshal.GetPInvokeErrorMessage(restoreCalls[restoredCount].Error)}");
         if (completedCount < _enterCalls.Count)
-            throw CreateErrnoException("switch to the sandbox's identity or location", calls[completedCount].Error);
+            throw CreateErrnoException("switch to the sandbox's user, namespace or AppArmor profile", calls[completedCount].Error);
         if (completedCount < _enterCalls.Count + _workCalls.Count)
             throw CreateErrnoException(_workCalls[completedCount - _enterCalls.Count].Name, calls[completedCount].Error);
         var results = new nint[_workCalls.Count];

@@ -59,7 +59,7 @@ public sealed class AwsLoginTests(RealVaultFixture vault) : IClassFixture<RealVa
     [InlineData("container-relative", "AWS_CONTAINER_ENDPOINT", null, "Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT")]
     [InlineData("container-full", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", null, "HTTP 401")]
     [InlineData("container-full", "AWS_CONTAINER_CREDENTIALS_FULL_URI", "not an address", "must be an https URL")]
-    [InlineData("instance-setting", "AWS_EC2_METADATA_DISABLED", "true", "no source is configured")]
+    [InlineData("instance-setting", "AWS_EC2_METADATA_DISABLED", "true", "no credential source is configured")]
     public async Task LogIn_InvalidConfiguration_ReportsReasonWithoutSecrets(string source, string name, string? value, string expected)
     {
         var settings = await EnableAwsAuthAsync();

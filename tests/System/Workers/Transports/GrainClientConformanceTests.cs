@@ -18,10 +18,10 @@ public sealed class GrainClientConformanceTests : WorkerConformanceTests, IClass
         var sessionId = await _worker.StartSessionAsync(
             "gateway", $$"""steps: [{name: Listed, command: ["true"], network: ["{{gateway}}"], confidence_score: 0.99}]""");
 
-        var events = await _worker.Client.ReadEventsUntilAsync(sessionId, e => e.ToJsonString().Contains("uses the port of the cluster", StringComparison.Ordinal));
+        var events = await _worker.Client.ReadEventsUntilAsync(sessionId, e => e.ToJsonString().Contains("uses the cluster", StringComparison.Ordinal));
         await _worker.Client.CancelSessionAsync(sessionId);
 
-        events[^1].ToJsonString().ShouldContain($"{gateway} uses the port of the cluster");
+        events[^1].ToJsonString().ShouldContain($"{gateway} uses the cluster");
         events.ShouldNotContain(e => e["event"]!.ToString() == "execution.step.started");
     }
 

@@ -66,6 +66,6 @@ internal sealed class HookTemplate
         if (placeholder.StartsWith('/')) return JsonPointer.GetSyntaxError(placeholder) is { } error ? $"{{{{{placeholder}}}}} {error}" : null;
         return groupNames.Contains(placeholder)
             ? null
-            : $"{{{{{placeholder}}}}} is neither a JSON pointer such as /labels/alertname nor a named group of this rule's patterns";
+            : $"{{{{{placeholder}}}}} is neither a JSON pointer such as /labels/alertname nor a named capture group in this rule's patterns";
     }
 }

@@ -24,7 +24,7 @@ internal static class ApprovalGateEvaluator
     private static readonly RuleHit ReapprovalRule = new(
         "retry.asked-again", "the step is being retried, and the approval covered only the previous attempt");
     private static readonly RuleHit WorkerChangedRule = new(
-        "approval.worker-changed", "the step was approved for a different worker, so it requires approval again");
+        "approval.worker-changed", "the step was approved for a different worker, so it must be approved again");
     private static readonly ImmutableArray<RuleHit> VerdictRule = [new("policy.require_approval", "policy requires approval")];
 
     /// <summary>

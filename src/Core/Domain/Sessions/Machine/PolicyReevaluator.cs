@@ -49,7 +49,7 @@ internal static class PolicyReevaluator
             : new PolicyDecision
             {
                 Verdict = Verdict.Deny,
-                Reason = $"{hit.Reason} Start the run again at a time when policy allows the change.",
+                Reason = $"{hit.Reason} Start a new run when the policy allows the change.",
                 Rules = [hit],
                 Revision = policy.Revision,
             };

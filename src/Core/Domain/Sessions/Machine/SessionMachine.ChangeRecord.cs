@@ -53,7 +53,7 @@ internal static partial class SessionMachine
         };
         var hit = FirstChangeValidator.FindChangeRecordDenial(policy, session.Plan, session.Plan.Steps[(number - 1)..], change);
         if (hit is null) return true;
-        var reason = $"{hit.Reason} Cavra checked this again just before the first step that makes changes. Fix the problem, then start a new run.";
+        var reason = $"{hit.Reason} Cavra rechecked the change record just before the first step that makes changes. Fix the problem, then start a new run.";
         DenyStep(turn, number, new() { Verdict = Verdict.Deny, Reason = reason, Rules = [hit], Revision = policy.Revision });
         return false;
     }

@@ -216,7 +216,7 @@ internal static partial class SessionMachine
         if (!session.IsCurrentAssignment(worker, frame.AssignmentId) || !IsAttemptRunning(session, frame.StepNumber, frame.Attempt, frame.IsRollback))
             return SessionTurn.CreateRefusal(
                 ApiError.StaleAssignment,
-                $"step {frame.StepNumber}, attempt {frame.Attempt} of assignment {frame.AssignmentId} is not the attempt in progress"
+                $"step {frame.StepNumber}, attempt {frame.Attempt} of assignment {frame.AssignmentId} is not the current attempt"
             );
         turn.EmitEvent(
             new CredentialLeased

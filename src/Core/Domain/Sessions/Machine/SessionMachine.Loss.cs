@@ -157,7 +157,7 @@ internal static partial class SessionMachine
             : "";
         turn.EmitEvent(pause with
         {
-            Detail = $"{pause.Detail}; it may still take effect, so the rollback has not started. Check that {check}, "
+            Detail = $"{pause.Detail}; the step may still take effect, so the rollback has not started. Check that {check}, "
                 + $"then run 'cavra run rollback {session.Id}{stepOption} --reason TEXT'{automatic}",
             RollbackIfStoppedBy = canBeConfirmed ? turn.Now + window : null,
         });

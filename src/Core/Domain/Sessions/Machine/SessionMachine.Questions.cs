@@ -76,7 +76,7 @@ internal static partial class SessionMachine
             : $"step {command.StepNumber} has no open question{answeredByText}";
         var current = FindOpenQuestion(session) is { } open
             ? $". The run is now waiting on question {session.PausedSeq} for "
-                + $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number}; read it first"
+                + $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number}; read that question before you answer"
             : "";
         return SessionTurn.CreateRefusal(ApiError.NoQuestion, $"{closed}, so your answer was not recorded{current}");
     }

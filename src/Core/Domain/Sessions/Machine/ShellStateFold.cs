@@ -62,7 +62,7 @@ internal static class ShellStateFold
     public static string? ValidateState(PlannedStep step) =>
         step.Terminal is not { State.IsDefault: false } terminal ? null
         : ShellStates.IsTooLarge(terminal.State)
-            ? $"the variables from earlier steps exceed {ShellState.MaxBytes / 1024} KiB or {ShellState.MaxVariables} names. Keep large values in files"
+            ? $"the variables from earlier steps exceed the limit of {ShellState.MaxBytes / 1024} KiB or {ShellState.MaxVariables} variables. Store large values in files"
         : terminal.State.Select(s => TerminalStepBinder.ValidateState(step, s.Hosts.FirstOrDefault(ShellStates.Worker), isRollback: false))
             .FirstOrDefault(problem => problem is not null);
 
@@ -94,7 +94,7 @@ internal static class ShellStateFold
     {
         var changes = ShellStates.FindForMachine(session.Steps[source.Number - 1].ShellChanges, machine)?.Variables
             ?? source.Terminal!.Saves.Select(name => ShellStates.CreateMissing(
-                name, $"step {source.Number} did not run to its end, or its variables exceed {ShellState.MaxBytes / 1024} KiB"));
+                name, $"step {source.Number} did not run to completion, or its variables exceed {ShellState.MaxBytes / 1024} KiB"));
         return [.. changes.Where(v => IsSelected(names, v.Name))];
     }
 
