@@ -36,7 +36,7 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
         meter.CreateObservableGauge("grain_activations", ReadActivations, description: "Number of Orleans grains (actors) in memory");
         meter.CreateObservableGauge("grain_calls_waiting", () => _pendingCalls.Sum(), description: "Pending Orleans calls from this server");
         meter.CreateObservableGauge(
-            "grain_mailbox_depth", () => _pendingCalls.Max(), description: "Number of pending calls from this server to the busiest Orleans actor");
+            "grain_mailbox_depth", () => _pendingCalls.Max(), description: "Number of pending calls from this server to the busiest Orleans grain (actor)");
     }
 
     public async Task Invoke(IOutgoingGrainCallContext context)

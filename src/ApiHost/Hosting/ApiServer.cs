@@ -119,6 +119,6 @@ internal sealed partial class ApiServer : IAsyncDisposable
         return host.StartWithoutApiAsync(builder);
     }
 
-    [LoggerMessage(5000, LogLevel.Information, "The API is listening on {Api} and the worker port on {Agent}; data directory: {DataDirectory}")]
+    [LoggerMessage(5000, LogLevel.Information, "The API is listening on {Api}; worker port: {Agent}; data directory: {DataDirectory}")]
     private static partial void LogListening(ILogger logger, string api, string agent, string dataDirectory);
 }

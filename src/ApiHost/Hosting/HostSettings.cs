@@ -9,7 +9,7 @@ namespace Cavra.Actors.ApiHost.Hosting;
 internal static class HostSettings
 {
     public static readonly Setting<IPAddress> WorkerPortAddress = Setting.DefineIPAddress("AGENT_ADDRESS", ServerSettingTable.ApiAddress.Bounds,
-        "Address that the worker port listens on.");
+        "Address on which the server listens for worker connections.");
     public static readonly Setting<int> WorkerPortNumber = Setting.DefineInteger("AGENT_PORT", 8443, 0, 65535,
         "Port for workers (mTLS). Use 0 to pick a free port.");
     public static readonly Setting<bool> AllowRemoteDevelopmentTokens = Setting.DefineBoolean("API:DEVELOPMENT_ISSUER_ANYWHERE",
@@ -37,7 +37,7 @@ internal static class HostSettings
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "space-separated scopes",
         "Scopes that the console requests from the identity provider.");
     public static readonly Setting AiAgentClientIds = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
-        "Client IDs that users' AI agents use to sign in to the identity provider (docs/guides/ai-agents.md).");
+        "OAuth client IDs that AI agents use to sign in on behalf of users (docs/guides/ai-agents.md).");
     public static readonly Setting AiAgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
         "Scopes that AI agents request from the identity provider.");
     public static readonly Setting<int> RateLimit = Setting.DefineInteger("API:RATE_LIMIT", 500, 1, 1_000_000,
@@ -66,5 +66,5 @@ internal static class HostSettings
 
     private static Setting CreateRoleGroupsSetting(string role) => new($"ROLES:{role}", "",
         "groups, separated by commas (or by semicolons if the names contain commas)",
-        $"Groups that have the {role.ToLowerInvariant()} role. If you use any CAVRA_ROLES__* setting, only these settings grant roles.");
+        $"Groups that have the {role.ToLowerInvariant()} role. If any CAVRA_ROLES__* option is set, roles are granted only through those options.");
 }

@@ -35,7 +35,7 @@ internal static class VaultSettingDefinitions
         new("VAULT:AUTH", "approle", "approle, kubernetes, jwt, cert, aws or endpoint", "The worker's auth method."),
         .. LoginSettings,
         new("VAULT:AWS_STS_ENDPOINT", "", "an https URL", "For aws auth: the STS endpoint that Vault uses. Required."),
-        new("VAULT:AWS_REGION", "", "text", "For aws auth: the signing region. Default: the one in the STS endpoint's name, or us-east-1."),
+        new("VAULT:AWS_REGION", "", "text", "For aws auth: the signing region. Default: the region in the STS endpoint's hostname, or us-east-1."),
         new("VAULT:AWS_SERVER_ID", "", "text", "For aws auth: the auth method's `iam_server_id_header_value`."),
         new("VAULT:AWS_CONTAINER_ENDPOINT", "", "a URL", "For aws auth: the ECS credential endpoint. Default: not used."),
         new("VAULT:AWS_METADATA_ENDPOINT", "", "a URL", "For aws auth: the EC2 instance metadata service. Default: not used."),
@@ -43,17 +43,17 @@ internal static class VaultSettingDefinitions
             "VAULT:SERVER:AUTH",
             "",
             "approle, kubernetes, jwt, cert, aws, token or endpoint",
-            "The server's auth method. Default: approle if any other CAVRA_VAULT__SERVER__* setting is used."
+            "The server's auth method. Default: approle, if any other CAVRA_VAULT__SERVER__* option is set."
         ),
         .. LoginSettings.Select(setting =>
             setting with { Key = setting.Key.Insert(
-                "VAULT:".Length, "SERVER:"), Meaning = $"Same as `{setting.VariableName}`, but for the server's login." }),
+                "VAULT:".Length, "SERVER:"), Meaning = $"Same as `{setting.VariableName}`, but used when the server logs in to Vault." }),
         new("VAULT:SERVER:TOKEN_FILE", "", "a path", "For token auth: file that contains the server's token, read for every request."),
         new("VAULT:REVOKER_TOKEN_FILE", "", "a path",
-            "Server only: file with a token for revoking the leases of lost workers. Default: the server's login."),
+            "Server only: file with a token for revoking the leases of lost workers. Default: the server's own Vault token."),
         new("VAULT:SSH_ROLE", "", "MOUNT/ROLE, where {tenant} is replaced by the tenant name",
             "Server only: the Vault SSH secrets engine role that signs certificates."),
-        new("VAULT:SSH_TOKEN_FILE", "", "a path", "Server only: file with a token that can use the SSH role. Default: the server's login."),
+        new("VAULT:SSH_TOKEN_FILE", "", "a path", "Server only: file with a token that can use the SSH role. Default: the server's own Vault token."),
         new("VAULT:TRANSIT_KEY", "", "MOUNT/KEY", "Server only: the ecdsa-p256 transit key that signs evidence. Default: a local key."),
     ];
 }

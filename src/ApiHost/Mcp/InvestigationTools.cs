@@ -18,7 +18,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
     [Description(
         "Runs ad hoc commands in order and returns their output. Use it when no runbook matches the ticket. "
             + "Read-only commands run immediately if policy allows. One human approval covers all commands in the call, "
-            + "so send a change together with its follow-up checks. Waits for the approval and the result."
+            + "so send a change together with its follow-up checks. The tool waits for the approval and the result."
     )]
     public async Task<CallToolResult> RunCommandsAsync(
         RequestContext<CallToolRequestParams> call,

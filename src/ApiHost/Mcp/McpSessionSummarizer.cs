@@ -29,7 +29,7 @@ internal static class McpSessionSummarizer
         if (pending.Count == 0) return summary;
         summary["waits_for"] = new JsonArray([.. pending.Select(a => CopyProperties(a, "step_numbers", "quorum", "expires_at"))]);
         summary["next"] =
-            "A person must approve this in the console or with `cavra approve`. You cannot approve it. Call get_run with wait_seconds to wait.";
+            "A person must approve this in the console or with `cavra approve`. You cannot approve it. To wait for the decision, call get_run with wait_seconds.";
         return summary;
     }
 

@@ -59,8 +59,8 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
 
     [McpServerTool(Name = "get_run", Title = "Follow a run", ReadOnly = true, OpenWorld = false)]
     [Description(
-        "Returns a run's status: its steps, failures, pending approvals and latest output. Can wait until the run finishes or needs a person. "
-            + "If an approval is already pending, waits for the decision and its result."
+        "Returns a run's status: its steps, failures, pending approvals and latest output. The tool can wait until the run finishes or needs human input. "
+            + "If an approval is already pending, it waits for the decision and its result."
     )]
     public Task<CallToolResult> GetSessionAsync(
         RequestContext<CallToolRequestParams> call,

@@ -24,7 +24,7 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
     private const int NonceLength = WorkerRequestValidator.NonceLength;
     private const int MaxNumber = WorkerRequestValidator.MaxNumber;
     private static readonly ListShape UpdatesShape = new(
-        "The status updates. Each item identifies a lease in 'lease_id' and gives its new status in 'news': fetching, leased, renewed, revoked, "
+        "Lease status updates. In each item, 'lease_id' identifies the lease and the 'news' field contains its new status: fetching, leased, renewed, revoked, "
             + "revocation_asked, failed or unproven",
         new AnyValueShape(""), 0, MaxUpdates);
 

@@ -114,7 +114,7 @@ internal sealed class WorkerProtocolEndpoints(
         group.MapPost(
             "/{worker_id}/certificates",
             credentials.IssueSshCertificatesAsync,
-            new RouteDoc("Get SSH certificates for the worker's current step. The certificates can run only the approved script")
+            new RouteDoc("Get SSH certificates for the worker's current step. The certificates allow only the approved script to run")
             {
                 ResponseExample = """{"certificates":["ecdsa-sha2-nistp256-cert-v01@openssh.com AAAA"]}""",
                 Body = new("CertificateRequest", static body => WorkerCredentialEndpoints.ReadCertificateRequest(body)),
@@ -147,7 +147,7 @@ internal sealed class WorkerProtocolEndpoints(
             "/{worker_id}/sessions/{id}/kept-files/{sha256}",
             files.UploadArtifactChunkAsync,
             new RouteDoc(
-                "Upload up to 1 MiB of an artifact. Send an empty chunk to start the upload, and another to complete it after all bytes are stored")
+                "Upload up to 1 MiB of an artifact. Send an empty chunk to start the upload. After all bytes are stored, send another empty chunk to complete it")
             {
                 BodyMediaTypes = ["application/octet-stream"],
                 QueryParameters =

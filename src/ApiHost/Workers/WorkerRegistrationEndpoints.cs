@@ -32,7 +32,7 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
             "",
             new("session_id", new IntegerShape("The run ID", 1, long.MaxValue), true),
             new("assignment_id", new TextShape("The assignment ID", MaxNameLength), true),
-            new("waits", new BooleanShape("Whether the run's command is waiting for another command to finish"))),
+            new("waits", new BooleanShape("Whether the run's command is queued because the worker has reached its concurrency limit"))),
         0,
         MaxHeldSessions);
 

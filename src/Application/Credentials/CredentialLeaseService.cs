@@ -42,7 +42,7 @@ public sealed partial class CredentialLeaseService(
         var permit = await session.AuthorizeCredentialsAsync(worker, attempt);
         var (rows, refusal) = permit.Refusal is { } refused ? ([], refused) : await BuildLeaseRowsAsync(worker, attempt, permit);
         if (refusal is null && !rows.IsEmpty && !await ledger.TryGrantLeasesAsync(rows))
-            refusal = Refusal.Create(ApiError.LeaseReplayed, "the credentials for this attempt were already issued, and are issued only once");
+            refusal = Refusal.Create(ApiError.LeaseReplayed, "the credentials for this attempt were already issued and cannot be issued again");
         if (permit.Tenant.Value is not null && (!permit.Uses.IsEmpty || permit.ShellStateScope is null))
             await WriteAuditEntryAsync(worker, permit, attempt, refusal, traceId);
         if (refusal is not null)
@@ -160,7 +160,7 @@ public sealed partial class CredentialLeaseService(
     )
     {
         var granted = new GrantedLeaseCollection();
-        var problem = Refusal.Create(ApiError.StaleAssignment, "the run is no longer at this step");
+        var problem = Refusal.Create(ApiError.StaleAssignment, "the run is no longer executing this step");
         try
         {
             foreach (var row in rows)
@@ -248,7 +248,7 @@ public sealed partial class CredentialLeaseService(
     [LoggerMessage(5402, LogLevel.Warning, "Worker {WorkerId}, lease {LeaseId}: {News} {Detail}")]
     private partial void LogLeaseProblem(string workerId, string leaseId, LeaseChange news, string detail);
 
-    [LoggerMessage(5403, LogLevel.Warning, "Failed to notify the run about lease {LeaseId}; the update is recorded in the lease ledger")]
+    [LoggerMessage(5403, LogLevel.Warning, "Failed to notify the run about lease {LeaseId}; the update is still saved in the lease records")]
     private partial void LogSessionNotifyFailed(Exception error, string leaseId);
 
     [LoggerMessage(5404, LogLevel.Error, "Encrypted credential store error: {Problem}")]

@@ -59,7 +59,7 @@ public sealed partial class LeaseCleanupService(
     [LoggerMessage(
         5411,
         LogLevel.Warning,
-        "Lease {LeaseId} of worker {WorkerId}, run {SessionId}, expired and its revocation was not confirmed"
+        "Lease {LeaseId} (worker {WorkerId}, run {SessionId}) expired and its revocation was not confirmed"
     )]
     private partial void LogRevocationUnconfirmed(string leaseId, string workerId, string sessionId);
 

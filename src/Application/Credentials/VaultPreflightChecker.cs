@@ -28,7 +28,7 @@ public sealed class VaultPreflightChecker(IConfiguration configuration, IRegistr
         }
         catch (Exception error) when (error is VaultException or VaultSettingException)
         {
-            return [$"This run needs Vault for {string.Join(", ", needs)}, but the server's health check failed. {error.Message}"];
+            return [$"This run needs Vault for {string.Join(", ", needs)}, but the Vault health check failed. {error.Message}"];
         }
     }
 

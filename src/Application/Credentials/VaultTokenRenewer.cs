@@ -58,7 +58,7 @@ public sealed partial class VaultTokenRenewer(ServerVaultIdentities vault, TimeP
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    [LoggerMessage(9510, LogLevel.Warning, "There is a problem with the server's access to Vault: {Problem}")]
+    [LoggerMessage(9510, LogLevel.Warning, "The server's Vault token needs attention: {Problem}")]
     private partial void LogVaultAccessProblem(string problem);
 
     [LoggerMessage(9511, LogLevel.Warning, "The server's Vault token was not revoked and remains valid until it expires: {Problem}")]

@@ -10,7 +10,7 @@ public static class PausedSessionCommandRules
 {
     /// <summary>Returns a refusal unless the run is paused.</summary>
     public static Refusal? RefuseUnlessPaused(SessionView session) =>
-        session.State == SessionState.Paused ? null : Refusal.Create(ApiError.NotPaused, "You can run commands only in a paused run.");
+        session.State == SessionState.Paused ? null : Refusal.Create(ApiError.NotPaused, "You can run ad hoc commands on a run's hosts only while the run is paused.");
 
     /// <summary>Lists the hosts of the current step, or those of all steps if it has none.</summary>
     public static ImmutableArray<string> ListHosts(SessionView session)

@@ -63,7 +63,7 @@ public sealed class RetentionService(IRetentionStore store, IEvidenceReader evid
         var isLifted = hold is not null
             && await store.TryLiftLegalHoldAsync(
                 hold.Kind, hold.Subject, author.CreateAuditEntry(time.GetUtcNow(), "retention.lift", id, hold.Reason));
-        return isLifted ? new(hold) : EditResult<RetentionHold>.FromRefusal(ApiError.NotFound, "The hold was not found.");
+        return isLifted ? new(hold) : EditResult<RetentionHold>.FromRefusal(ApiError.NotFound, "The legal hold was not found.");
     }
 
     private async Task<RetentionPlanView> PlanEnvironmentAsync(

@@ -47,6 +47,6 @@ public sealed class SessionFileTransferService(IInputFileStore inputFiles, IArti
         return await artifacts.CompleteUploadAsync(file, cancellationToken)
             ? (status with { IsComplete = true }, null)
             : (null, Refusal.Create(ApiError.DigestMismatch,
-                "The uploaded content does not match the declared file and was discarded. Upload it again."));
+                "The uploaded content does not match the declared SHA-256 digest and was discarded. Upload it again."));
     }
 }

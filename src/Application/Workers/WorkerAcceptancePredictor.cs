@@ -47,7 +47,7 @@ public static class WorkerAcceptancePredictor
         // A worker that reports no policy most likely has the default one.
         var isLikelyAccepted = defaultDenial is null && eligible.Exists(w => GetLabel(w) is not { } label || label == WorkerPolicyLabel.Default);
         return new(HasEligibleWorker: true, Warning: isLikelyAccepted ? null
-            : $"Cavra cannot confirm that a worker accepts this run, because {FormatNames(unknown)} may enforce a different policy. {Remedy}");
+            : $"Cavra cannot confirm that any worker will accept this run, because {FormatNames(unknown)} may enforce a different policy. {Remedy}");
     }
 
     private static bool EnforcesPolicy(WorkerView worker, PolicyData active) =>

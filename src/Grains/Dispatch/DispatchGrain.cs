@@ -62,7 +62,7 @@ internal sealed partial class DispatchGrain(
         }
 
         if (!_queue.TryGet(request.Session, out _) && _queue.IsFull)
-            return new(null, default, _queue.Count, Refusal.Create(ApiError.QueueFull, "Too many runs are queued for a worker. Try again later."));
+            return new(null, default, _queue.Count, Refusal.Create(ApiError.QueueFull, "Too many runs are waiting for an available worker. Try again later."));
         _queue.Remove(request.Session);
         var needs = new PendingDispatch(request);
         if (_queue.Count > 0)

@@ -27,7 +27,7 @@ internal sealed class DispatchMetrics
         meter.CreateObservableGauge(
             "dispatch_unmatched_sessions",
             MeasureUnmatchedSessions,
-            description: "Number of queued runs, grouped by the requirement that the best-matching worker does not meet"
+            description: "Number of queued runs, grouped by the reason why the closest matching worker cannot accept them"
         );
     }
 

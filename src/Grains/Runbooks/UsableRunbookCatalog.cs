@@ -16,7 +16,7 @@ internal sealed class UsableRunbookCatalog(
     {
         problem = retired.TryGetValue(runbookId, out var retirement) ? retirement.FormatArchivedMessage(runbookId)
             : outdated.Contains(runbookId)
-                ? $"{runbookId} was saved by an earlier release and is no longer valid. Fix it and save it again first."
+                ? $"{runbookId} was saved by an earlier release and is no longer valid. Fix it and save it again before you use it."
                 : null;
         return problem is null && newest.TryGetValue(runbookId, out var entry) ? new(entry.Runbook, entry.Document.Version) : null;
     }

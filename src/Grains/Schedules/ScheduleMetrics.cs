@@ -13,7 +13,7 @@ internal sealed class ScheduleMetrics
 
     public ScheduleMetrics(Meter meter)
     {
-        _starts = meter.CreateCounter<long>("schedule_starts_total", description: "Number of times that a scheduled run came due, by outcome");
+        _starts = meter.CreateCounter<long>("schedule_starts_total", description: "Number of times that a schedule was triggered, by outcome");
         foreach (var outcome in Outcomes) _starts.Add(0, new KeyValuePair<string, object?>("outcome", outcome));
     }
 

@@ -10,13 +10,13 @@ internal static partial class SessionLog
     public static partial void LogLoadFailed(ILogger log, Exception e, SessionId sessionId);
 
     [LoggerMessage(2042, LogLevel.Warning,
-        "Run {SessionId}: another in-memory instance of this run saved events after event {Seq}; stopping this duplicate instance")]
+        "Run {SessionId}: stopping a duplicate in-memory instance of this run because another instance already saved events after event {Seq}")]
     public static partial void LogWriteConflict(ILogger log, SessionId sessionId, long seq);
 
     [LoggerMessage(
         2043,
         LogLevel.Warning,
-        "Run {SessionId}: the write after event {Seq} was not confirmed; reloading the run"
+        "Run {SessionId}: the database did not confirm saving the events after event {Seq}; reloading the run"
     )]
     public static partial void LogWriteNotConfirmed(ILogger log, SessionId sessionId, long seq);
 

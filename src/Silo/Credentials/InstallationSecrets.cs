@@ -25,7 +25,7 @@ public sealed partial class InstallationSecrets : IDisposable
     public SealedValueService Values { get; }
 
     /// <summary>The evidence signing keys. A server with the <c>worker</c> role has none.</summary>
-    public EvidenceKeyRing Evidence => _evidence ?? throw new InvalidOperationException("A worker has no evidence signing key.");
+    public EvidenceKeyRing Evidence => _evidence ?? throw new InvalidOperationException("The evidence signing key is not available on workers.");
 
     /// <summary>Validates this server's key and migrates legacy secrets from its data directory.</summary>
     /// <exception cref="SealedValueException">The key is missing or belongs to another installation.</exception>
@@ -89,6 +89,6 @@ public sealed partial class InstallationSecrets : IDisposable
         _evidence?.Dispose();
     }
 
-    [LoggerMessage(2236, LogLevel.Warning, "Discarded {Count} encrypted values because their key {KeyId} is lost")]
+    [LoggerMessage(2236, LogLevel.Warning, "Discarded {Count} encrypted values because their encryption key {KeyId} was marked as lost")]
     private static partial void LogValuesDiscarded(ILogger log, int count, string keyId);
 }

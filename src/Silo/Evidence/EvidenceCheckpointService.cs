@@ -213,7 +213,7 @@ internal sealed partial class EvidenceCheckpointService(
     [LoggerMessage(
         2212,
         LogLevel.Warning,
-        "Could not read the event hashes written since {Since:o}. Checkpoints for inactive runs will be written when their evidence is requested"
+        "Could not read the event hashes written since {Since:o}. Runs with no further events will get a signed checkpoint when their evidence is requested"
     )]
     private partial void LogHeadRecoveryFailed(Exception error, DateTimeOffset since);
 }

@@ -26,7 +26,7 @@ internal sealed class TransitEvidenceSigner(IVaultIdentity identity, string moun
         if (parts.Length < 2 || !parts.All(IsPathSegment))
             throw new VaultSettingException("TRANSIT_KEY", $"must be MOUNT/KEY, such as transit/cavra-evidence, not '{key}'");
         var identity = vault.Login ?? throw new VaultSettingException(
-            "TRANSIT_KEY", "requires a server login: set CAVRA_VAULT__ADDRESS and CAVRA_VAULT__SERVER__AUTH (docs/guides/vault.md)");
+            "TRANSIT_KEY", "requires the server to log in to Vault: set CAVRA_VAULT__ADDRESS and CAVRA_VAULT__SERVER__AUTH (docs/guides/vault.md)");
         return new(identity, string.Join('/', parts[..^1]), parts[^1], storage);
     }
 

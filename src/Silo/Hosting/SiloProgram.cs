@@ -100,7 +100,7 @@ public static class SiloProgram
         if (SupportsRole(role)) return;
         var remedy = role == ClusterRole.Worker
             ? "To run steps, start a worker (cavra-worker), or use this role with the API host (Cavra.Actors.ApiHost)."
-            : "For this role, start the API host (the cavra-host service or image, or Cavra.Actors.ApiHost).";
+            : "To use this role, start the API host instead (the cavra-host service or image, or Cavra.Actors.ApiHost).";
         throw new SettingException(
             setting.VariableName, $"is '{setting.GetText(configuration)}', but {ProgramName} supports only 'silo' and 'database'. {remedy}");
     }

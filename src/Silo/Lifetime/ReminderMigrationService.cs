@@ -45,6 +45,6 @@ internal sealed partial class ReminderMigrationService(
         return dueAt < earliest ? earliest : dueAt;
     }
 
-    [LoggerMessage(2531, LogLevel.Information, "Migrated {Reminders} reminders from an earlier release")]
+    [LoggerMessage(2531, LogLevel.Information, "Migrated {Reminders} Orleans reminders from an earlier release")]
     private partial void LogRemindersMigrated(int reminders);
 }

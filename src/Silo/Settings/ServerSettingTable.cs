@@ -17,7 +17,7 @@ public static class ServerSettingTable
     public static readonly Setting<int> ApiPort = Setting.DefineInteger("API_PORT", 8080, 0, 65535,
         "Port for the API, or for a silo's health checks and metrics. 0 selects a free port and writes it to dev.json.");
     public static readonly Setting WorkerTlsCertificate = new("AGENT_TLS:CERT", "", "a path",
-        "Server certificate (PEM) presented to workers on the worker port and the gateway. Default: issued by the built-in CA at each start.");
+        "Server certificate (PEM) presented to workers on the worker port and the silo gateway port. Default: issued by the built-in CA at each start.");
     public static readonly Setting WorkerTlsKey = new(
         "AGENT_TLS:KEY", "", "a path", "Private key (PEM) for the server certificate presented to workers.");
     public static readonly Setting WorkerTlsAuthority = new("AGENT_TLS:CA", "", "a path",

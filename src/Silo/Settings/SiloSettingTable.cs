@@ -27,10 +27,10 @@ public static class SiloSettingTable
         "Approval timeout in dev.");
     public static readonly Setting<TimeSpan> ApprovalRemindBefore = Setting.DefineDuration("APPROVALS:REMIND_BEFORE",
         DurationFormat.Format(SessionDefaults.ApprovalReminderLeadTime), "0s", "30d",
-        "Approvers are reminded this long before a request expires. Capped at half the timeout. 0s disables the reminder.");
+        "How long before an approval request expires to remind approvers. Limited to half the approval timeout. 0s disables the reminder.");
     public static readonly Setting<IReadOnlyList<TimeSpan>> QuestionRemindAfter = Setting.DefineDurationList("QUESTIONS:REMIND_AFTER",
         string.Join(',', SessionDefaults.QuestionReminderDelays.Select(DurationFormat.Format)), "0s", "30d",
-        "Reminder delays for an unanswered manual step, measured from the start of the wait. 0s disables reminders.");
+        "When to send reminders for an unanswered manual step, measured from when the step starts waiting. 0s disables reminders.");
     public static readonly Setting<TimeSpan> AckTimeout = Setting.DefineDuration("ASSIGNMENT:ACK_TIMEOUT",
         DurationFormat.Format(SessionDefaults.AckTimeout),
         "10ms", "5m", "Timeout for a worker to acknowledge an assignment.");
@@ -85,7 +85,7 @@ public static class SiloSettingTable
     public static readonly Setting<int> NotificationConcurrency = Setting.DefineInteger("CONNECTORS:CONCURRENCY", 4, 1, 32,
         "Maximum number of notifications that a connector sends in parallel.");
     public static readonly Setting<bool> LiveRetries = Setting.DefineBoolean("ASSURANCE:LIVE_RETRIES",
-        "Allows scheduled jobs to retry failed audit deliveries. Otherwise, they only do a dry run (docs/guides/assurance.md).");
+        "Allows scheduled jobs to retry failed deliveries of audit packages. If disabled, the jobs perform only a dry run (docs/guides/assurance.md).");
     public static readonly Setting HostSources = new(
         "HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/importing-hosts.md).");
     public static readonly Setting OnCallSchedulesFile = new("ON_CALL:SCHEDULES", "", "a path",
@@ -112,10 +112,10 @@ public static class SiloSettingTable
     public static readonly Setting<TimeSpan> ArtifactLifetime = Setting.DefineDuration("KEPT_FILES:AGE", "", "1h", "366d",
         "How long to keep artifacts. Default: until the run's output is deleted.");
     public static readonly Setting<MembershipStoreKind> ClusterMembership = Setting.DefineEnum("CLUSTER:MEMBERSHIP", MembershipStoreKind.None,
-        "Membership store that silos use to discover each other. Use 'none' for a single server. If the role is not 'both', the default is "
-            + "'redis' when CAVRA_CLUSTER__REDIS is set, and 'postgres' otherwise.");
+        "Membership store that silos use to discover each other. Use 'none' for a single server. For cluster roles other than 'both', the default is "
+            + "'redis' if CAVRA_CLUSTER__REDIS is set, or 'postgres' if it is not.");
     public static readonly Setting ClusterRedis = new("CLUSTER:REDIS", "", "a Redis connection string such as redis:6379,ssl=true",
-        "Redis server for cluster membership. If the string contains a password, set it in the --config file with mode 0600.");
+        "Redis server for cluster membership. If the string contains a password, put it in the --config file and set that file's mode to 0600.");
     public static readonly Setting<ClusterRole> ClusterRole = Setting.DefineEnum("CLUSTER:ROLE", Settings.ClusterRole.Both,
         "Role of this process (docs/guides/cluster.md). For cavra-silo, the role is 'silo' (default) or 'database'.");
     public static readonly Setting ClusterId = new("CLUSTER:ID", "cavra", "1 to 100 letters, digits, - and _", "Name of the cluster.");

@@ -47,7 +47,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
         var policy = await ReadOptionalFileAsync(source.Policy, RunbookLoader.MaxBytes, cancellationToken);
         if (_totalRunbookBytes > MaxTotalRunbookBytes)
             _problems.Add(
-                new(source.Path, 1, 1, $"The runbooks total {_totalRunbookBytes} bytes, which exceeds the limit of {MaxTotalRunbookBytes}."));
+                new(source.Path, 1, 1, $"The total size of the runbooks is {_totalRunbookBytes} bytes, which exceeds the limit of {MaxTotalRunbookBytes} bytes."));
         if (_totalArchiveBytes > MaxTotalArchiveBytes)
             _problems.Add(new(source.Path, 1, 1, $"The total size of the runbooks' folders exceeds the limit of {MaxTotalArchiveBytes} bytes."));
         var skippedFiles = _otherFiles.Where(f => f.Format == RunbookFormat.Yaml && f.Path != source.Inventory && f.Path != source.Policy)

@@ -94,7 +94,7 @@ internal sealed class GitSourceRepository(
                 throw new SourceException("ref_missing", $"{source.Ref} is the ID of a tag. Specify the ID of its commit, {commit.Id}.");
         }
 
-        throw new SourceException(UnreachableCode, $"{source.Ref} kept changing while it was fetched. The next sync will try again.");
+        throw new SourceException(UnreachableCode, $"{source.Ref} kept changing while it was being fetched. The next sync will try again.");
     }
 
     /// <summary>Reads the content off the grain's scheduler, and attributes failures to the commit unless the repository is unreachable.</summary>

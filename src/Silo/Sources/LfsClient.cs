@@ -84,7 +84,7 @@ internal sealed class LfsClient(HttpClient http, GitRemoteAccess access)
     {
         for (var redirects = 0; ; redirects++)
         {
-            if (link.Url.Scheme != Uri.UriSchemeHttps) throw new SourceException(ErrorCode, $"The URL on {link.Url.Authority} does not use HTTPS.");
+            if (link.Url.Scheme != Uri.UriSchemeHttps) throw new SourceException(ErrorCode, $"The Git LFS URL for {link.Url.Authority} does not use HTTPS.");
             using var request = CreateRequest(link, body);
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (response.IsSuccessStatusCode) return response;

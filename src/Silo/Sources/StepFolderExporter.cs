@@ -30,7 +30,7 @@ internal sealed class StepFolderExporter(CommitWorkTree tree, string folder, str
     private async Task AddDirectoryAsync(string name, string realPath, CancellationToken cancellationToken)
     {
         if (!_openDirectories.Add(realPath))
-            throw new IOException($"{RepositoryPath.Format(name)} is reached through a symbolic link to one of its own parent directories.");
+            throw new IOException($"{RepositoryPath.Format(name)} is part of a loop: a symbolic link points to one of its own parent directories.");
         Directory.CreateDirectory(Path.Combine(destination, name));
         foreach (var entry in await tree.ListDirectoryAsync(realPath, cancellationToken))
         {

@@ -94,7 +94,7 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
         if (previous is not null) await previous.UnsubscribeAsync();
     }
 
-    [LoggerMessage(Message = "Cannot subscribe to stream {Stream}; retrying. Readers get its events from the database: {Reason}", EventId = 9100)]
+    [LoggerMessage(Message = "Cannot subscribe to stream {Stream}; retrying, and reading its events from the database in the meantime: {Reason}", EventId = 9100)]
     private static partial void LogSubscribeFailed(ILogger log, LogLevel level, StreamId stream, string reason);
 
     [LoggerMessage(9101, LogLevel.Debug, "Cannot unsubscribe from stream {Stream}: {Reason}")]

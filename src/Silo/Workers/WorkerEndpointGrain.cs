@@ -97,7 +97,7 @@ internal sealed partial class WorkerEndpointGrain(
             sha256 is not null && InputFile.IsValidDigest(sha256) ? null : "sha256 must be a SHA-256 digest in lowercase hex", async worker =>
                 await files.LoadInputFileAsync(worker.Client, session, sha256!, worker.Closed) is { } content
                     ? new(content)
-                    : new(null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker, or has no such file.")));
+                    : new(null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker, or the file was not found.")));
 
     public Task<EndpointReply<(long Bytes, string Limit)>> GetArtifactSizeLimitAsync(SessionId session) =>
         HandleWorkerCallAsync<(long Bytes, string Limit)>(null, async worker =>

@@ -27,7 +27,7 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
 
     [Theory]
     [InlineData(true, "worker_policy_denied")]
-    [InlineData(false, "cannot confirm that a worker accepts this run")]
+    [InlineData(false, "cannot confirm that any worker will accept this run")]
     public async Task Preview_WorkerEnforcesOwnPolicy_DoesNotPromiseTheRun(bool hasDefaultPolicy, string expected)
     {
         var (tenant, _) = await AcceptSuggestionAsync();

@@ -18,7 +18,7 @@ internal sealed class AccountRequestLogEndpoints(IAccountRequestReader requests)
         QueryParameters =
         [
             new("account", "Filter by account name"), new("outcome",
-                "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
+                "Filter by outcome: 'ok' (succeeded) or 'refused' (any other outcome)", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
                 .. QueryParameterDoc.PagingParameters,
         ],
     }).RequireAuthorization(AccessPolicies.ViewAccountRequests);

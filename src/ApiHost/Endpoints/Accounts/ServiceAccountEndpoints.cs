@@ -29,7 +29,7 @@ internal sealed class ServiceAccountEndpoints(
     {
         routes
             .MapGet("/api/v1/me", GetCurrentCallerAsync,
-                new RouteDoc("Get the current caller, including a service account's permissions") { ResponseType = typeof(MeAnswer) })
+                new RouteDoc("Get the authenticated user or service account. For a service account, the response includes its permissions") { ResponseType = typeof(MeAnswer) })
             .RequireAuthorization(AccessPolicies.Read);
         tokenEndpoints.Map(routes);
         var group = routes.MapGroup("/api/v1/accounts").RequireAuthorization(AccessPolicies.Read);

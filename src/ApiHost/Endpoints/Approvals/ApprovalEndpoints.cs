@@ -30,7 +30,7 @@ internal sealed class ApprovalEndpoints(
             [
                 new("state", "Filter by state (default: open)", Schema: QueryParameterDoc.CreateEnumSchema("open, decided, all")),
                 new("session_id", "Filter by run ID", Schema: QueryParameterDoc.IntegerSchema),
-                new("steps", "Set to false to omit steps, commands and findings", Schema: QueryParameterDoc.BooleanSchema),
+                new("steps", "Set to false to omit steps, commands and the output of earlier steps", Schema: QueryParameterDoc.BooleanSchema),
                 new("all_hosts",
                     $"Set to false to list at most {MaxHostsPerStep} hosts per step. The total is returned in host_count",
                     Schema: QueryParameterDoc.BooleanSchema),

@@ -32,14 +32,14 @@ internal static class AssuranceFieldParser
             subjectId ?? fields.ReadLabel("schedule_id", "The drill schedule ID"),
             fields.ReadChoice("provider", "The notification provider", null, AssuranceNames.Providers.AsSpan()),
             (sharedFields ?? fields).ReadLabel("acknowledged_by",
-                "The name or role of the person acknowledging. The response also identifies the signed-in user"),
+                "The name or role to record for the acknowledgement. The response also includes the authenticated user"),
             ReadAcknowledgementState(fields, sharedFields is null
                 ? defaultState
                 : ReadAcknowledgementState(sharedFields, defaultState, allowedStates), allowedStates),
             ReadExternalReference(fields) ?? (sharedFields is null ? null : ReadExternalReference(sharedFields)) ?? "",
             sharedFields is null || ReadNotes(fields).Length > 0 ? ReadNotes(fields) : ReadNotes(sharedFields),
             fields.ReadOptionalLabel("plan_id", "The ID of the notification plan") ?? "",
-            fields.ReadOptionalLabel("delivery_id", "Limit the retry plan to this delivery"),
+            fields.ReadOptionalLabel("delivery_id", "Include only the delivery with this ID in the retry plan"),
             fields.ReadOptionalLabel("audit_id", "Limit the retry plan to deliveries of this audit package")
         );
 

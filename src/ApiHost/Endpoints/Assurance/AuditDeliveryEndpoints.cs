@@ -41,7 +41,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry, new(
-            "Acknowledge a retry plan, for example to accept or defer it. No retries are sent")
+            "Record a decision on a retry plan, such as accepting or deferring it. This request does not retry any deliveries")
         {
             ResponseExample = AssuranceExamples.Acknowledgement,
             ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
@@ -52,7 +52,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
     private void MapRetryWorkerEndpoints(IEndpointRouteBuilder group)
     {
         handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker, new(
-            "Run the retry worker. By default, this is a dry run. A live run sends only the retries that were accepted")
+            "Run the worker that retries failed deliveries. The default is a dry run. A live run performs only accepted retries")
         {
             ResponseExample = AssuranceExamples.RetryWorkerRun,
             BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
@@ -122,7 +122,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
     private Func<Task<AssuranceReply>> BindRunRetryWorker(AssuranceRequestContext request)
     {
         var (fields, schedule) = (request.Fields, request.Fields.ReadObject("schedule", "The worker's schedule"));
-        var (dryRun, execute) = (fields.Flag("dry_run", DryRunDescription), fields.Flag("execute", "Send the accepted retries") ?? false);
+        var (dryRun, execute) = (fields.Flag("dry_run", DryRunDescription), fields.Flag("execute", "Set to true to perform the accepted retries instead of a dry run") ?? false);
         if (dryRun == true && execute)
             throw new ContractViolationException("dry_run and execute cannot both be true");
         var intervalMinutes = schedule.Integer(
@@ -134,7 +134,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             AssuranceFieldParser.ReadRetryPolicy(fields),
             intervalMinutes,
             schedule.Flag("enabled", "Whether the schedule is enabled (default: true)") ?? true,
-            schedule.ReadOptionalLabel("cadence", "The schedule's cadence (default: derived from the interval)")
+            schedule.ReadOptionalLabel("cadence", "How often the schedule runs (default: derived from the interval)")
                 ?? $"every_{intervalMinutes}_minutes",
             AssuranceFieldParser.ReadDeliveryOptions(fields)
         );

@@ -31,22 +31,22 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
         group.MapGet(
             "",
             ListEvidenceAsync,
-            new RouteDoc("List rollback drill and audit delivery records, newest first")
+            new RouteDoc("List records of rollback drills and audit package deliveries, newest first")
             {
                 ResponseExample = AssuranceExamples.EvidenceList,
                 UsesPlainErrors = true,
                 QueryParameters =
                 [
-                    new("schedule_id", "Filter by drill schedule"),
-                    new("provider", "Filter by provider"),
-                    new("metadata_kind", "Filter by kind"),
-                    new("acknowledgement_state", "Filter by state"),
-                    new("connector_delivery_source", "Filter deliveries by source"),
+                    new("schedule_id", "Filter by drill schedule ID"),
+                    new("provider", "Filter by notification provider, such as slack"),
+                    new("metadata_kind", "Filter by record type"),
+                    new("acknowledgement_state", "Filter by acknowledgement state"),
+                    new("connector_delivery_source", "Filter deliveries by the operation that sent them"),
                     new("delivery_success", "Filter deliveries by whether they succeeded", Schema: QueryParameterDoc.BooleanSchema),
                     new("alert_level", "Filter by alert level"),
-                    new("audit_id", "Filter by audit package"),
-                    new("delivery_id", "Filter by audit delivery"),
-                    new("cadence", "Filter by cadence"),
+                    new("audit_id", "Filter by audit package ID"),
+                    new("delivery_id", "Filter by the ID of an audit package delivery"),
+                    new("cadence", "Filter by schedule frequency"),
                     .. PagingParameters,
                 ],
             }
@@ -101,7 +101,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
                 BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
             }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/acknowledgements/bulk", "AcknowledgementsRequest", BindBulkAcknowledge, new(
-            "Acknowledge multiple drill notifications atomically")
+            "Acknowledge multiple drill notifications in one transaction")
         {
             ResponseExample = AssuranceExamples.BulkAcknowledgement,
             ErrorCodes = [ApiError.NotFound],
@@ -178,7 +178,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
             Owner = fields.ReadLabel("owner", "The team responsible for the drill", "release-governance"),
             Environment = fields.ReadLabel("environment", "The environment that the drill covers", "production"),
             Cadence = fields.ReadChoice("cadence", "How often the drill is due", "quarterly", DrillPlanner.Cadences.AsSpan()),
-            NextDrillAt = fields.ReadTimestamp("next_drill_at", "When the next drill is due (default: one cadence period after the last drill)"),
+            NextDrillAt = fields.ReadTimestamp("next_drill_at", "When the next drill is due (default: calculated from the last drill and 'cadence')"),
             LastDrillAt = fields.ReadTimestamp("last_drill_at", "When the last drill took place"),
             Providers = ReadProviders(fields, "providers", "Providers to notify (default: all)"),
             MaintenanceWindows = ReadTimeWindows(fields, "maintenance_windows", "Maintenance windows, during which no notifications are sent"),

@@ -44,8 +44,8 @@ internal sealed class HandoffEndpoints(IGrainFactory grains, IAssuranceReader re
             .MapPost(
                 "",
                 AcceptWorkerHandoffAsync,
-                new RouteDoc("Schedule recurring checks (a worker handoff). At the given interval, Cavra checks each target with the runbook "
-                    + "rb-check-TARGET")
+                new RouteDoc("Create a worker handoff, which is a set of recurring checks. At each interval, Cavra checks each target "
+                    + "by running the runbook rb-check-TARGET")
                 {
                     Status = 201,
                     ResponseExample = ResponseExample,

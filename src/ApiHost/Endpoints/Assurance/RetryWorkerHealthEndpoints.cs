@@ -53,9 +53,9 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
                 QueryParameters =
                 [
                     new("health_id", "Filter by health report ID"),
-                    new("provider", "Filter by provider"),
-                    new("metadata_kind", "Filter by kind"),
-                    new("acknowledgement_state", "Filter by state"),
+                    new("provider", "Filter by notification provider, such as slack"),
+                    new("metadata_kind", "Filter by record type"),
+                    new("acknowledgement_state", "Filter by acknowledgement state"),
                     new("suppressed", "Filter alerts by whether the notification was suppressed", Schema: QueryParameterDoc.BooleanSchema),
                     .. DrillEndpoints.PagingParameters,
                 ],

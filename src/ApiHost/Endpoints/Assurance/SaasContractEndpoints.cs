@@ -20,7 +20,7 @@ internal static class SaasContractEndpoints
             "/operating-automation",
             context => HandleContractRequestAsync(context, SaasRequestParser.ParseAutomationFields,
                 fields => SaasContractBuilder.BuildOperatingAutomation(SaasAutomationRequest.FromFields(fields), CreateCorrelationId())),
-            new RouteDoc("Get the sample response to a request for automated operation of a hosted Cavra service")
+            new RouteDoc("Simulate a request to automate operations for a hosted Cavra service. Returns a sample response and changes nothing")
             {
                 ResponseExample = AssuranceExamples.SaasRequestResponse,
                 UsesPlainErrors = true,
@@ -32,7 +32,7 @@ internal static class SaasContractEndpoints
             "/operating-automation/worker-handoff",
             context => HandleContractRequestAsync(context, SaasRequestParser.ParseHandoffFields,
                 fields => SaasContractBuilder.BuildWorkerHandoff(SaasHandoffRequest.FromFields(fields), CreateCorrelationId())),
-            new RouteDoc("Get the sample response to a request for recurring checks by a hosted Cavra service")
+            new RouteDoc("Simulate a request to schedule recurring checks in a hosted Cavra service. Returns a sample response and changes nothing")
             {
                 ResponseExample = AssuranceExamples.SaasRequestResponse,
                 UsesPlainErrors = true,

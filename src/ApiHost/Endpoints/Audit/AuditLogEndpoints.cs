@@ -13,8 +13,8 @@ internal sealed class AuditLogEndpoints(IAuditSearch auditSearch)
         new("text", "Search all fields for this text (case-insensitive)"),
         new("actor", "Filter by actor. The actor, action and target filters accept a trailing * as a wildcard"),
         new("action", "Filter by action, such as session.create or session.*"),
-        new("object", "Filter by the object of the action, such as session:12"),
-        new("outcome", "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
+        new("object", "Filter by the resource that was acted on, such as session:12"),
+        new("outcome", "Filter by outcome: 'ok' (succeeded) or 'refused' (any other outcome)", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
         new("since", "Include only entries at or after this time"),
         new("until", "Include only entries before this time"),
     ];

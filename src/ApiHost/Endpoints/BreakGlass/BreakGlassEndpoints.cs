@@ -130,7 +130,7 @@ internal sealed class BreakGlassEndpoints(
         body.ReadInt32("hours", "Duration in hours (default: 1)", 1, 4) ?? 1);
 
     private static string ReadReviewNotes(JsonBody body) =>
-        body.ReadMaskedString("notes", "What the access was used for", MaxReasonLength, required: true) ?? "";
+        body.ReadMaskedString("notes", "A description of what the break-glass access was used for", MaxReasonLength, required: true) ?? "";
 
     private async Task ConfirmRequestAsync(HttpContext context)
     {

@@ -116,7 +116,7 @@ internal sealed partial class ChangeNotificationService : BackgroundService
         }
     }
 
-    [LoggerMessage(5204, LogLevel.Warning, "Tenant {TenantId}: failed to reconcile the change stream with the database: {Reason}")]
+    [LoggerMessage(5204, LogLevel.Warning, "Tenant {TenantId}: failed to check the database for missed change notifications: {Reason}")]
     private partial void LogReconcileFailed(string tenantId, string reason);
 
     /// <summary>One reader's subscription to a tenant's changes.</summary>

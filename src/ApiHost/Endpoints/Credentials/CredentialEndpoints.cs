@@ -53,7 +53,7 @@ internal sealed class CredentialEndpoints(
                 QueryParameters =
                 [
                     new("session_id", "Filter by run ID", Schema: QueryParameterDoc.IntegerSchema),
-                    new("gaps", "Set to true to list only leases whose revocation is unconfirmed", Schema: QueryParameterDoc.BooleanSchema),
+                    new("gaps", "Set to true to list only leases that have not been confirmed as revoked", Schema: QueryParameterDoc.BooleanSchema),
                     .. QueryParameterDoc.PagingParameters,
                 ],
             }
@@ -74,7 +74,7 @@ internal sealed class CredentialEndpoints(
                     [
                         new("scope", "The environment that the value applies to. Values for other environments are unchanged",
                             true, QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
-                        new("capability", "A capability that the worker must have"),
+                        new("capability", "A capability that a worker must have to use this credential"),
                         new("source", "Where the value is stored (default: local)", false,
                             QueryParameterDoc.CreateEnumSchema(WireNames<CredentialSource>.All)),
                         new("vault_mount", "Vault: mount path of the secrets engine, such as secret or database"),

@@ -29,8 +29,8 @@ internal sealed class ArtifactEndpoints(
             new RouteDoc("Download an artifact. Use the Range header to resume an interrupted download")
             {
                 ResponseMediaType = "application/octet-stream",
-                QueryParameters = [new("name", "The artifact name, if several artifacts have the same content"), new("host",
-                    "The artifact's host, if several artifacts have the same content")],
+                QueryParameters = [new("name", "The artifact name. Use it to choose between artifacts that have the same content"), new("host",
+                    "The host that the artifact came from. Use it to choose between artifacts that have the same content")],
                 ErrorCodes = [ApiError.NoSuchFile, ApiError.SessionArchived, ApiError.RangeNotSatisfiable],
             }
         );
@@ -63,7 +63,7 @@ internal sealed class ArtifactEndpoints(
             view.TenantId, view.SessionId, context.RequestAborted) is { Stage: > RetentionStage.Archived } archive)
             await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The artifacts");
         else
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The content of this artifact is not stored.");
+            await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The content of this artifact is not available on the server.");
     }
 
     private async Task WriteArtifactContentAsync(HttpContext context, ArtifactId id, KeptFileAnswer file, long size)
@@ -71,7 +71,7 @@ internal sealed class ArtifactEndpoints(
         if (GetRequestedRange(context, id, size) is not var (from, to))
         {
             context.Response.Headers.ContentRange = $"bytes */{size}";
-            await ProblemResponseWriter.WriteAsync(context, ApiError.RangeNotSatisfiable, $"The file size is {size} bytes.");
+            await ProblemResponseWriter.WriteAsync(context, ApiError.RangeNotSatisfiable, $"The requested range is outside the file. The file size is {size} bytes.");
             return;
         }
 

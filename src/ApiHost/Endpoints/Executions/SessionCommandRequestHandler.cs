@@ -29,11 +29,11 @@ internal sealed class SessionCommandRequestHandler(
             "The step number. If the approval covers several steps, specify any one of them", int.MinValue, int.MaxValue, required: true) ?? 0,
         Approved = body.Flag("approved", "Set to true to approve or false to reject", required: true) ?? false,
         Notes = body.ReadMaskedString("notes", "A comment", MaxReasonLength),
-        ApproverRole = body.ReadName("approver_role", "The role in which you approve or reject the step. You must have this role", MaxNameLength),
+        ApproverRole = body.ReadName("approver_role", "The role to use for your approval or rejection. You must have this role", MaxNameLength),
         ApprovalId = body.ReadName("approval_id", "The ID of the approval task that you reviewed", MaxNameLength) is { } id
             ? new ApprovalId(id)
             : null,
-        Digest = body.ReadName("digest", "The digest of the steps that you reviewed", MaxNameLength),
+        Digest = body.ReadName("digest", "The digest (hash) of the steps that you reviewed, as shown in the approval", MaxNameLength),
     };
 
     public static GiveDirective ReadDirectiveCommand(JsonBody body, Actor actor) =>
@@ -54,8 +54,8 @@ internal sealed class SessionCommandRequestHandler(
     {
         Actor = actor,
         When = body.OneOf<PauseAt>("when",
-            "When to pause: 'step' (after the current step, or the hosts it is running on), 'host' (after the current hosts finish "
-                + "all their steps) or 'now' (immediately)") ?? PauseAt.Step,
+            "When to pause: 'step' waits for the current step to finish on the hosts where it is running, 'host' waits for those hosts "
+                + "to finish all their steps, and 'now' pauses immediately") ?? PauseAt.Step,
     };
 
     public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body)) { Actor = actor };

@@ -34,7 +34,7 @@ internal sealed class SessionEndpoints(
         new("since", "Include only runs created at or after this time"),
         new("until", "Include only runs created before this time"),
         new("runbook_id", "Filter by runbook ID"),
-        new("parent_id", "Filter by the ID of the parent investigation or paused run", Schema: QueryParameterDoc.IntegerSchema),
+        new("parent_id", "Include only ad hoc commands from the investigation or paused run with this ID", Schema: QueryParameterDoc.IntegerSchema),
         new("host", "Include only runs that targeted this inventory host in the last 30 days"),
         new("text", "Search the ticket, runbook ID, runbook title and requester for this text"),
     ];
@@ -213,7 +213,7 @@ internal sealed class SessionEndpoints(
             new RouteDoc("Get a run")
             {
                 ResponseType = typeof(SessionView),
-                QueryParameters = [new("at", "Return the state of the run as of this event", Schema: QueryParameterDoc.IntegerSchema)],
+                QueryParameters = [new("at", "Return the run as it was when the event with this ID occurred", Schema: QueryParameterDoc.IntegerSchema)],
                 ErrorCodes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
             }
         );

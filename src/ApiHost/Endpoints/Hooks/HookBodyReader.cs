@@ -79,6 +79,6 @@ internal static class HookBodyReader
             EqualTo = body.ReadString("equals", "The field must equal this value", MaxTextLength),
             OneOf = body.ReadNameList("one_of", "The field must equal one of these values", MaxChoices, MaxTextLength)?.ToImmutableArray(),
             Pattern = body.ReadString("pattern", "The field must match this regular expression", MaxTextLength),
-            Exists = body.Flag("exists", "Whether the field must exist"),
+            Exists = body.Flag("exists", "Set to true if the field must exist, or false if it must not exist"),
         };
 }

@@ -46,7 +46,7 @@ internal sealed class HookEndpoints(
             QueryParameters = QueryParameterDoc.PagingParameters,
         });
         group.MapGet("/{id}/waiting", ListWaitingAlertsAsync,
-            new RouteDoc("List alerts that are queued because of a webhook's limits, in the order that they will start")
+            new RouteDoc("List alerts that are queued because the webhook reached its run limits, in processing order")
             {
                 ResponseType = typeof(Page<HeldBackAlert>),
                 QueryParameters = QueryParameterDoc.PagingParameters,

@@ -32,7 +32,7 @@ internal sealed class HostEndpoints(
                 EnvironmentParameter, new("label",
                     "Label conditions that must all match, such as role=web, site=fra|ams"), new("source", "Filter by import source"),
                 new("text", "Search host names and addresses for this text"),
-                new("missing", "Set to true to list only hosts that are missing from their import source", Schema: QueryParameterDoc.BooleanSchema),
+                new("missing", "Set to true to list only imported hosts that are no longer in their import source", Schema: QueryParameterDoc.BooleanSchema),
                 .. QueryParameterDoc.PagingParameters,
             ],
         });

@@ -20,10 +20,10 @@ internal static class HostImportQueryReader
         new("environment_map", "Maps environment names in the file to Cavra environments, such as test=staging, qa=staging"),
         new("user",
             "The default SSH user for imported hosts whose entry does not specify a user"), new("key_credential",
-                "The SSH key credential for imported hosts that have no key credential yet"),
+                "The ID of the SSH key credential to assign to imported hosts that do not have one"),
         new("adopt", "Set to true to take over hosts that were added manually or imported from another source",
             Schema: QueryParameterDoc.BooleanSchema),
-        new("allow_missing", "Set to true to allow more than half of the source's hosts to be marked as missing",
+        new("allow_missing", "Set to true to import the file even if this marks more than half of the source's hosts as missing",
             Schema: QueryParameterDoc.BooleanSchema),
         new("dry_run", "Set to true to report the changes without applying them", Schema: QueryParameterDoc.BooleanSchema),
     ];

@@ -38,7 +38,7 @@ internal static class HostRequestReader
             Environment = body.OneOf<TargetEnvironment>("environment",
                 "The host's environment. Only runs in this environment can use the host", required: true)
                 ?? TargetEnvironment.Dev,
-            JumpHost = body.ReadString("jump_host", "The inventory host to use as a jump host", InventoryHost.MaxNameLength),
+            JumpHost = body.ReadString("jump_host", "The name of the inventory host to use as an SSH jump host", InventoryHost.MaxNameLength),
             KeyCredential = body.ReadString("key_credential", "The ID of the credential that contains the SSH private key", MaxIdLength),
             Certificate = body.Flag("certificate", "Whether steps log in with a certificate from the SSH CA instead of a stored key") ?? false,
             LoginFrom = body.ReadString(

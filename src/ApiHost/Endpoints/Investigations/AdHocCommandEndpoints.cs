@@ -102,7 +102,7 @@ internal sealed class AdHocCommandEndpoints(
         var command = new AdHocCommand(body.ReadString("command", "The shell command to run", AdHocCommand.MaxTextLength) ?? "")
         {
             Hosts = [.. body.ReadNameList(
-                "hosts", "Inventory hosts or selectors (default: a private sandbox on a worker)", MaxHosts, MaxNameLength) ?? []],
+                "hosts", "Host names or selectors to run the command on. By default, the command runs in a private sandbox on a worker", MaxHosts, MaxNameLength) ?? []],
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change", AdHocCommand.MaxTextLength),

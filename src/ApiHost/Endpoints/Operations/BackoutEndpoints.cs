@@ -20,7 +20,7 @@ internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequest
             .MapPost(
                 "/backout",
                 BackOutOrchestrationAsync,
-                new RouteDoc("Turn off worker orchestration and cancel or drain active runs")
+                new RouteDoc("Switch new runs from separate workers to the server's built-in worker, and either cancel active runs or let them finish")
                 {
                     Body = new("BackoutRequest", static body => ReadBackoutRequest(body)),
                     BodyExample = """{"reason":"faulty worker release"}""",

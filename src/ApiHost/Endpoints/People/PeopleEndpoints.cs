@@ -29,7 +29,7 @@ internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings s
             QueryParameters = [new("text", "Search names, roles and groups for this text"), .. QueryParameterDoc.PagingParameters],
         }).RequireAuthorization(AccessPolicies.Read);
         routes.MapGet("/api/v1/executions/{id}/people", ListSessionPermissionsAsync, new RouteDoc(
-            "List the actions that each user can take on a run, and the permissions they are missing")
+            "List the actions that each user can take on a run, and any permissions that the user lacks")
         {
             ResponseType = typeof(RunPeople),
         }).RequireAuthorization(AccessPolicies.Read);

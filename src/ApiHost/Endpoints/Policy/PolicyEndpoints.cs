@@ -16,7 +16,7 @@ internal sealed class PolicyEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/policy").RequireAuthorization(AccessPolicies.AdminOrAuditor);
-        group.MapGet("", GetActivePolicyAsync, new RouteDoc("Get the active policy and how it is managed") { ResponseType = typeof(PolicyInForce) });
+        group.MapGet("", GetActivePolicyAsync, new RouteDoc("Get the active policy and its source") { ResponseType = typeof(PolicyInForce) });
         group
             .MapPost(
                 "/check",

@@ -32,7 +32,7 @@ internal sealed class PolicyProposalEndpoints(IProposalStore<PolicyProposal> sto
             .MapPost(
                 "",
                 ProposePolicyChangeAsync,
-                new RouteDoc("Propose a policy change. The active policy applies until another admin accepts the proposal")
+                new RouteDoc("Propose a policy change. The change takes effect only after another admin accepts it")
                 {
                     Status = 201,
                     ResponseType = typeof(PolicyProposal),

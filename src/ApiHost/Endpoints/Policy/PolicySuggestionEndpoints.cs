@@ -22,7 +22,7 @@ internal sealed class PolicySuggestionEndpoints(IGrainFactory grains, PolicyData
         .MapPost(
             "/api/v1/policy/suggest",
             SuggestAsync,
-            new RouteDoc("Suggest the smallest policy addition that allows a runbook's commands. Nothing is saved")
+            new RouteDoc("Suggest the minimal policy rules needed to allow a runbook's commands. Nothing is saved")
             {
                 ResponseType = typeof(PolicySuggestionResponse),
                 Body = new("PolicySuggestionRequest", static body => ReadRequest(body, Actor.ForSystem(new("nobody")))),

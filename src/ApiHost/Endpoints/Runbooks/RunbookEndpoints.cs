@@ -69,7 +69,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                     QueryParameters =
                     [
                         new("folder",
-                            "PATH:SHA256 of a folder archive uploaded with POST /api/v1/input-files. Repeat for each folder that the steps use",
+                            "A folder that the steps use, in the format PATH:SHA256. First upload the folder as an archive with POST /api/v1/input-files. Repeat this parameter for each folder",
                             Schema: QueryParameterDoc.StringListSchema),
                     ],
                     ErrorCodes = [ApiError.VersionConflict, ApiError.FolderMissing],

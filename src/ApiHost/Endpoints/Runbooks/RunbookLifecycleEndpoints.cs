@@ -16,7 +16,7 @@ internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
 
     public void Map(IEndpointRouteBuilder group)
     {
-        MapStateChange("/{id}/retire", RunbookLife.Retired, "Archive a runbook so that it cannot start new runs. Existing runs are kept");
+        MapStateChange("/{id}/retire", RunbookLife.Retired, "Archive a runbook to prevent new runs. Existing runs are kept");
         MapStateChange("/{id}/restore", RunbookLife.Restored, "Restore an archived runbook");
         group.MapDelete("/{id}", context => ChangeLifecycleAsync(context, RunbookLife.Removed, null),
             new RouteDoc("Delete a runbook that has never run")

@@ -78,7 +78,7 @@ internal sealed class ScheduleEndpoints(
             Body = new("ScheduleReason", static body => ReadReason(body)),
             BodyExample = """{"reason":"the storage is being moved"}""",
         }).RequireAuthorization(AccessPolicies.HumanOperator);
-        group.MapPost("/{id}/resume", ResumeScheduleAsync, new RouteDoc("Resume a paused schedule, starting at its next scheduled time")
+        group.MapPost("/{id}/resume", ResumeScheduleAsync, new RouteDoc("Resume a paused schedule. It next runs at its next scheduled time")
         {
             ResponseType = typeof(Schedule),
             Body = RequestBodyDoc.Empty,
@@ -158,7 +158,7 @@ internal sealed class ScheduleEndpoints(
     }
 
     private static Schedule ReadPreviewRequest(JsonBody body) =>
-        ScheduleRequestReader.Read(body.ReadName("name", "The schedule name, which is used to calculate the jitter", Schedule.MaxNameLength)
+        ScheduleRequestReader.Read(body.ReadName("name", "The schedule name. It determines the random delay (jitter) before each run", Schedule.MaxNameLength)
             ?? "preview", body, isPreview: true);
 
     private static (Schedule Schedule, long? Version) ReadPutRequest(string name, JsonBody body) =>

@@ -39,8 +39,8 @@ internal static class ScheduleRequestReader
                     MaxTextLength),
             CronDays = body.OneOf<CronDays>(
                 "cron_days",
-                "Which day fields in 'cron' (day of month, day of week) a date must match: 'either', as in crontab, or 'both' (default: "
-                    + "the schedule's current setting, otherwise 'either')"),
+                "How to combine the day-of-month and day-of-week fields in 'cron'. With 'either', a date must match one of them, as in crontab. "
+                    + "With 'both', it must match both. Default: the schedule's current setting, otherwise 'either'"),
             Every = body.ReadString("every", "The interval between runs, such as 15m. Use this instead of 'cron'", MaxTextLength),
             TimeZone = body.ReadString("time_zone", "The IANA time zone used for 'cron' and 'quiet' (default: UTC)", MaxTextLength) ?? "UTC",
             Quiet = [.. body.ReadNameList(
@@ -50,7 +50,7 @@ internal static class ScheduleRequestReader
             CatchUp = body.OneOf<ScheduleCatchUp>("catch_up",
                 "How to handle runs that were missed while the server was down") ?? ScheduleCatchUp.Skip,
             MaxLateness = body.ReadString(
-                "max_lateness", "How late a missed run can still start when 'catch_up' is 'once' (default: 1d)", MaxTextLength),
+                "max_lateness", "The maximum delay after which a missed run is still started, if 'catch_up' is 'once' (default: 1d)", MaxTextLength),
             Overlap = body.OneOf<ScheduleOverlap>("overlap",
                 "What to do when a run is due and the previous run is still active") ?? ScheduleOverlap.Skip,
         };

@@ -49,7 +49,7 @@ internal static class RunbookSourceRequestReader
             Environment = body.OneOf<TargetEnvironment>("environment",
                 "The default environment for imported hosts whose entry does not specify an environment"),
             User = body.ReadName("user", "The default SSH user for imported hosts whose entry does not specify a user", 256),
-            KeyCredential = body.ReadName("key_credential", "The SSH key credential for imported hosts that have no key credential yet", 128),
+            KeyCredential = body.ReadName("key_credential", "The ID of the SSH key credential to assign to imported hosts that do not have one", 128),
             Policy = body.ReadName(
                 "policy", "The path of the tenant's policy file in the repository. An admin must accept each change", MaxPathLength),
         };

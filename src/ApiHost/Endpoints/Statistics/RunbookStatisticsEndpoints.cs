@@ -22,7 +22,7 @@ internal sealed class RunbookStatisticsEndpoints(
             .MapGroup("/api/v1/runbooks/{id}/statistics")
             .RequireAuthorization(AccessPolicies.Read)
             .MapGet("", GetRunbookStatisticsAsync,
-                new RouteDoc("Get a runbook's statistics: success rate, durations, and failing or inconsistent steps")
+                new RouteDoc("Get a runbook's statistics: success rate, durations, and failing or flaky steps")
                 {
                     ResponseType = typeof(RunbookStatistics),
                     QueryParameters = [new(

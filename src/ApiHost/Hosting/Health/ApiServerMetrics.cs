@@ -20,7 +20,7 @@ internal sealed class ApiServerMetrics
         _serverMetrics = server;
         _socketDrops = meter.CreateCounter<long>(
             "websocket_drops_total",
-            description: "WebSocket connections for run events that the server closed before the run finished, by reason"
+            description: "Run event WebSocket connections closed by the server before the run finished, by reason"
         );
         _deliveryDuration = CreateSecondsHistogram(
             meter,
@@ -31,7 +31,7 @@ internal sealed class ApiServerMetrics
         // Sessions report a counter with the same name. A session that is denied at startup has no events, so it is counted here instead.
         _policyViolations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
-            description: "Commands blocked by policy, a digest check or the sandbox, by rule"
+            description: "Commands blocked by policy, a digest mismatch or the sandbox, grouped by rule"
         );
         meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _openEventSockets),
             description: "Open WebSocket connections that stream run events");

@@ -25,7 +25,7 @@ internal sealed partial class DatabaseGaugeCollector : PeriodicService
         ("notification_dead_letters", "Notifications that failed permanently, by connector"),
         ("credential_leases_open", "Active credential leases"),
         ("credential_lease_gaps",
-            "Active credential leases whose revocation or renewal failed, plus leases that expired in the last day without a confirmed revocation"),
+            "Credential leases that need attention: active leases that could not be revoked or renewed, and leases that expired in the last day but were not confirmed as revoked"),
         ("reminder_overdue_seconds", "Age of the oldest overdue timer, such as a timeout, in any active run"),
     ];
 

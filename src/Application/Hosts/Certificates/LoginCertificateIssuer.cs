@@ -72,7 +72,7 @@ public sealed partial class LoginCertificateIssuer(
             var receipt = (await session.ReportFramesAsync(worker, [CreateCertificateFrame(request, login, certificate, signed)]))[0];
             return receipt.Accepted
                 ? ([.. signed.Select(s => s.Line)], null)
-                : ([], Refusal.Create(ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment), "the run is no longer at this step"));
+                : ([], Refusal.Create(ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment), "the run is no longer executing this step"));
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException or VaultException)
         {

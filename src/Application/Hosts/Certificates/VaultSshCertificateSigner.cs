@@ -26,7 +26,7 @@ public sealed class VaultSshCertificateSigner : ISshCertificateSigner
         if (string.IsNullOrWhiteSpace(configuration["VAULT:ADDRESS"])) throw new VaultSettingException("ADDRESS", "is required when SSH_ROLE is set");
         var identity = vault.SshSigner
             ?? throw new VaultSettingException("SSH_TOKEN_FILE",
-                "is required when SSH_ROLE is set and there is no server login (CAVRA_VAULT__SERVER__AUTH)");
+                "is required when SSH_ROLE is set and the server has no Vault auth method (CAVRA_VAULT__SERVER__AUTH)");
         return new VaultSshCertificateSigner(identity, role.Trim('/'));
     }
 

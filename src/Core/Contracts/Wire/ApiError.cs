@@ -49,6 +49,7 @@ public sealed record ApiError
     public static readonly ApiError AlreadyConfirmed = Declare("already_confirmed", 409, "The request was already confirmed");
     public static readonly ApiError AlreadyDecided = Declare("already_decided", 409, "The approval has already been decided");
     public static readonly ApiError AlreadyEnded = Declare("already_ended", 409, "The run has already finished");
+    public static readonly ApiError AlreadyExists = Declare("already_exists", 409, "The run already exists");
     public static readonly ApiError AlreadyHeld = Declare("already_held", 409, "A legal hold already exists");
     public static readonly ApiError AlreadyReviewed = Declare("already_reviewed", 409, "The request was already reviewed");
     public static readonly ApiError AlreadyVoted = Declare("already_voted", 409, "You have already voted");
@@ -60,6 +61,7 @@ public sealed record ApiError
     public static readonly ApiError ChannelClosed = Declare("channel_closed", 409, "The worker's connection is closed");
     public static readonly ApiError ClusterUpgrading = Declare("cluster_upgrading", 409, "Cluster upgrade in progress");
     public static readonly ApiError CommandsRunning = Declare("commands_running", 409, "The investigation has active commands");
+    public static readonly ApiError ConditionInvalid = Declare("condition_invalid", 409, "A step's condition cannot be evaluated");
     public static readonly ApiError CredentialError = Declare("credential_error", 409, "Credential unavailable");
     public static readonly ApiError DigestMismatch = Declare("digest_mismatch", 409, "The step has changed since you reviewed it");
     public static readonly ApiError HostInUse = Declare("host_in_use", 409, "The host is in use as a jump host");
@@ -67,16 +69,22 @@ public sealed record ApiError
         Declare("idempotency_in_progress", 409, "A request with this idempotency key is in progress");
     public static readonly ApiError InvestigationClosed = Declare("investigation_closed", 409, "The investigation is closed");
     public static readonly ApiError LeaseReplayed = Declare("lease_replayed", 409, "The credentials were already issued");
+    public static readonly ApiError MalformedFrame = Declare("malformed_frame", 409, "Invalid worker message");
     public static readonly ApiError NoQuestion = Declare("no_question", 409, "The question is not open");
     public static readonly ApiError NotAwaitingApproval = Declare("not_awaiting_approval", 409, "No approval is pending");
     public static readonly ApiError NotPaused = Declare("not_paused", 409, "The run is not paused");
+    public static readonly ApiError NothingToRetry = Declare("nothing_to_retry", 409, "There is no step to retry");
     public static readonly ApiError NothingToReview = Declare("nothing_to_review", 409, "Break-glass access was never activated");
+    public static readonly ApiError NothingToRollBack = Declare("nothing_to_roll_back", 409, "There is no step to roll back");
+    public static readonly ApiError OutOfOrder = Declare("out_of_order", 409, "Step output arrived out of order");
     public static readonly ApiError PolicyChanged = Declare("policy_changed", 409, "The active policy has changed");
     public static readonly ApiError PolicyInFile = Declare("policy_in_file", 409, "The policy is managed in a file");
     public static readonly ApiError ProposalDecided = Declare("proposal_decided", 409, "The proposal was already accepted or declined");
     public static readonly ApiError QuestionOpen = Declare("question_open", 409, "The run is waiting for an answer");
+    public static readonly ApiError QueueFull = Declare("queue_full", 409, "The run queue is full");
     public static readonly ApiError RetryPlanOutdated = Declare("retry_plan_outdated", 409, "The retry plan is outdated");
     public static readonly ApiError ReviewOpen = Declare("review_open", 409, "An earlier break-glass request must be reviewed first");
+    public static readonly ApiError RollbackRunning = Declare("rollback_running", 409, "A rollback is in progress");
     public static readonly ApiError RunbookFollowsSource = Declare("runbook_follows_source", 409, "The runbook is managed in a repository");
     public static readonly ApiError RunbookRetired = Declare("runbook_retired", 409, "The runbook is archived");
     public static readonly ApiError RunbookUsed = Declare("runbook_used", 409, "The runbook has run history and cannot be deleted");
@@ -87,6 +95,7 @@ public sealed record ApiError
     public static readonly ApiError TooManyComments = Declare("too_many_comments", 409, "Comment limit reached");
     public static readonly ApiError TooManyProposals = Declare("too_many_proposals", 409, "Too many open proposals");
     public static readonly ApiError TooManyTokens = Declare("too_many_tokens", 409, "Token limit reached");
+    public static readonly ApiError Unreachable = Declare("unreachable", 409, "The worker is not connected to the server");
     public static readonly ApiError WorkerHasSessions = Declare("worker_has_sessions", 409, "The worker still has active runs");
 
     public static readonly ApiError SessionArchived = Declare("session_archived", 410, "The run is archived");
@@ -138,17 +147,6 @@ public sealed record ApiError
     public static readonly ApiError Unavailable = Declare("unavailable", 503, "Service temporarily unavailable");
 
     public static readonly ApiError FilesFull = Declare("files_full", 507, "File storage is full");
-
-    // Conflict (409) codes that use the default title.
-    public static readonly ApiError AlreadyExists = Declare("already_exists", 409, DefaultTitle);
-    public static readonly ApiError ConditionInvalid = Declare("condition_invalid", 409, DefaultTitle);
-    public static readonly ApiError MalformedFrame = Declare("malformed_frame", 409, DefaultTitle);
-    public static readonly ApiError NothingToRetry = Declare("nothing_to_retry", 409, DefaultTitle);
-    public static readonly ApiError NothingToRollBack = Declare("nothing_to_roll_back", 409, DefaultTitle);
-    public static readonly ApiError OutOfOrder = Declare("out_of_order", 409, DefaultTitle);
-    public static readonly ApiError QueueFull = Declare("queue_full", 409, DefaultTitle);
-    public static readonly ApiError RollbackRunning = Declare("rollback_running", 409, DefaultTitle);
-    public static readonly ApiError Unreachable = Declare("unreachable", 409, DefaultTitle);
 
     private ApiError(string value, int status, string title) => (Value, Status, Title) = (value, status, title);
 

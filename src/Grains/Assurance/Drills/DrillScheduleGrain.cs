@@ -137,7 +137,7 @@ internal sealed partial class DrillScheduleGrain(
     [LoggerMessage(
         2502,
         LogLevel.Warning,
-        "Drill schedule {Name}: could not set its reminder. Automatic notifications are paused until you save the schedule or send one manually"
+        "Drill schedule {Name}: could not set its reminder. Automatic notifications are paused until you save the schedule or send a notification manually"
     )]
     private partial void LogReminderFailed(Exception error, string name);
 }

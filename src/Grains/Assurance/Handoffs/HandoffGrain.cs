@@ -76,7 +76,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGene
 
     public async Task<AssuranceReply> EndHandoffAsync(Actor actor, string? traceId)
     {
-        if (_state is null) return AssuranceReply.CreateRefusal(ApiError.NotFound, "Handoff not found.");
+        if (_state is null) return AssuranceReply.CreateRefusal(ApiError.NotFound, "The handoff was not found.");
         if (_state.EndedAt is null)
         {
             var ended = _state with

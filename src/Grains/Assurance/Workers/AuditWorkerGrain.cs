@@ -166,7 +166,7 @@ internal sealed partial class AuditWorkerGrain(
         if (!run.SelectedRetries.Contains(decision)) return RetryWorkerPlanner.CreateSkippedResult(decision, "approval_pending");
         var delivery = GrainFactory.GetGrain<IAuditDelivery>(AssuranceGrainKey.Create(Tenant, decision.DeliveryId));
         var reply = await delivery.RetryDeliveryAsync(command.Request, decision.Provider, decision.RetryCount, command.Order);
-        if (reply.Json is null) throw new InvalidOperationException($"Could not save the retry of {decision.DeliveryId}.");
+        if (reply.Json is null) throw new InvalidOperationException($"Could not record the retry attempt for delivery {decision.DeliveryId}.");
         var result = JsonNode.Parse(reply.Json)!.AsObject();
         result["decision"] = AssuranceJsonSerializer.SerializeToNode(decision);
         return result;

@@ -31,14 +31,14 @@ internal sealed class SessionMetrics
             description: "Number of run state transitions; a run's first transition has from=none"
         );
         _starts = meter.CreateCounter<long>("session_starts_total", description: "Number of runs started, by trigger");
-        _ends = meter.CreateCounter<long>("sessions_ended_total", description: "Number of finished runs, by reason (completed for successful runs)");
+        _ends = meter.CreateCounter<long>("sessions_ended_total", description: "Number of finished runs, by the reason they ended ('completed' means success)");
         _assignments = meter.CreateCounter<long>(
             "worker_assignments_total",
             description: "Number of run assignment status changes, by worker and status"
         );
         _violations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
-            description: "Number of commands blocked by policy, a digest mismatch or the sandbox, by rule"
+            description: "Commands blocked by policy, a digest mismatch or the sandbox, grouped by rule"
         );
         _assignmentDuration = CreateSecondsHistogram(
             meter,

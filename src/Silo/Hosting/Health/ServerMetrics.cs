@@ -35,7 +35,7 @@ public sealed class ServerMetrics
         meter.CreateObservableGauge(
             "clock_behind_wall_seconds",
             () => clock.WallClockOffset.TotalSeconds,
-            description: "Wall clock time minus the time on the clock used for deadlines (docs/adr/0010)"
+            description: "Difference between the system clock and Cavra's internal clock for deadlines; positive if the system clock is ahead (docs/adr/0010)"
         );
         meter.CreateObservableCounter(
             "clock_steps_total", () => (long)clock.JumpCount, description: "Number of wall clock jumps larger than one second");

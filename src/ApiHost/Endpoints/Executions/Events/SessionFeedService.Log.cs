@@ -2,7 +2,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 internal sealed partial class SessionFeedService
 {
-    [LoggerMessage(5201, LogLevel.Warning, "Run {SessionId}: failed to reconcile the event feed with the database: {Reason}")]
+    [LoggerMessage(5201, LogLevel.Warning, "Run {SessionId}: failed to check the database for missed events: {Reason}")]
     private partial void LogReconcileFailed(long sessionId, string reason);
 
     [LoggerMessage(5202, LogLevel.Warning, "Run {SessionId}: failed to unsubscribe from live events: {Reason}")]
