@@ -48,15 +48,18 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             |---|---|
             | `viewer` | Read-only access |
             | `operator` | Start and control runs |
-            | `approver` | Approve steps, except in your own runs |
+            | `approver` | Approve steps, except in runs that you started |
             | `admin` | Manage runbooks, workers, credentials, feature flags and emergency (break-glass) access |
             | `auditor` | Read the audit log and evidence |
 
             ## Requests
 
             The following table lists each endpoint and the roles that can call it. "Any" means any role. "People only" means that service
-            accounts and AI agents cannot call the endpoint. "During break-glass" means that the role applies only while emergency access
-            is active.
+            accounts and AI agents cannot call the endpoint. "During break-glass" means that the role can call the endpoint only while
+            [emergency access](../guides/break-glass.md) is active.
+
+            The endpoints under `/runtime/go-pilot` belong to [release assurance](../guides/assurance.md), which tracks rollback drills. For other
+            terms, see the [glossary](../concepts.md#glossary).
 
             | Request | Description | Roles |
             |---|---|---|
@@ -68,11 +71,12 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             ## Live events
 
-            The WebSocket endpoint `/ws/executions/{id}` streams a run's [events](events.md), one per text message. To resume, pass `last_event_id`
-            as a header or query parameter. The server first sends any events that follow that ID, and then continues with live events.
+            The WebSocket endpoint `/ws/executions/{id}` streams a run's [events](events.md), one per text message. To resume after a disconnect,
+            pass the ID of the last event that you received in the `last_event_id` header or query parameter.
+            The server first sends any events that follow that ID, and then continues with live events.
 
-            Send the token in the `Authorization` header. Browsers cannot set that header, so they offer the subprotocols `cavra.v1` and
-            `bearer.TOKEN` instead, and the server selects `cavra.v1`.
+            Send the token in the `Authorization` header. Browsers cannot set that header, so in a browser, request the WebSocket subprotocols
+            `cavra.v1` and `bearer.TOKEN` instead. The server selects `cavra.v1`.
 
             When the server closes the WebSocket, it sends one of the following close codes and reasons:
 
@@ -92,7 +96,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
                 id: 1766412345123
                 data: {"reset":false,"changes":[{"type":"run","id":"4711"},{"type":"approval","id":"appr-4711-1"}]}
 
-            - When `reset` is true, reload all the data that your client displays. The first event in a new stream is always a reset.
+            - When `reset` is true, reload all the data that your client displays. The first event in a new stream always has `reset: true`.
             - A change without an `id` means that several objects of that type changed.
             - The stream can report a change that you have already seen.
             - To resume after a disconnect, send the last event's `id` in the `Last-Event-ID` header. You can reconnect to any server.

@@ -19,17 +19,17 @@ public sealed class RunbookPageTests
 
             ## Top-level fields
 
-            These fields appear at the top level of a runbook file. Required fields are **bold**. A name such as `match.service` refers to a
-            nested field, which is required only if it is bold and you set its parent. Step settings that appear here, such as `hosts`, `targets`
-            and `rollout`, are defaults for the runbook's steps.
+            These fields appear at the top level of a runbook file. Required fields are **bold**. A dotted name such as `match.service` is a nested
+            field. A bold nested field is required only if you set its parent. Step settings such as `hosts`, `targets` and `rollout` can also
+            appear at the top level, where they set the defaults for all steps.
 
 
             """);
         AppendFieldTable(page, RunbookSchemaDefinition.Runbook);
         page.Append("\n## Step fields\n\nThese fields define a step in a runbook. Required fields are **bold**. A name such as `rollback.command` "
-            + "refers to a nested field, which is required only if it is bold and you set its parent.\n\n");
+            + "is a nested field. A bold nested field is required only if you set its parent.\n\n");
         AppendFieldTable(page, RunbookSchemaDefinition.Step);
-        page.Append("\n## Input fields\n\nThese fields define an input: a value supplied when a run starts. Required fields are **bold**.\n\n");
+        page.Append("\n## Input fields\n\nThese fields define an input, a value supplied when a run starts. Required fields are **bold**.\n\n");
         AppendFieldTable(page, RunbookSchemaDefinition.Input);
 
         GeneratedDocument.CompareOrWrite("docs/reference/runbook.md", page.ToString()).ShouldBeNull();

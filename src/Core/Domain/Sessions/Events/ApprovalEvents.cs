@@ -20,7 +20,9 @@ internal sealed record ApprovalRequested : GateEvent
 {
     public override string Type => EventTypes.ApprovalRequested;
 
-    /// <summary>The zero-based index of this approval among the run's planned approvals, or -1 for the approval of a retry.</summary>
+    /// <summary>
+    /// This request's position in the run's list of planned approvals, starting at 0. The value is -1 if the request is for a retry.
+    /// </summary>
     public required int Gate { get; init; }
 
     /// <summary>The attempt number of each step that the approval covers.</summary>
@@ -29,7 +31,9 @@ internal sealed record ApprovalRequested : GateEvent
     public ApprovalId? EscalatedFrom { get; init; }
     public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>True if, while it waits for approval, the run releases its locks on resources that it has read but not changed.</summary>
+    /// <summary>
+    /// True if the run releases its resource locks while it waits for approval. This applies to resources that the run has read but not changed.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool GivesTargetsBack { get; init; }
 }
@@ -66,11 +70,11 @@ internal sealed record ApprovalVoted : GateEvent
     /// <summary>The voter's roles and groups.</summary>
     public ImmutableArray<string> Held { get => Vote.Held; init => Vote = Vote with { Held = value }; }
 
-    /// <summary>If a service account cast the vote, the owner of that account.</summary>
+    /// <summary>The owner of the service account, if a service account cast the vote.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Owner { get => Vote.Owner; init => Vote = Vote with { Owner = value }; }
 
-    /// <summary>If an admin voted by using emergency (break-glass) access, the ID of the request for that access.</summary>
+    /// <summary>The ID of the emergency (break-glass) access request, if an admin used that access to vote.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get => Vote.BreakGlass; init => Vote = Vote with { BreakGlass = value }; }
 }
@@ -88,7 +92,7 @@ internal sealed record ApprovalResolved : GateEvent
     public required DateTimeOffset DecidedAt { get; init; }
 
     /// <summary>
-    /// If an admin used emergency (break-glass) access to decide in place of the required approvers, the ID of the request for that access.
+    /// The ID of the emergency (break-glass) access request, if an admin used that access to decide in place of the required approvers.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
@@ -104,7 +108,7 @@ internal sealed record ApprovalExpired : GateEvent
 
 /// <summary>
 /// Recorded when Cavra checks a command against the policy, just before running it. If the policy allows the command, or the step was
-/// approved, the server sends the command to the run's worker. This event is also the permanent record of that command.
+/// approved, the server sends the command to the run's worker. This event also serves as the permanent record of the command that was sent.
 /// </summary>
 internal sealed record PolicyDecided : MovingEvent
 {
@@ -130,13 +134,13 @@ internal sealed record PolicyDecided : MovingEvent
     public AssignmentId? AssignmentId { get; init; }
 
     /// <summary>
-    /// The resources that the command acts on. If the run has no worker yet, this field lists all resources that the run must lock before it is
-    /// assigned to one.
+    /// The resources that the command acts on. If the run has no worker yet, this field instead lists all resources that must be locked before a
+    /// worker is assigned.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? Targets { get; init; }
 
-    /// <summary>If the run is waiting to lock resources, the time until which its worker stays reserved for it.</summary>
+    /// <summary>When the run's reservation of its worker expires. Set only if the run is waiting for resource locks.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? WaitUntil { get; init; }
 

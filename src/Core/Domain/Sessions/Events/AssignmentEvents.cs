@@ -13,12 +13,14 @@ internal sealed record SessionAssigned : ReasonedEvent
     public required WorkerId WorkerId { get; init; }
     public required AssignmentId AssignmentId { get; init; }
 
-    /// <summary>A counter that increases each time the run is assigned to a worker. It distinguishes this assignment from earlier ones.</summary>
+    /// <summary>
+    /// A counter that increases each time the run is assigned to a worker. The counter distinguishes this assignment from earlier ones.
+    /// </summary>
     public required int Attempt { get; init; }
     public required TransportChannel TransportChannel { get; init; }
     public required DateTimeOffset AckBy { get; init; }
 
-    /// <summary>True if the worker can pause a step that runs on several hosts before it starts on the next host.</summary>
+    /// <summary>True if the worker supports pausing a multi-host step between one host and the next.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsBetweenHosts { get; init; }
 }
@@ -81,7 +83,8 @@ internal sealed record WorkerLost : SessionEvent
     /// <summary>
     /// Why the run lost its worker: <c>lost</c> (contact with the worker was lost), <c>unresponsive</c> (the worker did not report a result in
     /// time) or <c>restarted</c> (the worker restarted, so the step's outcome is unknown). If the run was waiting for a person, the reason can
-    /// also be <c>stopped</c> (the worker was shut down) or <c>released</c> (another run needed the worker, or the worker had dropped this run).
+    /// also be <c>stopped</c> (the worker was shut down) or <c>released</c> (another run needed the worker, or the worker was no longer handling
+    /// this run).
     /// </summary>
     public required string Reason { get; init; }
     public required bool Fenced { get; init; }
@@ -119,7 +122,7 @@ internal sealed record WorkerRecovered : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>The outcome on each host. Present only if the run has not advanced since contact with the worker was lost.</summary>
+    /// <summary>The outcome on each host. Present only if the run has made no progress since the server lost contact with the worker.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
 

@@ -14,11 +14,11 @@ internal sealed record SessionCreated : SessionEvent
     public required string TicketId { get; init; }
     public required string RequestedBy { get; init; }
 
-    /// <summary>If a service account requested the run, the owner of that account.</summary>
+    /// <summary>The owner of the service account, if a service account requested the run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? RequestedByOwner { get; init; }
 
-    /// <summary>If the run was started with emergency (break-glass) access, the ID of the request for that access.</summary>
+    /// <summary>The ID of the emergency (break-glass) access request, if the run was started with that access.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
 
@@ -34,7 +34,7 @@ internal sealed record SessionCreated : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunFacts? Facts { get; init; }
 
-    /// <summary>If the run was started from an investigation or from a paused run, the ID of that investigation or run.</summary>
+    /// <summary>The ID of the investigation or paused run that this run was started from, if any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionId? ParentId { get; init; }
     public string? IdempotencyKey { get; init; }
@@ -56,8 +56,8 @@ internal sealed record SessionCreated : SessionEvent
 }
 
 /// <summary>
-/// Recorded when a run starts waiting for a worker. If the run needs the worker for a rollback, the run's state stays the same instead of
-/// changing to <c>queued</c>.
+/// Recorded when a run starts waiting for a worker. The run's state changes to <c>queued</c>, unless the run needs the worker for a rollback.
+/// In that case, the state does not change.
 /// </summary>
 internal sealed record SessionQueued : ReasonedEvent
 {
@@ -80,8 +80,8 @@ internal sealed record SessionPaused : ReasonedEvent
     public bool IsRollback { get; init; }
 
     /// <summary>
-    /// Set if Cavra postponed a rollback because it lost contact with the worker and the step might still be running. If the worker confirms by
-    /// this time that the step has stopped, the rollback starts.
+    /// The deadline for the worker to confirm that the step has stopped. If the worker confirms in time, the rollback starts. Set only if Cavra
+    /// postponed the rollback because the worker is unreachable and the step might still be running.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? RollbackIfStoppedBy { get; init; }
@@ -92,13 +92,13 @@ internal sealed record SessionResumed : ReasonedEvent
 {
     public override string Type => EventTypes.SessionResumed;
 
-    /// <summary>The number of the next step, or the last step's number plus one if no steps remain.</summary>
+    /// <summary>The number of the next step, or one more than the number of the last step if no steps remain.</summary>
     public required int NextStep { get; init; }
 }
 
 /// <summary>
-/// Recorded when an operator asks to retry, roll back, cancel or resume a run. This includes a rollback that must first stop the running
-/// step. The event is also recorded when an operator requests a pause that takes effect after the running step.
+/// Recorded when an operator requests an action on a run (a directive): retry, roll back, cancel or resume. The event is also recorded when
+/// an operator requests a rollback that requires stopping the current step, or a pause that takes effect after the current step.
 /// </summary>
 internal sealed record SessionDirective : SessionEvent
 {
@@ -123,7 +123,10 @@ internal sealed record SessionDirective : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterStep { get; init; }
 
-    /// <summary>Used in rolling updates. True if the hosts that are being updated finish all of their steps before the action takes effect.</summary>
+    /// <summary>
+    /// True if the action is delayed until all steps have finished on the hosts that are currently being updated. Applies only to rolling
+    /// updates.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterHost { get; init; }
 }
@@ -132,8 +135,8 @@ internal sealed record SessionDirective : SessionEvent
 internal abstract record EndingEvent : ReasonedEvent
 {
     /// <summary>
-    /// The leases (temporary grants of credentials) that had not been confirmed as revoked when the run ended. Cavra continues to track these
-    /// leases and records when they end.
+    /// The credential leases whose revocation was still unconfirmed when the run ended. A lease gives a step temporary access to a credential.
+    /// Cavra continues to track these leases and records when they end.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? OpenLeases { get; init; }
@@ -151,7 +154,10 @@ internal sealed record SessionFailed : EndingEvent
     public override string Type => EventTypes.SessionFailed;
 }
 
-/// <summary>Recorded when a run is cancelled, either by an operator or because an admin turned off worker orchestration (a backout).</summary>
+/// <summary>
+/// Recorded when a run is cancelled, either by an operator or by a backout. A backout is an emergency procedure in which an admin disables
+/// workers and cancels their runs.
+/// </summary>
 internal sealed record SessionCancelled : EndingEvent
 {
     public override string Type => EventTypes.SessionCancelled;

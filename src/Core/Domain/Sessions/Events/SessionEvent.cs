@@ -53,7 +53,7 @@ internal abstract record MovingEvent : SessionEvent
 /// <summary>A state-changing event whose <c>reason</c> is the reason for the run's new state.</summary>
 internal abstract record ReasonedEvent : MovingEvent
 {
-    /// <summary>The reason for the run's state, or null if nothing went wrong.</summary>
+    /// <summary>A code that explains why the run is in its current state, or null if nothing went wrong.</summary>
     public SessionReason? Reason { get; init; }
 
     /// <inheritdoc/>

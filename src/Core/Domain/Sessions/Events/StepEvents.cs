@@ -14,8 +14,8 @@ internal sealed record StepFilled : SessionEvent
     public override string Type => EventTypes.StepFilled;
 
     /// <summary>
-    /// The attempt of the step that uses these values. If the values replace earlier ones, the attempt number changes and earlier approvals no
-    /// longer apply.
+    /// The number of the step attempt that uses the inserted values. If new values replace previously inserted values, the attempt number changes
+    /// and the step's earlier approvals no longer apply.
     /// </summary>
     public required int Attempt { get; init; }
     public required ImmutableArray<NamedValue> Values { get; init; }
@@ -46,7 +46,7 @@ internal sealed record StepOutput : SessionEvent
 {
     public override string Type => EventTypes.StepOutput;
 
-    /// <summary>Sequence number of the chunk within the attempt, starting at 1 with no gaps.</summary>
+    /// <summary>The sequence number of the chunk within the attempt, starting at 1 with no gaps.</summary>
     public required long StreamSeq { get; init; }
 
     /// <summary>The source of the output: <c>stdout</c>, <c>stderr</c> or <c>status</c> (a message from the worker itself).</summary>
@@ -57,10 +57,10 @@ internal sealed record StepOutput : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>Number of stdout and stderr bytes before this chunk.</summary>
+    /// <summary>The number of bytes of stdout and stderr that precede this chunk.</summary>
     public required long Offset { get; init; }
 
-    /// <summary>The host that produced the output, if the step runs on hosts.</summary>
+    /// <summary>The host that produced the output, if the step runs on remote hosts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
 }
@@ -71,7 +71,8 @@ internal sealed record StepHosts : SessionEvent
     public override string Type => EventTypes.StepHosts;
 
     /// <summary>
-    /// The event's sequence number. These events and the step's output chunks are numbered in one sequence, which preserves their order.
+    /// The event's sequence number. This event type shares one sequence with the step's <c>execution.step.output</c> events, so you can put both
+    /// types in order.
     /// </summary>
     public required long StreamSeq { get; init; }
     public required int Attempt { get; init; }
@@ -111,7 +112,7 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
 
-    /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
+    /// <summary>The step's changes to shell variables, saved for use by later steps. Secret values are encrypted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> ShellChanges { get; init; }
 }
@@ -205,7 +206,7 @@ internal sealed record CertificateIssued : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>The host that the command runs on.</summary>
+    /// <summary>The target host, on which the command runs.</summary>
     public required string Host { get; init; }
 
     /// <summary>The host that the certificate is used to log in to: the target host or a jump host.</summary>
@@ -214,13 +215,16 @@ internal sealed record CertificateIssued : SessionEvent
     /// <summary>The user to log in as.</summary>
     public required string Account { get; init; }
 
-    /// <summary>The serial number as sshd logs it. It is a string because it is too large for some languages' number types.</summary>
+    /// <summary>
+    /// The certificate's serial number, as it appears in the sshd log. The value is a string because it is too large for the numeric types of
+    /// some programming languages.
+    /// </summary>
     public required string Serial { get; init; }
 
-    /// <summary>Fingerprint of the worker's key.</summary>
+    /// <summary>The fingerprint of the worker's key.</summary>
     public required string Fingerprint { get; init; }
 
-    /// <summary>Fingerprints of the SSH CAs that signed the certificate.</summary>
+    /// <summary>The fingerprints of the SSH certificate authorities (CAs) that signed the certificate.</summary>
     public required ImmutableArray<string> Authorities { get; init; }
     public required DateTimeOffset ValidUntil { get; init; }
 
@@ -241,8 +245,8 @@ internal enum AfterRollback
 }
 
 /// <summary>
-/// Recorded when the rollback of a step starts. If several steps are rolled back, the first of these events changes the run's state and lists
-/// all of the steps.
+/// Recorded when the rollback of a step starts. If several steps are rolled back, each step has its own event. The first event changes the
+/// run's state and lists all steps to roll back.
 /// </summary>
 internal sealed record RollbackStarted : ReasonedEvent
 {
@@ -253,7 +257,7 @@ internal sealed record RollbackStarted : ReasonedEvent
     public required ImmutableArray<int> StepNumbers { get; init; }
     public required AfterRollback Then { get; init; }
 
-    /// <summary>If the run will pause after the rollback, the reason for the pause.</summary>
+    /// <summary>The reason for pausing the run after the rollback, if the run will pause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionReason? Cause { get; init; }
 }
