@@ -172,7 +172,8 @@ internal sealed partial class StepRunner(
         {
             prepared = prepared with
             {
-                Credentials = [.. prepared.Credentials, .. leased.Files],
+                Credentials = [.. prepared.Credentials, .. leased.Files.Where(file => file.Id != step.Cluster?.Credential)],
+                Kube = CreateKubeAccess(step, assignment, leased),
                 SecretEnvironment = leased.Variables,
                 Redactor = redactor,
                 ShellStateKey = leased.ShellStateKey,
@@ -191,6 +192,15 @@ internal sealed partial class StepRunner(
             await leased.ReleaseAsync(processesExited);
         }
     }
+
+    private static KubeAccess? CreateKubeAccess(PlannedStep step, AssignFrame assignment, StepCredentials leased) =>
+        step.Cluster is not { } cluster ? null : new KubeAccess(cluster)
+        {
+            Credential = leased.Files.FirstOrDefault(file => file.Id == cluster.Credential)?.Content ?? default,
+            Requester = assignment.Requester,
+            RunId = assignment.SessionId.Value,
+            TicketId = assignment.TicketId,
+        };
 
     /// <summary>
     /// Waits until the server confirms this worker's lease. Returns false if the step was stopped or revoked in the meantime.

@@ -56,6 +56,9 @@ internal sealed record StepExecution
     /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
     internal LoginCertificateProvider? Certificates { get; init; }
 
+    /// <summary>The step's Kubernetes cluster and its credential. Null if the step has no cluster.</summary>
+    internal KubeAccess? Kube { get; init; }
+
     /// <summary>The step's input files, each made available at the path that its command refers to.</summary>
     internal ImmutableArray<StepInputFile> Files { get; init; } = [];
 

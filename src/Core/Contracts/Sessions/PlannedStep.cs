@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 
 namespace Cavra.Actors.Sessions;
@@ -207,6 +208,10 @@ public sealed record PlannedStep
     /// <summary>The shell variables and working directory that the step shares with other steps. Null if it shares none.</summary>
     [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedTerminal? Terminal { get; init; }
+
+    /// <summary>The Kubernetes cluster that the step can reach through the worker's proxy. Null if it has none.</summary>
+    [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedKubeCluster? Cluster { get; init; }
 }
 
 /// <summary>A rollback command.</summary>

@@ -32,6 +32,7 @@ public static class ReadOnlyStepEnforcer
 
     /// <summary>Returns whether read-only enforcement would restrict anything in this step.</summary>
     internal static bool HasAnythingToRestrict(PlannedStep step) => !step.Services.IsDefaultOrEmpty || !step.Writable.IsDefaultOrEmpty
+        || step.Cluster is not null
         || ListCommands(step).Select(StepConnectorRegistry.GetForStep(step).ToPolicyCommand).Any(ReadOnlySqlClientRewriter.ContainsSqlClientCall);
 
     /// <summary>

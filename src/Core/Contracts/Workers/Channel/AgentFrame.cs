@@ -98,6 +98,9 @@ public sealed record AssignFrame : SessionFrame
     /// The tenant's active policy, in YAML. Sent only to workers with the label <c>policy: accepted</c>, and omitted for the default policy.
     /// </summary>
     [Id(20), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Policy { get; init; }
+
+    /// <summary>The person who started the run, for a Kubernetes cluster's audit log. Omitted if no step uses a cluster.</summary>
+    [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Requester { get; init; }
 }
 
 /// <summary><c>session.command</c>, sent to the worker: runs one step or its rollback.</summary>

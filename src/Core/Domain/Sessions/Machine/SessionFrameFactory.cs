@@ -38,6 +38,7 @@ internal static class SessionFrameFactory
             RunbookVersion = plan.RunbookVersion,
             RunbookDigest = plan.RunbookDigest,
             ValidationMode = plan.ValidationMode,
+            Requester = plan.Steps.Any(step => step.Cluster is not null) ? session.RequestedBy : null,
         };
     }
 

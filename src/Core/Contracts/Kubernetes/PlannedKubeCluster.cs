@@ -1,0 +1,64 @@
+using System.Text.Json.Serialization;
+
+namespace Cavra.Actors.Kubernetes;
+
+/// <summary>A Kubernetes cluster, captured when the plan was created so that the step connects to exactly the cluster that was approved.</summary>
+[GenerateSerializer, Alias("cavra.planned-kube-cluster"), Immutable]
+public sealed record PlannedKubeCluster
+{
+    /// <summary>The capability of a worker that can run steps against a Kubernetes cluster.</summary>
+    public const string Capability = "kubernetes";
+
+    /// <summary>The prefix of every user name that Cavra impersonates, as in <c>cavra:alice</c>.</summary>
+    public const string ImpersonatedUserPrefix = "cavra:";
+
+    /// <summary>The only group that Cavra impersonates.</summary>
+    public const string ImpersonatedGroup = "cavra:runs";
+
+    /// <summary>The key of the impersonated user's extra field that contains the run ID.</summary>
+    public const string RunExtraKey = "cavra-run";
+
+    /// <summary>The key of the impersonated user's extra field that contains the ticket ID.</summary>
+    public const string TicketExtraKey = "cavra-ticket";
+
+    /// <summary>The cluster's name in the inventory.</summary>
+    [Id(0)] public required string Name { get; init; }
+
+    /// <summary>The HTTPS URL of the API server, without a trailing slash. It can include a path prefix.</summary>
+    [Id(1)] public required string Server { get; init; }
+
+    /// <summary>The PEM certificates of the CAs that can sign the API server's certificate. Null means the worker's trusted CAs.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CertificateAuthority { get; init; }
+
+    /// <summary>The name to expect in the API server's certificate. Null means the host name in the server's URL.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TlsServerName { get; init; }
+
+    /// <summary>The ID of the credential that contains the token or client certificate. Null means the worker's own service account.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Credential { get; init; }
+
+    /// <summary>The namespace for commands that do not specify one.</summary>
+    [Id(5)] public string DefaultNamespace { get; init; } = "default";
+
+    /// <summary>The only namespaces that the step can access. Empty means all namespaces.</summary>
+    [Id(6)] public ImmutableArray<string> Namespaces { get; init; } = [];
+
+    /// <summary>
+    /// The only namespaces in which the step can make changes. If any are listed, the step cannot change cluster-scoped objects either. Empty
+    /// means no additional limit.
+    /// </summary>
+    [Id(7)] public ImmutableArray<string> WriteNamespaces { get; init; } = [];
+
+    /// <summary>The cluster's labels.</summary>
+    [Id(8)] public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>Whether read-only steps can read the Secrets in which Helm stores its releases.</summary>
+    [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AllowHelmSecrets { get; init; }
+
+    /// <summary>Whether requests impersonate the person who started the run, so that the cluster's audit log names that person.</summary>
+    [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Impersonate { get; init; }
+}
