@@ -19,6 +19,7 @@ public static class NpmPackageInstaller
         var sourceFolder = Path.Combine(WorkingCopy.Root, source);
         foreach (var file in Directory.GetFiles(sourceFolder)) File.Copy(file, Path.Combine(targetFolder, Path.GetFileName(file)), overwrite: true);
         var packageLock = await File.ReadAllTextAsync(Path.Combine(sourceFolder, "package-lock.json"));
+        // The browser tests have no network, so `.ci/test` installs their packages in advance and writes the same marker file.
         var markerFile = Path.Combine(targetFolder, "installed.json");
         if (File.Exists(markerFile) && await File.ReadAllTextAsync(markerFile) == packageLock) return targetFolder;
         await SetupProgramRunner.RunAsync(targetFolder, "npm", "ci", "--ignore-scripts", "--loglevel=error");
