@@ -198,7 +198,7 @@ internal sealed partial class StepRunner(
         {
             Credential = leased.Files.FirstOrDefault(file => file.Id == cluster.Credential)?.Content ?? default,
             Requester = assignment.Requester,
-            RunId = assignment.SessionId.Value,
+            RunId = assignment.SessionId.ToString(),
             TicketId = assignment.TicketId,
         };
 
