@@ -3,7 +3,7 @@ import { useEffect, useId, useRef, useState } from 'react'
 import { Icon } from './Icon'
 
 /** The browser's own modal dialog: it keeps the focus inside, closes on Escape and hides the rest from screen readers. */
-export function Dialog({ title, onClose, children, footer }: { title: string; onClose: () => void; children: React.ReactNode; footer?: React.ReactNode }) {
+export function Dialog({ title, onClose, children, footer, wide }: { title: string; onClose: () => void; children: React.ReactNode; footer?: React.ReactNode; wide?: boolean | undefined }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
   useEffect(() => {
@@ -21,7 +21,10 @@ export function Dialog({ title, onClose, children, footer }: { title: string; on
     <dialog
       ref={dialog}
       aria-labelledby={id}
+      className={wide ? 'wide-dialog' : undefined}
       onCancel={(e) => {
+        // React also passes on this event from a nested dialog and from a cancelled file chooser.
+        if (e.target !== dialog.current) return
         e.preventDefault()
         onClose()
       }}

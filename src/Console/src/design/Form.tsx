@@ -55,6 +55,31 @@ export function Field({ label, value, onChange, hint, problem, choices, lines, m
   )
 }
 
+interface FormSectionProps {
+  title: string
+  /** Collapses the section until the user opens it. Pass false as soon as one of its fields has a value or an error. */
+  collapsed?: boolean
+  children: React.ReactNode
+}
+
+/** A group of related fields in a long form. */
+export function FormSection({ title, collapsed, children }: FormSectionProps) {
+  const [wasOpened, setOpened] = useState(false)
+  if (collapsed === undefined)
+    return (
+      <fieldset className="form-section">
+        <legend>{title}</legend>
+        <div className="form-grid">{children}</div>
+      </fieldset>
+    )
+  return (
+    <details className="form-section" open={!collapsed || wasOpened} onToggle={(e) => setOpened(e.currentTarget.open)}>
+      <summary>{title}</summary>
+      <div className="form-grid">{children}</div>
+    </details>
+  )
+}
+
 interface FormDialogProps {
   title: string
   /** The button's word. */
@@ -67,11 +92,13 @@ interface FormDialogProps {
   save: () => Promise<void>
   onRefused: (problem: Problem) => void
   onClose: () => void
+  /** Makes room for two columns of fields, grouped with `FormSection`. */
+  wide?: boolean
   children: React.ReactNode
 }
 
 /** A form in a dialog: it is sent once at a time, stays open with what was refused, and leads to the field that has to be put right. */
-export function FormDialog({ title, verb, isReady, problem, save, onRefused, onClose, children }: FormDialogProps) {
+export function FormDialog({ title, verb, isReady, problem, save, onRefused, onClose, wide, children }: FormDialogProps) {
   const id = useId()
   const form = useRef<HTMLFormElement>(null)
   const [busy, setBusy] = useState(false)
@@ -92,6 +119,7 @@ export function FormDialog({ title, verb, isReady, problem, save, onRefused, onC
   return (
     <Dialog
       title={title}
+      wide={wide}
       onClose={onClose}
       footer={
         <>
@@ -111,6 +139,8 @@ export function FormDialog({ title, verb, isReady, problem, save, onRefused, onC
         noValidate
         onSubmit={(e) => {
           e.preventDefault()
+          // Do not submit the form that this dialog was opened from.
+          e.stopPropagation()
           void submit()
         }}
       >
