@@ -59,8 +59,8 @@ public sealed class MarkdownTerminalTests
             .ShouldBe(expected);
 
     [Theory]
-    [InlineData("# hosts: web-1\npid=$(pgrep x)", "echo $pid", "it is not set on the worker")]
-    [InlineData("# hosts: web-1\npid=$(pgrep x)", "# hosts: web-2\necho $pid", "it is not set on web-2")]
+    [InlineData("# hosts: web-1\npid=$(pgrep x)", "echo $pid", "the variable is not set on the worker")]
+    [InlineData("# hosts: web-1\npid=$(pgrep x)", "# hosts: web-2\necho $pid", "the variable is not set on web-2")]
     [InlineData("cd /tmp", "#!/usr/bin/python3\nprint(1)", "A python3 script cannot receive")]
     public void Compile_StateCannotReachBlock_IsRefused(string first, string second, string expected) =>
         Compile(EnvironmentProfile.DevFlex, LoadPage("bash", first, second)).Problems.ShouldHaveSingleItem().Detail.ShouldContain(expected);
