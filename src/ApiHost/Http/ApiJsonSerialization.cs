@@ -99,6 +99,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Page<HeldBackAlert>))]
 [JsonSerializable(typeof(DroppedAlerts))]
 [JsonSerializable(typeof(InputFileAnswer))]
+[JsonSerializable(typeof(FolderArchiveAnswer))]
 [JsonSerializable(typeof(Page<KeptFileAnswer>))]
 [JsonSerializable(typeof(Page<NotificationView>))]
 [JsonSerializable(typeof(Page<CredentialLease>))]

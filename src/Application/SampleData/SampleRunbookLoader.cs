@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
@@ -79,9 +78,11 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
         var stored = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var path in RunbookLoader.ReadFolderPaths(text))
         {
-            var archive = DirectoryPacker.CreateTarArchive(Path.GetFullPath(path, Path.GetDirectoryName(file)!), InputFile.MaxBytes);
-            stored[path] = Convert.ToHexStringLower(SHA256.HashData(archive));
-            await files.TrySaveAsync(tenant, stored[path], archive, CancellationToken.None);
+            using var archive = FolderArchive.Create(
+                Path.GetFullPath(path, Path.GetDirectoryName(file)!), Path.GetTempPath(), InputFile.MaxBytes, InputFile.MaxBytes);
+            stored[path] = archive.Sha256;
+            await files.TrySaveAsync(
+                tenant, archive.Sha256, await archive.ReadPartAsync(archive.Parts[0], CancellationToken.None), CancellationToken.None);
         }
 
         return stored.ToImmutable();

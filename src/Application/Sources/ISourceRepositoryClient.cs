@@ -1,3 +1,4 @@
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
 
@@ -28,13 +29,13 @@ public sealed record SourceRevision(string Ref, string CommitId)
 
 /// <summary>The content to import from a commit.</summary>
 /// <param name="Files">The commit's runbook files.</param>
-public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<RepositoryRunbook> Files)
+public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<RepositoryRunbook> Files) : IDisposable
 {
     /// <summary>The <see cref="SourceRevision.Ref"/> from which the commit was read.</summary>
     public string Ref { get; init; } = "";
 
-    /// <summary>Archives of the folders that the runbooks reference, by digest.</summary>
-    public IReadOnlyDictionary<string, byte[]> Archives { get; init; } = ImmutableDictionary<string, byte[]>.Empty;
+    /// <summary>Archives of the folders that the runbooks reference. They are temporary files.</summary>
+    public ImmutableArray<FolderArchive> Archives { get; init; } = [];
 
     /// <summary>The inventory file's content, or null if the source has no inventory configured.</summary>
     public byte[]? Inventory { get; init; }
@@ -53,6 +54,12 @@ public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<Repos
 
     /// <summary>Whether the last imported commit is no longer in the branch's history.</summary>
     public bool IsHistoryRewritten { get; init; }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        foreach (var archive in Archives) archive.Dispose();
+    }
 }
 
 /// <summary>Thrown when a repository cannot be synced.</summary>

@@ -10,11 +10,18 @@ public sealed class SessionFileTransferService(IInputFileStore inputFiles, IArti
 {
     private const string NotAssignedMessage = "The run is not assigned to this worker, or none of its steps has artifacts.";
 
-    /// <summary>Returns an input file's content, or null if the session is not assigned to this worker or has no such file.</summary>
-    public async Task<byte[]?> LoadInputFileAsync(WorkerGrainClient client, SessionId session, string digest, CancellationToken cancellationToken) =>
-        await client.FindTenantForInputFileAsync(session, digest) is { } tenant
+    /// <summary>
+    /// Returns the content of an input file or of one of its parts. Returns null if the session is not assigned to this worker or has no
+    /// such file.
+    /// </summary>
+    public async Task<byte[]?> LoadInputFileAsync(WorkerGrainClient client, SessionId session, string digest, CancellationToken cancellationToken)
+    {
+        if (await client.FindInputFilesAsync(session) is not var (tenant, files)) return null;
+        var digests = files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        return digests.Contains(digest)
             ? await inputFiles.LoadContentAsync(tenant, digest, cancellationToken)
-            : null;
+            : await inputFiles.LoadPartAsync(tenant, digests, digest, cancellationToken);
+    }
 
     /// <summary>Returns the maximum size of the next artifact in bytes, and the name of the setting that limits it.</summary>
     public async Task<(long Bytes, string Limit, Refusal? Refusal)> GetAvailableArtifactSpaceAsync(

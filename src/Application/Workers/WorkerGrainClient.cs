@@ -32,14 +32,11 @@ public sealed class WorkerGrainClient(IGrainFactory grains, LocalWorkerChannelRe
         return cached.Session.ReportFramesAsync(worker, frames);
     }
 
-    /// <summary>
-    /// Returns the session's tenant if the session is assigned to this worker and has an input file with this digest; otherwise null.
-    /// </summary>
-    public async Task<TenantId?> FindTenantForInputFileAsync(SessionId session, string sha256)
+    /// <summary>Returns the session's tenant and input files if the session is assigned to this worker; otherwise null.</summary>
+    public async Task<(TenantId Tenant, List<InputFile> Files)?> FindInputFilesAsync(SessionId session)
     {
         var view = await grains.GetGrain<IExecutionSession>(session.Value).GetViewAsync();
-        var isAllowed = view?.WorkerId == worker && view.Steps.Any(s => !s.Files.IsDefault && s.Files.Any(f => f.Sha256 == sha256));
-        return isAllowed ? view!.TenantId : null;
+        return view?.WorkerId == worker ? (view!.TenantId, [.. view.Steps.Where(s => !s.Files.IsDefault).SelectMany(s => s.Files)]) : null;
     }
 
     /// <summary>

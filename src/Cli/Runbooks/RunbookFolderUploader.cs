@@ -1,13 +1,13 @@
 using System.Net.Http.Headers;
-using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary>
-/// Uploads the directories that a runbook's steps reference. Each is uploaded as one archive just before the runbook is saved.
+/// Uploads the directories that a runbook's steps reference. Each is uploaded as an archive just before the runbook is saved.
 /// </summary>
 internal static class RunbookFolderUploader
 {
@@ -21,21 +21,46 @@ internal static class RunbookFolderUploader
         var query = new StringBuilder();
         foreach (var path in paths)
         {
-            var archive = PackFolder(path, baseDirectory);
-            using var body = new ByteArrayContent(archive) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-            await api.SendAsync(HttpMethod.Post, "/api/v1/input-files?name=folder.tar", body, cancellationToken);
-            var digest = Convert.ToHexStringLower(SHA256.HashData(archive));
-            query.Append(query.Length == 0 ? '?' : '&').Append("folder=").Append(Uri.EscapeDataString($"{path}:{digest}"));
+            using var archive = PackFolder(path, baseDirectory);
+            await UploadArchiveAsync(api, archive, cancellationToken);
+            query.Append(query.Length == 0 ? '?' : '&').Append("folder=").Append(Uri.EscapeDataString($"{path}:{archive.Sha256}"));
         }
 
         return query.ToString();
     }
 
-    private static byte[] PackFolder(string path, string baseDirectory)
+    /// <summary>Uploads a small archive whole. Of a large archive, uploads only the parts that the server does not have.</summary>
+    private static async Task UploadArchiveAsync(ApiClient api, FolderArchive archive, CancellationToken cancellationToken)
+    {
+        var isSplit = archive.Parts.Count > 1;
+        var missing = isSplit ? await JoinPartsAsync(api, archive, cancellationToken) : [archive.Sha256];
+        foreach (var part in archive.Parts.Where(part => missing.Contains(part.Sha256)).DistinctBy(part => part.Sha256))
+        {
+            using var body = new ByteArrayContent(await archive.ReadPartAsync(part, cancellationToken));
+            body.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
+            await api.SendAsync(HttpMethod.Post, "/api/v1/input-files?name=folder.tar", body, cancellationToken);
+        }
+
+        if (isSplit && missing.Count > 0) await JoinPartsAsync(api, archive, cancellationToken);
+    }
+
+    /// <summary>Asks the server to save the archive, and returns the digests of the parts that it still needs.</summary>
+    private static async Task<HashSet<string>> JoinPartsAsync(ApiClient api, FolderArchive archive, CancellationToken cancellationToken)
+    {
+        var answer = await api.PutAsync($"/api/v1/folder-archives/{archive.Sha256}", json =>
+        {
+            json.WriteStartArray("parts");
+            foreach (var part in archive.Parts) json.WriteStringValue(part.Sha256);
+            json.WriteEndArray();
+        }, cancellationToken);
+        return answer.GetItems("missing_parts").Select(digest => digest.ToString()).ToHashSet(StringComparer.Ordinal);
+    }
+
+    private static FolderArchive PackFolder(string path, string baseDirectory)
     {
         try
         {
-            return DirectoryPacker.CreateTarArchive(Path.GetFullPath(path, baseDirectory), InputFile.MaxBytes);
+            return FolderArchive.Create(Path.GetFullPath(path, baseDirectory), Path.GetTempPath(), InputFile.MaxFolderBytes, InputFile.MaxBytes);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

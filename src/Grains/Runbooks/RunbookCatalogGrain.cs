@@ -294,7 +294,9 @@ internal sealed partial class RunbookCatalogGrain(
         }
 
         var missing = unresolved.Where(path => !stored.ContainsKey(path)).ToList();
-        return (StepFolder.AttachStoredFolders(runbook, stored), missing.Count == 0 ? null : Refusal.Create(
+        runbook = StepFolder.AttachStoredFolders(runbook, stored);
+        if (StepFolder.ValidateSizes(runbook) is { } tooLarge) return (runbook, Refusal.Create(ApiError.FileTooLarge, tooLarge));
+        return (runbook, missing.Count == 0 ? null : Refusal.Create(
             ApiError.FolderMissing,
             $"The folder {missing[0]} was not uploaded with the runbook. Put it next to the runbook file and run `cavra runbook apply FILE`."));
     }

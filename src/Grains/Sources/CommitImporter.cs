@@ -1,13 +1,13 @@
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
@@ -27,7 +27,7 @@ public sealed record CommitImportResult(TakenRunbooks Runbooks, int HostCount = 
 /// and the next sync imports any part that a crash left out.
 /// </summary>
 public sealed class CommitImporter(
-    IGrainFactory grains, IInputFileStore files, HostEditor hosts, PolicyDataProvider policy, PolicyProposer proposer)
+    IGrainFactory grains, FolderArchiveService folders, HostEditor hosts, PolicyDataProvider policy, PolicyProposer proposer)
 {
     /// <summary>Imports a commit, or returns its validation problems.</summary>
     /// <exception cref="SourceException">A file quota or the proposal limit was reached, or the hosts could not be imported.</exception>
@@ -44,12 +44,8 @@ public sealed class CommitImporter(
 
         problems = [.. content.Problems, .. problems];
         if (!problems.IsEmpty) return new(new(problems, null));
-        foreach (var (digest, archive) in content.Archives)
-        {
-            if (!await files.TrySaveAsync(source.Tenant, digest, archive, cancellationToken))
-                throw new SourceException(ApiError.FilesFull, "The tenant's file storage quota has been reached.", content.Commit);
-        }
-
+        if (await folders.SaveCommitArchivesAsync(source.Tenant, content, cancellationToken) is { } refusal)
+            throw new SourceException(refusal.Code, refusal.Detail, content.Commit);
         var command = new TakeRunbooks(source.Name, content.Commit.Id, content.Files)
         {
             Signed = source.Signers is not null,

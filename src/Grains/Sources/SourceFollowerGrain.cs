@@ -90,7 +90,7 @@ internal sealed partial class SourceFollowerGrain(
             if (!isForced && IsCommitProcessed(source, revision)) return;
             if (IsCommitImported(source, revision)) return;
             _lastFetchAt = time.GetUtcNow();
-            var content = await repository.ReadLatestCommitAsync(source, _shutdown.Token);
+            using var content = await repository.ReadLatestCommitAsync(source, _shutdown.Token);
             // Fetching can take minutes. If an admin changed or removed the source in that time, discard the content: it was fetched with
             // the old URL and signers.
             if ((await store.LoadRegistryAsync(source.Tenant, _shutdown.Token)).Items.GetValueOrDefault(source.Name)?.Version == source.Version)

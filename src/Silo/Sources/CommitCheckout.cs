@@ -17,7 +17,7 @@ internal sealed record GitEntry(GitEntryKind Kind, string ObjectId);
 /// <param name="directory">The absolute path into which to check out the files.</param>
 internal sealed class CommitCheckout(GitClone clone, string directory)
 {
-    private const int MaxFilesPerPath = 10_000;
+    private const int MaxFilesPerPath = 50_000;
     private const int MaxPathsPerCommand = 200;
     private readonly Dictionary<string, GitEntry?> _entries = new(StringComparer.Ordinal);
     private readonly HashSet<string> _checkedOutPaths = new(StringComparer.Ordinal);

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Unicode;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Importers.Inventories;
@@ -19,7 +18,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
 {
     private const int MaxSkippedFilesReported = 20;
     private const long MaxTotalRunbookBytes = 16 << 20;
-    private const long MaxTotalArchiveBytes = 256 << 20;
+    private const long MaxTotalArchiveBytes = 1 << 30;
 
     // Larger files are assumed to be data and are not scanned for secrets.
     private const long MaxSecretScanBytes = 1 << 20;
@@ -29,13 +28,26 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
     private readonly List<FileProblem> _problems = [];
     private readonly List<RunbookCandidate> _otherFiles = [];
     private readonly Dictionary<string, string> _digestsByFolder = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, byte[]> _archives = new(StringComparer.Ordinal);
+    private readonly List<FolderArchive> _archives = [];
     private long _totalRunbookBytes;
     private long _totalArchiveBytes;
 
     /// <summary>Reads the commit's runbooks, folders, inventory and policy, and collects any problems with them.</summary>
     /// <exception cref="SourceException">A path that the source specifies is missing, or content cannot be fetched.</exception>
     public async Task<CommitContent> ReadContentAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadFilesAsync(cancellationToken);
+        }
+        catch
+        {
+            _archives.ForEach(archive => archive.Dispose());
+            throw;
+        }
+    }
+
+    private async Task<CommitContent> ReadFilesAsync(CancellationToken cancellationToken)
     {
         var folder = await ResolveSourcePathAsync(source.Path, cancellationToken);
         var scanner = new RunbookFileScanner(tree, folder.Path);
@@ -54,7 +66,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
             .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed))).Select(f => f.Path);
         return new(commit, [.. _runbooks])
         {
-            Archives = _archives,
+            Archives = [.. _archives],
             Problems = [.. _problems],
             SkippedFiles = [.. scanner.SkippedPaths.Concat(skippedFiles).Take(MaxSkippedFilesReported)],
             UnreadPaths = [.. scanner.SkippedPaths, .. _otherFiles.Select(f => f.Path)],
@@ -171,10 +183,10 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
                 ScanFileForSecrets(RepositoryPath.Join(folder, name), await File.ReadAllBytesAsync(file.FullName, cancellationToken));
         }
 
-        var archive = DirectoryPacker.CreateTarArchive(exportDirectory, InputFile.MaxBytes);
-        var digest = Convert.ToHexStringLower(SHA256.HashData(archive));
-        if (_archives.TryAdd(digest, archive)) _totalArchiveBytes += archive.Length;
-        return digest;
+        var archive = FolderArchive.Create(exportDirectory, Path.GetDirectoryName(exportDirectory)!, InputFile.MaxFolderBytes, InputFile.MaxBytes);
+        _archives.Add(archive);
+        _totalArchiveBytes += archive.Size;
+        return archive.Sha256;
     }
 
     /// <summary>

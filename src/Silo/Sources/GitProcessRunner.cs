@@ -12,7 +12,7 @@ namespace Cavra.Actors.Silo.Sources;
 /// <param name="homeDirectory">A directory that is dedicated to this git process.</param>
 internal sealed class GitProcessRunner(string homeDirectory)
 {
-    private const int MaxOutputBytes = 4 << 20;
+    private const int MaxOutputBytes = 16 << 20;
     private const int MaxStderrBytes = 4096;
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(2);
 

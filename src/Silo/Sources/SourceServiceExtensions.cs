@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Policy;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Grains.Sources;
 using Cavra.Actors.Silo.Registries;
@@ -17,6 +18,7 @@ internal static class SourceServiceExtensions
         services.AddHostedSingleton<ISourceDirectory, SourceDirectory>()
             .AddSingleton<RunbookSourceEditor>()
             .AddSingleton<CommitImporter>()
+            .AddSingleton<FolderArchiveService>()
             .AddSingleton<PolicyProposer>()
             .AddSingleton<ISourceRepositoryClient, GitSourceRepository>();
         services.AddHttpClient(nameof(LfsClient), client => client.Timeout = Timeout.InfiniteTimeSpan)

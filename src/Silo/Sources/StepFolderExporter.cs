@@ -20,9 +20,9 @@ internal sealed class StepFolderExporter(CommitWorkTree tree, string folder, str
     public async Task<List<string>> ExportAsync(CancellationToken cancellationToken)
     {
         await AddDirectoryAsync("", folder, cancellationToken);
-        var oversized = await tree.DownloadLfsFilesAsync(_files.Select(f => f.RealPath), InputFile.MaxBytes, cancellationToken);
-        if (oversized.Count > 0 || _files.Sum(f => new FileInfo(tree.GetFullPath(f.RealPath)).Length) > InputFile.MaxBytes)
-            throw new IOException($"{folder} is larger than {InputFile.MaxBytes >> 20} MiB. Specify a smaller directory.");
+        var oversized = await tree.DownloadLfsFilesAsync(_files.Select(f => f.RealPath), InputFile.MaxFolderBytes, cancellationToken);
+        if (oversized.Count > 0 || _files.Sum(f => new FileInfo(tree.GetFullPath(f.RealPath)).Length) > InputFile.MaxFolderBytes)
+            throw new IOException($"{folder} is larger than {InputFile.MaxFolderBytes >> 20} MiB. Specify a smaller directory.");
         foreach (var (name, realPath) in _files) File.Copy(tree.GetFullPath(realPath), Path.Combine(destination, name));
         return [.. _files.Select(f => f.Name)];
     }

@@ -57,13 +57,35 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         var path = Path.Combine(folder, file.Sha256);
         if (File.Exists(path))
             return path;
-        var content = await server.DownloadInputFileAsync(command.SessionId, file.Sha256, cancellationToken);
-        if (Convert.ToHexStringLower(SHA256.HashData(content)) != file.Sha256)
-            throw new IOException("the downloaded content does not match the approved file");
         WorkFolderManager.CreateFolder(folder);
-        await File.WriteAllBytesAsync(path + ".part", content, cancellationToken);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        await using (var output = File.Create(path + ".part"))
+        {
+            foreach (var part in await ListPartsAsync(command, file, cancellationToken))
+            {
+                var content = await server.DownloadInputFileAsync(command.SessionId, part, cancellationToken);
+                if (output.Length + content.Length > file.Size)
+                    throw new IOException("the downloaded content is larger than the approved file");
+                hash.AppendData(content);
+                await output.WriteAsync(content, cancellationToken);
+            }
+        }
+
+        if (Convert.ToHexStringLower(hash.GetHashAndReset()) != file.Sha256)
+            throw new IOException("the downloaded content does not match the approved file");
         File.SetUnixFileMode(path + ".part", ReadOnly);
         File.Move(path + ".part", path);
         return path;
+    }
+
+    /// <summary>Returns the digests to download, in order. Only a large folder has more than one part.</summary>
+    private async Task<string[]> ListPartsAsync(CommandFrame command, InputFile file, CancellationToken cancellationToken)
+    {
+        if (file.Size <= InputFile.MaxBytes)
+            return [file.Sha256];
+        var parts = Encoding.ASCII.GetString(await server.DownloadInputFileAsync(command.SessionId, file.Sha256, cancellationToken)).Split('\n');
+        return parts.Length <= InputFile.MaxParts && parts.All(InputFile.IsValidDigest)
+            ? parts
+            : throw new IOException("the server sent an invalid list of parts");
     }
 }

@@ -58,7 +58,8 @@ internal sealed partial class WorkFolderManager(string dataFolder, TimeProvider 
         }
     }
 
-    private static void DeleteRecursively(string folder)
+    /// <summary>Deletes a folder that a step has written to. Symbolic links are removed, not followed.</summary>
+    internal static void DeleteRecursively(string folder)
     {
         try
         {

@@ -64,6 +64,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var launch = connector?.CreateLaunch(call!) ?? new ConnectorLaunch { Argv = step.Command.ExecArgv };
         ICommandProcess process;
         long? connectStartedAt = null;
+        using var scratch = new ScratchDirectory();
         try
         {
             var network = await targets.ResolveTargetsAsync([.. step.Network, .. launch.Network], cancellationToken);
@@ -84,7 +85,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             }
             else
             {
-                process = await launcher.StartSandboxAsync(request, cancellationToken);
+                var mount = launch.ScratchDirectory is { } target ? scratch.CreateMount(step, target, launcher.User?.Id) : null;
+                process = await launcher.StartSandboxAsync(request with { Scratch = mount }, cancellationToken);
             }
         }
         catch (Exception error) when (ToStartFailure(error, step, host, cancellationToken) is { } failure)
@@ -96,12 +98,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             return refusal;
         var isLocalStep = host is null && lines is null && !step.IsRollback && step.Planned is not null;
         var filesBefore = isLocalStep ? WorkFolderScanner.FindLargeFiles(step.WorkFolder, LargeFileThresholdBytes) : [];
-        var running = new RunningCommand(step, process, launch, host, connector, call)
-        {
-            ConnectStartedAt = connectStartedAt,
-            HostOutputReader = lines,
-        };
-        var result = await RunToCompletionAsync(running, pump, cancellationToken);
+        var running = new RunningCommand(step, process, launch, host, connector, call) { ConnectStartedAt = connectStartedAt };
+        var result = await RunToCompletionAsync(running with { HostOutputReader = lines }, pump, cancellationToken);
         if (step.Uploader is { } uploader)
             result = await SaveArtifactsAsync(uploader, step, host, result, pump, cancellationToken);
         if (isLocalStep)
@@ -202,7 +200,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             Argv = launch.Argv,
             WorkFolder = step.WorkFolder,
             // For a remote command, the step's working directory refers to the remote host.
-            Cwd = launch.Marks is null ? step.Cwd : "/work",
+            Cwd = launch.Marks is null ? launch.StartDirectory ?? step.Cwd : "/work",
             Writable = step.Writable,
             ReadOnlyPaths = step.ReadOnlyPaths,
             Network = network.Pinned,

@@ -32,6 +32,8 @@ internal sealed class SandboxMountSet
             .. declared,
             .. request.ReadOnlyMounts.Select(tool => new RequestedMount(tool.Source, tool.Target, IsWritable: false, NoLinks: false, AsOwner: false)),
         ];
+        if (request.Scratch is { } scratch)
+            requested.Add(new(scratch.Source, scratch.Target, scratch.IsWritable, NoLinks: false, AsOwner: true));
         var binds = new List<(SandboxBindMount, LinuxFileStatus)>(requested.Count);
         var files = new SandboxMountSet(binds, user is null
             ? null

@@ -116,6 +116,9 @@ internal sealed record SandboxRequest
 
     internal ImmutableArray<ReadOnlyMount> ReadOnlyMounts { get; init; } = [];
 
+    /// <summary>A directory on the worker that only this process uses, mounted read-write.</summary>
+    internal SandboxBindMount? Scratch { get; init; }
+
     /// <summary>The <c>argv[0]</c> of the bwrap processes, which lets a restarted worker find the sandboxes that a dead one left.</summary>
     internal required string Label { get; init; }
 

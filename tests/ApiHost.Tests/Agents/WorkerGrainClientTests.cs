@@ -37,7 +37,7 @@ public sealed class WorkerGrainClientTests
             .Select(m => m.Name)
             .Order(StringComparer.Ordinal)
             .ShouldBe([
-                "CreateChannelReference", "DeleteChannelReference", "FindTenantForArtifactsAsync", "FindTenantForInputFileAsync", "ReportFramesAsync",
+                "CreateChannelReference", "DeleteChannelReference", "FindInputFilesAsync", "FindTenantForArtifactsAsync", "ReportFramesAsync",
                 "get_Worker", "get_WorkerGrain",
             ]);
         typeof(IAgentPort).GetMethods().Select(m => m.Name).Order(StringComparer.Ordinal)

@@ -72,6 +72,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["POST /api/v1/runbooks/{id}/restore"] = "{}",
         ["POST /api/v1/runbooks/validate"] = """{"runbook_id":"rb-x"}""",
         ["POST /api/v1/input-files"] = null,
+        ["PUT /api/v1/folder-archives/{id}"] = """{"parts":[]}""",
         ["GET /api/v1/credentials"] = null,
         ["GET /api/v1/credentials/leases"] = null,
         ["PUT /api/v1/credentials/{id}"] = null,

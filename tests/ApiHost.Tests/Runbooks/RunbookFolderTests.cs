@@ -43,6 +43,32 @@ public sealed class RunbookFolderTests(ApiFixture fixture)
     public async Task PutRunbook_MalformedFolderParameter_ReturnsFieldError(string folder) =>
         (await fixture.CreateTenant().Admin.PutAsync($"{RunbookPath}?folder={folder}", RunbookYaml, "application/yaml")).ShouldHaveFieldError("folder");
 
+    [Fact]
+    public async Task PutFolderArchive_UploadedParts_SavesOnlyAnArchiveWithThatDigest()
+    {
+        var admin = fixture.CreateTenant().Admin;
+        var (first, second) = (new string('a', 6 << 20), new string('b', 5 << 20));
+        var path = $"/api/v1/folder-archives/{ComputeDigest(first + second)}";
+        var (ordered, reversed) = (CreatePartList(first, second), CreatePartList(second, first));
+        await UploadFolderAsync(admin, first);
+
+        (await admin.PutAsync(path, ordered, "application/json"))["missing_parts"].EnumerateArray().Single().GetString().ShouldBe(ComputeDigest(second));
+        await UploadFolderAsync(admin, second);
+        (await fixture.CreateTenant().Admin.PutAsync(path, ordered, "application/json"))["missing_parts"].GetArrayLength().ShouldBe(2);
+        (await admin.PutAsync(path, reversed, "application/json")).ShouldBeProblem(409, "digest_mismatch");
+        (await admin.PutAsync(path, CreatePartList([.. Enumerable.Repeat(first, 86)]), "application/json")).ShouldBeProblem(413, "file_too_large");
+        (await admin.PutAsync(path, ordered, "application/json"))["missing_parts"].GetArrayLength().ShouldBe(0);
+        (await admin.PutAsync($"{RunbookPath}?folder=playbooks:{ComputeDigest(first + second)}", RunbookYaml, "application/yaml")).Status.ShouldBe(201);
+    }
+
+    private static string CreatePartList(params string[] parts)
+    {
+        var digests = parts.Distinct().ToDictionary(part => part, ComputeDigest);
+        return JsonSerializer.Serialize(new { parts = parts.Select(part => digests[part]) });
+    }
+
+    private static string ComputeDigest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
     private static async Task<string?> GetFolderDigestAsync(TestApiClient admin, int version) =>
         (await admin.GetAsync($"{RunbookPath}?version={version}"))["runbook"].GetProperty("steps")[0].GetProperty("folder").GetProperty("sha256").GetString();
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Installation.Files;
 
@@ -158,7 +157,7 @@ public sealed partial class RunbookSourceTests
 
     private static async Task AssertSyncedFolderAsync(TestTenant tenant, string expectedFolder)
     {
-        var digest = Convert.ToHexStringLower(SHA256.HashData(DirectoryPacker.CreateTarArchive(expectedFolder, maxBytes: 1 << 20)));
-        (await tenant.Viewer.GetAsync("/api/v1/runbooks/rb-web")).Text.ShouldContain(digest);
+        using var archive = FolderArchive.Create(expectedFolder, Path.GetTempPath(), maxBytes: 32 << 20, maxPartBytes: 10 << 20);
+        (await tenant.Viewer.GetAsync("/api/v1/runbooks/rb-web")).Text.ShouldContain(archive.Sha256);
     }
 }

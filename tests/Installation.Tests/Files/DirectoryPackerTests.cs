@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using System.Security.Cryptography;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Installation.Tests.Files;
@@ -23,9 +24,9 @@ public sealed class DirectoryPackerTests
 
         File.SetLastWriteTimeUtc(first.GetPath("a.yml"), DateTime.UnixEpoch);
         WriteFile(first, ".git/HEAD", "ref");
-        var archive = DirectoryPacker.CreateTarArchive(first.Path, MaxArchiveBytes);
+        var archive = CreateTarArchive(first.Path);
 
-        archive.ShouldBe(DirectoryPacker.CreateTarArchive(second.Path, MaxArchiveBytes));
+        archive.ShouldBe(CreateTarArchive(second.Path));
         using var reader = new TarReader(new MemoryStream(archive));
         List<string> entries = [];
         while (reader.GetNextEntry() is { } entry)
@@ -42,7 +43,7 @@ public sealed class DirectoryPackerTests
         Directory.CreateDirectory(directory.GetPath("in"));
         File.CreateSymbolicLink(directory.GetPath("in/link"), target);
 
-        Should.Throw<IOException>(() => DirectoryPacker.CreateTarArchive(directory.Path, MaxArchiveBytes)).Message
+        Should.Throw<IOException>(() => CreateTarArchive(directory.Path)).Message
             .ShouldContain($"in/link is a symbolic link to {target}, which is outside the directory");
     }
 
@@ -52,8 +53,48 @@ public sealed class DirectoryPackerTests
         using var directory = new TempPackDirectory();
         WriteFile(directory, "large", new string('x', (int)MaxArchiveBytes));
 
-        Should.Throw<IOException>(() => DirectoryPacker.CreateTarArchive(directory.Path, MaxArchiveBytes)).Message.ShouldContain("Specify a smaller directory");
-        Should.Throw<IOException>(() => DirectoryPacker.CreateTarArchive(directory.GetPath("none"), MaxArchiveBytes)).Message.ShouldContain("is not a directory");
+        Should.Throw<IOException>(() => CreateTarArchive(directory.Path)).Message.ShouldContain("Specify a smaller directory");
+        Should.Throw<IOException>(() => CreateTarArchive(directory.GetPath("none"))).Message.ShouldContain("is not a directory");
+    }
+
+    [Fact]
+    public void CreateTarArchive_LongAndUnicodeNames_ContainsNothingFromThisProcess()
+    {
+        using var directory = new TempPackDirectory();
+        var name = $"größe/{new string('n', 120)}.yml";
+        WriteFile(directory, name, "text");
+
+        var archive = CreateTarArchive(directory.Path);
+
+        Convert.ToHexStringLower(SHA256.HashData(archive)).ShouldBe("9c2a98cdfadef6b4b4b0cb717136fdd36b598b62a4ac12cea826c57599b47c85");
+        using var reader = new TarReader(new MemoryStream(archive));
+        new[] { reader.GetNextEntry()!.Name, reader.GetNextEntry()!.Name }.ShouldBe(["größe", name]);
+    }
+
+    [Fact]
+    public async Task FolderArchive_FileAddedAtTheStart_SharesLaterParts()
+    {
+        const int MaxPartBytes = 10 << 20;
+        using var directory = new TempPackDirectory();
+        var content = new byte[16 << 20];
+        new Random(1).NextBytes(content);
+        await File.WriteAllBytesAsync(directory.GetPath("large"), content);
+        using var first = FolderArchive.Create(directory.Path, Path.GetTempPath(), 32 << 20, MaxPartBytes);
+        WriteFile(directory, "a.yml", "new");
+        using var second = FolderArchive.Create(directory.Path, Path.GetTempPath(), 32 << 20, MaxPartBytes);
+
+        second.Parts.ExceptBy(first.Parts.Select(part => part.Sha256), part => part.Sha256).ShouldBe([second.Parts[0]]);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var part in second.Parts)
+            hash.AppendData(await second.ReadPartAsync(part, CancellationToken.None));
+        Convert.ToHexStringLower(hash.GetHashAndReset()).ShouldBe(second.Sha256);
+    }
+
+    private static byte[] CreateTarArchive(string folder)
+    {
+        using var archive = new MemoryStream();
+        DirectoryPacker.WriteTarArchive(folder, archive, MaxArchiveBytes);
+        return archive.ToArray();
     }
 
     private static void WriteFile(TempPackDirectory directory, string name, string text)

@@ -88,7 +88,7 @@ public sealed class AnsibleConnectorTests
 
     [Theory]
     [InlineData("connector: ansible\n    hosts: all\n    command: [site.yml]", "requires the folder field")]
-    [InlineData("folder: x\n    command: [\"true\"]", "does not support the folder field")]
+    [InlineData("folder: x\n    connector: http\n    command: [GET, \"https://a.example\"]", "does not support the folder field")]
     [InlineData("connector: ansible\n    folder: /etc\n    hosts: all\n    command: [site.yml]", "a path relative to the runbook")]
     [InlineData("connector: ansible\n    folder: x\n    command: [site.yml]", "needs hosts")]
     [InlineData("connector: ansible\n    folder: x\n    hosts: all\n    command: [site.yml, -e, a=1 b=2]", "a separate -e")]

@@ -25,17 +25,18 @@ internal static class HostStepFactory
     };
 
     /// <summary>Packs the folder and converts the step to run its playbook on all hosts in parallel.</summary>
-    internal static StepExecution ConvertToPlaybook(StepExecution step, string folder)
+    internal static StepExecution ConvertToPlaybook(StepExecution step, string folder) =>
+        AddFolder(step with { Planned = step.Planned! with { Connector = "ansible", Rollout = new Rollout(step.Hosts.Length, 1, 0) } }, folder);
+
+    /// <summary>Packs the folder and makes it the step's folder.</summary>
+    internal static StepExecution AddFolder(StepExecution step, string folder, string? additions = null)
     {
-        var archive = DirectoryPacker.CreateTarArchive(folder, InputFile.MaxBytes);
         var archivePath = folder + ".tar";
-        File.WriteAllBytes(archivePath, archive);
+        using var archive = File.Create(archivePath);
+        DirectoryPacker.WriteTarArchive(folder, archive, InputFile.MaxFolderBytes, additions);
+        archive.Position = 0;
         var file = new InputFile(InputFile.StepFolderInputName, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
-        return step with
-        {
-            Planned = step.Planned! with { Connector = "ansible", Files = [file], Rollout = new Rollout(step.Hosts.Length, 1, 0) },
-            Files = [new StepInputFile(file, archivePath)],
-        };
+        return step with { Planned = step.Planned! with { Files = [file] }, Files = [new StepInputFile(file, archivePath)] };
     }
 
     /// <summary>Creates an SSH step that runs on one host at a time and continues after failures.</summary>

@@ -51,6 +51,7 @@ internal sealed class SessionEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         new InputFileEndpoints(inputFileStore).Map(routes);
+        routes.GetOrCreateEndpoints<FolderArchiveEndpoints>().Map(routes);
         var group = routes.MapGroup("/api/v1/executions").RequireAuthorization(AccessPolicies.Read);
         MapStartEndpoints(group);
         MapCommandEndpoints(group);

@@ -13,7 +13,17 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// <summary>The reserved input name for the folder that accompanies a step. No declared input can have this name.</summary>
     public const string StepFolderInputName = "step-folder";
 
+    /// <summary>The maximum size of a file input, and of each part of a folder's archive.</summary>
     public const int MaxBytes = 10 * 1024 * 1024;
+
+    /// <summary>
+    /// The maximum size of a folder's archive. An archive larger than <see cref="MaxBytes"/> is stored and transferred in parts. Downloading
+    /// its own digest returns the digests of those parts, one per line.
+    /// </summary>
+    public const int MaxFolderBytes = 512 * 1024 * 1024;
+
+    /// <summary>The maximum number of parts of a folder's archive.</summary>
+    public const int MaxParts = 1024;
 
     public const int MaxNameLength = 200;
 

@@ -135,13 +135,14 @@ public static class PlanCompiler
             && StepOutputSubstitution.GetOwnOutputReferences(id, rollback).Any())
             ? [StepTemplate.OwnOutputsCapability]
             : [];
+        string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
         string[] forLongPlan = steps.Count > SessionPlan.LongPlanThreshold ? [SessionPlan.LongPlanCapability] : [];
         return declared with
         {
             Capabilities =
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
-                    .Concat(forLongPlan)
+                    .Concat(forLongPlan).Concat(forFolders)
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ],
         };

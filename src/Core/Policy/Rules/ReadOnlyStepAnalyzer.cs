@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -20,6 +21,12 @@ public static class ReadOnlyStepAnalyzer
         [":", "cd", "export", "set", "unset", "exit", "return", "break", "continue", "shift", "read", "local", "readonly", "umask", "wait",
             "getopts", "times",
             "type", "hash", "jobs", "pwd", "declare", "typeset", "let", "mapfile", "readarray", "shopt", "pushd", "popd", "dirs"],
+        StringComparer.Ordinal);
+
+    // Programs that load no configuration from the working directory. With others, such as git, a step's folder could supply code to run.
+    private static readonly FrozenSet<string> FolderSafePrograms = FrozenSet.ToFrozenSet(
+        ["kubectl", "helm", "cat", "cmp", "cut", "diff", "find", "grep", "head", "jq", "ls", "sha256sum", "sort", "stat", "tail", "tr", "uniq",
+            "wc", "(write)", .. NonInspectingPrograms, .. ShellLocalBuiltins],
         StringComparer.Ordinal);
 
     /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
@@ -53,8 +60,14 @@ public static class ReadOnlyStepAnalyzer
     /// <summary>Returns the analysis of the step's command if the step is proven to change nothing; otherwise null.</summary>
     private static CommandAnalysisResult? ProveStepReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step is { Become: null, ReadAssumption: not ReadAssumption.Apparent } && !IsUnprovable(step) && AreOtherCommandsReadOnly(step, profile, data)
+            && !CanRunFolderCode(step, profile, data)
             ? ProveReadOnly(PolicyQuestion.ForStep(step, profile), data)
             : null;
+
+    private static bool CanRunFolderCode(PlannedStep step, EnvironmentProfile profile, PolicyData data) => StepFolder.FindArchive(step) is not null
+        && new[] { PolicyQuestion.ForStep(step, profile), PolicyQuestion.ForRollback(step, profile), PolicyQuestion.ForPreview(step, profile) }
+            .SelectMany(question => question?.AnalyzeCommand(data).Commands ?? [])
+            .Any(command => command.Origin != CommandOrigin.StepShell && !FolderSafePrograms.Contains(command.Program));
 
     /// <summary>The rollback and the repeated preview run under the step's approval, so they must not change anything either.</summary>
     private static bool AreOtherCommandsReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>

@@ -33,6 +33,8 @@ public static class FileInputResolver
                     + $"response, or use {input}=@PATH in the CLI.";
         else if (!sizes.TryGetValue(digest, out var size))
             problem = $"refers to {name}, which was not uploaded or has expired. Upload the file again.";
+        else if (size > InputFile.MaxBytes)
+            problem = $"refers to {name}, which is larger than {InputFile.MaxBytes / (1024 * 1024)} MiB. Upload a smaller file.";
         else
             return new InputFile(input, name, size, digest);
         return null;

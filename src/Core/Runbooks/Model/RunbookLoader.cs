@@ -96,8 +96,8 @@ public static partial class RunbookLoader
         if (problems.HasProblems)
             return new RunbookLoadResult(null, problems.ToSortedList());
         var (runbook, _, fieldFormat) = parsed!.Value;
-        var playbookFormat = AnsibleConnector.GetRequiredFormat(runbook);
-        return new RunbookLoadResult(runbook, []) { RequiredFormat = playbookFormat.Level > fieldFormat.Level ? playbookFormat : fieldFormat };
+        var formats = new[] { fieldFormat, AnsibleConnector.GetRequiredFormat(runbook), StepFolder.GetRequiredFormat(runbook) };
+        return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
     }
 
     /// <summary>Validates a document without resolving the runbooks that it uses.</summary>

@@ -36,7 +36,8 @@ internal static class StepFieldDefinitions
             s => s.Command.Shell, (s, v) => s.Command = s.Command with { Shell = v }),
         new("timeout", StepFieldSchemas.TimeoutShape,
             (s, read) => s.Timeout = read.GetDuration("timeout") ?? s.Timeout, (json, s) => json.WriteDuration("timeout", s.Timeout)),
-        StepField.CreateStringField("cwd", new TextShape("The working directory in the sandbox. Default: /work.", 4096, "^/", "an absolute path"),
+        StepField.CreateStringField("cwd", new TextShape(
+            "The working directory in the sandbox. Default: /work, or /run/cavra/folder if the step has a folder.", 4096, "^/", "an absolute path"),
             s => s.Cwd, (s, v) => s.Cwd = v) with { GetDisplayValues = s => s.WorkingDirectory == "/work" ? [] : [s.WorkingDirectory] },
         new("blast_radius", new ChoiceShape("The potential impact of the step. Default: low.", "low", "medium", "high"),
             (s, read) => s.BlastRadius = read.GetEnum<BlastRadius>("blast_radius") ?? s.BlastRadius,
@@ -127,10 +128,7 @@ internal static class StepFieldDefinitions
                 h => h.Labels.SelectMany(l => new[] { l.Key, l.Value }).Prepend(h.Address).Prepend(h.Name).Append(""))],
             Capability = "playbook-inventory",
         },
-        new(StepFolder.Field, StepFolder.Shape,
-            (s, read) => s.Folder = StepFolder.ReadFromStep(read)
-                ?? (StepConnectorRegistry.FindByName(s.Connector) is { RequiresFolder: true } ? s.Folder : null),
-            StepFolder.WriteNormalForm)
+        new(StepFolder.Field, StepFolder.Shape, StepFolder.ReadIntoStep, StepFolder.WriteNormalForm)
         {
             IsShared = true,
             MinFormatLevel = FormatLevel.Fourth,

@@ -1,5 +1,7 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -13,19 +15,57 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
     /// <summary>The name of the step field that specifies the folder.</summary>
     public const string Field = "folder";
 
+    /// <summary>The directory in which a command finds its copy of the folder.</summary>
+    public const string CopyPath = "/run/cavra/folder";
+
+    /// <summary>The capability of a worker that supports folders on command steps, and folders that are transferred in parts.</summary>
+    public const string Capability = "folder-copies";
+
     private static readonly ValueShape PathShape = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
         "a path relative to the runbook, such as 'playbooks'");
 
     internal static readonly ValueShape Shape = new UnionShape(
-        "For Ansible steps, the path of the folder that contains the playbooks, relative to the runbook file. The folder is saved with the runbook.",
+        "A directory to save with the runbook, relative to the runbook file. The step's command or playbook runs in a copy of it.",
         new ObjectShape("A stored folder.",
             new FieldShape("path", PathShape, true),
-            new FieldShape("size", new IntegerShape("The size of the folder's saved archive, in bytes.", 0, InputFile.MaxBytes), true),
+            new FieldShape("size", new IntegerShape("The size of the folder's saved archive, in bytes.", 0, InputFile.MaxFolderBytes), true),
             new FieldShape("sha256", new TextShape(
                 "The SHA-256 digest of the archive.", 64, "^[0-9a-f]{64}$", "a SHA-256 digest in lowercase hex"), true)),
         PathShape);
 
-    internal static StepFolder? ReadFromStep(RawMapReader step) =>
+    /// <summary>Reads a step's folder. Only Ansible steps inherit the runbook's folder.</summary>
+    internal static void ReadIntoStep(RunbookStep step, RawMapReader reader)
+    {
+        var isPlaybook = StepConnectorRegistry.FindByName(step.Connector) is { RequiresFolder: true };
+        step.Folder = ReadFromStep(reader) ?? (isPlaybook ? step.Folder : null);
+        if (step.Folder is not null && !isPlaybook && reader.HasField("command") && !reader.HasField("cwd"))
+            step.Cwd = CopyPath;
+    }
+
+    /// <summary>Returns the archive of a planned step's folder, or null if the step has no folder.</summary>
+    public static InputFile? FindArchive(PlannedStep step) =>
+        step.Files.IsDefault ? null : step.Files.FirstOrDefault(file => file.Input == InputFile.StepFolderInputName);
+
+    /// <summary>Returns whether a working directory is the copy of the folder or one of its subdirectories.</summary>
+    internal static bool IsInCopy(string directory) => directory == CopyPath || directory.StartsWith(CopyPath + "/", StringComparison.Ordinal);
+
+    /// <summary>Returns whether a step needs a worker with <see cref="Capability"/>.</summary>
+    public static bool RequiresCapability(RunbookStep step) => step.Folder is { } folder
+        && (folder.Size > InputFile.MaxBytes || StepConnectorRegistry.FindByName(step.Connector) is not { RequiresFolder: true });
+
+    /// <summary>Returns the format level that a runbook needs because older servers reject one of its folders.</summary>
+    internal static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
+        runbook.EnumerateAllSteps().Any(s => RequiresCapability(s.Step)) ? new(FormatLevel.Seventh, Field) : default;
+
+    /// <summary>Returns an error message if a folder is too large to copy to the hosts of an SSH step, or null.</summary>
+    public static string? ValidateSizes(Runbook runbook) => runbook.EnumerateAllSteps().Select(s => s.Step)
+        .Where(step => step.Folder?.Size > InputFile.MaxBytes
+            && StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true, RequiresFolder: false })
+        .Select(step => $"The folder {step.Folder!.Path} is larger than {InputFile.MaxBytes >> 20} MiB, the limit for a folder that is copied to "
+            + $"hosts. Use a smaller folder in the step '{step.Name}', or copy the files with an Ansible step.")
+        .FirstOrDefault();
+
+    private static StepFolder? ReadFromStep(RawMapReader step) =>
         step.GetMap(Field) is { } stored ? new(stored.GetString("path") ?? "", stored.GetInt32("size") ?? 0, stored.GetString("sha256"))
         : step.GetString(Field) is { } path ? new(path)
         : null;

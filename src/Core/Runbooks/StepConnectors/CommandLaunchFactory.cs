@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
@@ -12,12 +13,28 @@ internal static class CommandLaunchFactory
 {
     private const string ScriptFileName = "script";
 
+    // Unpack inside the sandbox, because the runbook's author controls the archive. The step's variables must not affect tar.
+    private const string UnpackScript =
+        $"/usr/bin/env -i PATH=/usr/bin:/bin tar -x -p -m -o -f \"$1\" -C {StepFolder.CopyPath} && cd \"$2\" && shift 2 && exec \"$@\"";
+
     /// <summary>
     /// Creates the launch for a command. A script with a shebang is passed to its interpreter as a file, as the kernel would do, so no
     /// interpreter-specific option is needed.
     /// </summary>
-    public static ConnectorLaunch CreateLaunch(ConnectorCall call) =>
-        CreateLaunch(ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce));
+    public static ConnectorLaunch CreateLaunch(ConnectorCall call)
+    {
+        var launch = CreateLaunch(ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce));
+        if (StepFolder.FindArchive(call.Step) is not { } archive)
+            return launch;
+        // A subdirectory of the copy does not exist until the archive is unpacked.
+        var startsInCopy = StepFolder.IsInCopy(call.Step.WorkingDirectory);
+        return launch with
+        {
+            Argv = ["/bin/sh", "-c", UnpackScript, "cavra", archive.Path, startsInCopy ? call.Step.WorkingDirectory : ".", .. launch.Argv],
+            ScratchDirectory = StepFolder.CopyPath,
+            StartDirectory = startsInCopy ? StepFolder.CopyPath : null,
+        };
+    }
 
     private static ConnectorLaunch CreateLaunch(StepCommand command) =>
         command.Shell && ShebangInterpreter.FromScript(command.Argv[0]) is { } interpreter

@@ -22,7 +22,9 @@ internal static class ConnectorFieldValidator
         if (connector.RequiresFolder && step.Folder is null)
             yield return ("folder", $"A step with connector: {step.Connector} requires the folder field, which is the path to its files "
                 + "relative to the runbook.");
-        if (!connector.RequiresFolder && step.Folder is not null)
+        if (step is { Ask: not null, Folder: not null } && !connector.RequiresFolder)
+            yield return ("folder", "A manual step cannot have a folder, because it runs no command.");
+        else if (!connector.SupportsFolder && step.Folder is not null)
             yield return ("folder", $"A step with connector: {step.Connector} does not support the folder field.");
     }
 

@@ -26,6 +26,9 @@ public abstract class StepConnector
     /// <summary>Whether the step requires a folder that is stored with its runbook.</summary>
     public virtual bool RequiresFolder => false;
 
+    /// <summary>Whether the step can have a folder that is stored with its runbook.</summary>
+    internal virtual bool SupportsFolder => RequiresFolder;
+
     /// <summary>Whether the connector's commands can produce files to save as artifacts.</summary>
     internal virtual bool SupportsArtifacts => true;
 
@@ -208,6 +211,12 @@ public sealed record ConnectorLaunch
 
     /// <summary>The read-only files provided to the process.</summary>
     public ImmutableArray<ConnectorFile> Files { get; init; } = [];
+
+    /// <summary>The sandbox path of an empty directory on the worker's disk that is deleted when the process ends, or null.</summary>
+    public string? ScratchDirectory { get; init; }
+
+    /// <summary>The directory in which the process starts, or null for the step's working directory.</summary>
+    public string? StartDirectory { get; init; }
 
     /// <summary>
     /// The shared connection over which the command starts, if the process only holds that connection open. Null if the process runs the

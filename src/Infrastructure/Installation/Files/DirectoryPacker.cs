@@ -9,36 +9,40 @@ namespace Cavra.Actors.Installation.Files;
 public static class DirectoryPacker
 {
     /// <summary>The maximum number of files and directories in an archive.</summary>
-    public const int MaxEntries = 10_000;
+    public const int MaxEntries = 50_000;
 
     private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     private static readonly string[] ExcludedNames = [".git", ".cavra", "__pycache__", ".DS_Store"];
 
-    /// <summary>Returns a directory's contents as a tar archive.</summary>
+    /// <summary>Writes a directory's contents to a seekable stream as a tar archive.</summary>
+    /// <param name="additions">A directory whose contents are added under <c>.cavra</c>, or null.</param>
     /// <exception cref="IOException">The directory cannot be packed. The message is suitable for users.</exception>
-    public static byte[] CreateTarArchive(string folder, long maxBytes)
+    public static void WriteTarArchive(string folder, Stream archive, long maxBytes, string? additions = null)
     {
-        var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
-        if (!Directory.Exists(root))
+        if (!Directory.Exists(folder))
             throw new DirectoryNotFoundException($"{folder} is not a directory.");
-        using var archive = new MemoryStream();
-        using (var writer = new TarWriter(archive, TarEntryFormat.Pax, leaveOpen: true))
+        // Use the GNU format, because .NET puts the process ID into the name of each PAX header.
+        using (var writer = new TarWriter(archive, TarEntryFormat.Gnu, leaveOpen: true))
         {
             var count = 0;
-            foreach (var entry in EnumerateEntries(root))
+            foreach (var (directory, prefix) in additions is null ? [(folder, "")] : new[] { (folder, ""), (additions, ".cavra/") })
             {
-                if (++count > MaxEntries)
-                    throw new IOException($"{folder} has more than {MaxEntries} files. Specify a smaller directory.");
-                var name = Path.GetRelativePath(root, entry.FullName).Replace('\\', '/');
-                WriteTarEntry(writer, root, entry, name, archive.Length, maxBytes);
-                if (archive.Length > maxBytes)
-                    throw CreateTooLargeException(folder, maxBytes);
+                var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+                foreach (var entry in EnumerateEntries(root))
+                {
+                    if (++count > MaxEntries)
+                        throw new IOException($"{folder} has more than {MaxEntries} files. Specify a smaller directory.");
+                    if (archive.Length + (entry is FileInfo { LinkTarget: null } file ? file.Length : 0) > maxBytes)
+                        throw CreateTooLargeException(folder, maxBytes);
+                    WriteTarEntry(writer, root, entry, prefix + Path.GetRelativePath(root, entry.FullName).Replace('\\', '/'));
+                }
             }
         }
 
-        return archive.Length <= maxBytes ? archive.ToArray() : throw CreateTooLargeException(folder, maxBytes);
+        if (archive.Length > maxBytes)
+            throw CreateTooLargeException(folder, maxBytes);
     }
 
     private static IOException CreateTooLargeException(string folder, long maxBytes) =>
@@ -50,13 +54,13 @@ public static class DirectoryPacker
         .OrderBy(entry => entry.Name, StringComparer.Ordinal)
         .SelectMany(entry => entry is DirectoryInfo { LinkTarget: null } ? EnumerateEntries(entry.FullName).Prepend(entry) : [entry]);
 
-    private static void WriteTarEntry(TarWriter writer, string root, FileSystemInfo entry, string name, long bytesWritten, long maxBytes)
+    private static void WriteTarEntry(TarWriter writer, string root, FileSystemInfo entry, string name)
     {
         var type = entry.LinkTarget is not null ? TarEntryType.SymbolicLink
             : entry is DirectoryInfo ? TarEntryType.Directory
             : TarEntryType.RegularFile;
         var isExecutable = type != TarEntryType.RegularFile || entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute);
-        var tarEntry = new PaxTarEntry(type, name)
+        var tarEntry = new GnuTarEntry(type, name)
         {
             ModificationTime = DateTimeOffset.UnixEpoch,
             Mode = isExecutable ? Readable | Executable : Readable,
@@ -69,10 +73,9 @@ public static class DirectoryPacker
                     $"{name} is a symbolic link to {target}, which is outside the directory and would be missing on other machines.");
             tarEntry.LinkName = target;
         }
-        else if (entry is FileInfo file)
+        else if (entry is FileInfo { Length: > 0 } file)
         {
-            if (bytesWritten + file.Length > maxBytes)
-                throw CreateTooLargeException(root, maxBytes);
+            // Empty files are not opened, because a named pipe looks like one and would block.
             using var content = file.OpenRead();
             tarEntry.DataStream = content;
             writer.WriteEntry(tarEntry);

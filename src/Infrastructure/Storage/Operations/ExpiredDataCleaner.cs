@@ -31,6 +31,7 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
         DELETE FROM input_files WHERE ctid = ANY (ARRAY(
             SELECT f.ctid FROM input_files f WHERE f.used_at < $1 AND NOT EXISTS (
                 SELECT FROM schedules s WHERE s.tenant_id = f.tenant_id AND strpos(s.schedule::text, f.sha256) > 0)
+            AND NOT EXISTS (SELECT FROM input_files w WHERE w.tenant_id = f.tenant_id AND w.parts IS NOT NULL AND f.sha256 = ANY (w.parts))
             AND NOT EXISTS (SELECT FROM runbooks r WHERE r.tenant_id = f.tenant_id AND f.sha256 = ANY (r.folders)) LIMIT $2))
         """;
 

@@ -34,6 +34,9 @@ public sealed class AnsibleConnector : StepConnector
     /// </summary>
     private const int MaxPersistentConnections = 100;
 
+    /// <summary>The directory into which the <c>start</c> script unpacks the step's folder.</summary>
+    private const string FolderCopyPath = "/tmp/cavra-playbook/folder";
+
     /// <summary>The embedded helper scripts that run with Ansible in the sandbox.</summary>
     private static readonly string[] HelperFiles =
     [
@@ -217,6 +220,8 @@ public sealed class AnsibleConnector : StepConnector
                     : AnsibleVariableFormatter.BuildPerHostExtraVarsFile(
                         v.Index, [.. call.Hosts.Zip(hostVariables, (host, hostValues) => (host.Name, hostValues[v.Index]))]))),
             ],
+            // The sandbox's /tmp is in memory, and too small for a large folder.
+            ScratchDirectory = folder.Size > InputFile.MaxBytes ? FolderCopyPath : null,
             InputScript = "",
             Network = access.Network,
             Routes = routes,

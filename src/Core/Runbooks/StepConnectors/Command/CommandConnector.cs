@@ -7,5 +7,8 @@ public sealed class CommandConnector : StepConnector
     public override string Name => "command";
 
     /// <inheritdoc/>
+    internal override bool SupportsFolder => true;
+
+    /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call);
 }

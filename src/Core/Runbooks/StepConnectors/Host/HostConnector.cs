@@ -19,6 +19,9 @@ public sealed class HostConnector : StepConnector
     public override string Name => "host";
 
     /// <inheritdoc/>
+    internal override bool SupportsFolder => true;
+
+    /// <inheritdoc/>
     public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
     [
         new(ReadCapability, "start a worker with --host-access read") { RequiredAccess = HostAccess.Read },

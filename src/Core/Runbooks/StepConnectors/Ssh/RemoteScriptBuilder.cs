@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -43,13 +44,19 @@ internal static class RemoteScriptBuilder
     /// <summary>Shell code that makes the input files readable by a target user other than root.</summary>
     private const string GrantReadScript = "chmod -R go+rX \"$cavra_files\"\n";
 
+    /// <summary>The copy of the step's folder on the host. No input can have this name.</summary>
+    private const string FolderCopy = "\"$cavra_files\"/.folder";
+
     private const string RemoveDirScript = "rm -rf \"$cavra_files\"\n";
 
     /// <summary>Builds the script that runs a command on a host and delimits its output with markers.</summary>
     /// <param name="become">How to run the command as another user. Null if no switch is needed or the shell already runs as that user.</param>
+    /// <param name="folder">The archive of the step's folder, which is one of its files, or null.</param>
     public static string BuildScript(
-        StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null)
+        StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
+        InputFile? folder = null)
     {
+        var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
         var script = new StringBuilder("{\n");
         // Duplicate standard input, because a shell without job control redirects a background command's input from `/dev/null`.
@@ -57,6 +64,8 @@ internal static class RemoteScriptBuilder
         if (hasFiles)
             script.Append(become?.InputFolder is { } named ? $"cavra_files={named}\n{CreateNamedDirScript}" : CreateTempDirScript)
                 .Append(ConnectorLaunch.FilesMarker);
+        if (folder is not null)
+            script.Append(BuildUnpackFolder(folder));
         if (become is null)
             AppendWatcher(script, hasFiles);
         else
@@ -65,10 +74,10 @@ internal static class RemoteScriptBuilder
         script.Append(ConnectorLaunch.SecretsMarker);
         script.Append("printf '%s\\n' ").Append(begin).Append("; printf '%s\\n' ").Append(begin).Append(" >&2\n");
         if (become is null)
-            script.Append("( ").Append(BuildChangeDirectory(workingDirectory)).Append(BuildRunCommand(command, marks, hasFiles))
+            script.Append("( ").Append(changeDirectory).Append(BuildRunCommand(command, marks, hasFiles))
                 .Append("\n) </dev/null 3<&-\ncavra_status=$?\nkill $cavra_watcher 2>/dev/null\n");
         else
-            script.Append(EscalationScriptBuilder.BuildRunCommand(become, BuildChangeDirectory(workingDirectory), QuoteArguments(command, hasFiles)));
+            script.Append(EscalationScriptBuilder.BuildRunCommand(become, changeDirectory, QuoteArguments(command, hasFiles)));
         script.Append(hasFiles ? RemoveDirScript : "");
         script
             .Append("printf '%s' ")
@@ -92,8 +101,14 @@ internal static class RemoteScriptBuilder
 
     private static string QuoteWithInputDirectory(string text) => string.Join("\"$cavra_files\"", text.Split(InputFile.Folder).Select(QuoteForShell));
 
-    private static string BuildChangeDirectory(string directory) =>
-        directory == DefaultWorkingDirectory ? "" : $"cd {QuoteForShell(directory)} || exit\n";
+    private static string BuildUnpackFolder(InputFile folder) =>
+        $"mkdir {FolderCopy} && tar -x -p -m -o -f {QuoteWithInputDirectory(folder.Path)} -C {FolderCopy} </dev/null || cavra_lack\n";
+
+    // Artifacts are fetched after the copy of the folder has been removed. That call has no folder and uses the home directory.
+    private static string BuildChangeDirectory(string directory, bool hasFolder) =>
+        StepFolder.IsInCopy(directory) ? hasFolder ? $"cd {FolderCopy}{QuoteForShell(directory[StepFolder.CopyPath.Length..])} || exit\n" : ""
+        : directory == DefaultWorkingDirectory ? ""
+        : $"cd {QuoteForShell(directory)} || exit\n";
 
     private static string QuoteArguments(StepCommand command, bool hasFiles) =>
         string.Join(' ', command.Argv.Select(word => hasFiles ? QuoteWithInputDirectory(word) : QuoteForShell(word)));

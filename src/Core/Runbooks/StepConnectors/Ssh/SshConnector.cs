@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -26,6 +27,9 @@ public sealed class SshConnector : StepConnector
 
     /// <inheritdoc/>
     public override string Name => "ssh";
+
+    /// <inheritdoc/>
+    internal override bool SupportsFolder => true;
 
     /// <inheritdoc/>
     public override bool RequiresHosts => true;
@@ -82,7 +86,8 @@ public sealed class SshConnector : StepConnector
             call.Step.WorkingDirectory,
             marks,
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
-            become: become is { UsesShell: false } ? become : null);
+            become: become is { UsesShell: false } ? become : null,
+            folder: StepFolder.FindArchive(call.Step));
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(

@@ -1,0 +1,36 @@
+using Cavra.Actors.WorkerAgent.Assignments;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Execution;
+
+/// <summary>
+/// Holds one command's copy of the step's folder. It is next to the step's downloaded files, so the assignment's cleanup also removes it
+/// after a crash.
+/// </summary>
+internal sealed class ScratchDirectory : IDisposable
+{
+    private string? _path;
+
+    /// <summary>Creates the directory and returns its mount.</summary>
+    /// <param name="ownerId">The step's user ID, or null for the current process's user.</param>
+    internal SandboxBindMount CreateMount(StepExecution step, string target, int? ownerId)
+    {
+        _path = Path.Combine(Path.GetDirectoryName(step.Files[0].SourcePath)!, $"copy-{Guid.NewGuid():N}");
+        WorkFolderManager.CreateFolder(_path, ownerId);
+        return new(_path, target, IsWritable: true);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        try
+        {
+            if (_path is not null)
+                WorkFolderManager.DeleteRecursively(_path);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The directory is removed with the assignment's other files.
+        }
+    }
+}
