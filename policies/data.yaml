@@ -51,7 +51,7 @@ allow:
     reads: true
   - programs: [netstat, mpstat, last, w, which, pstree, lsmod, lspci, paste, join, rev, column, zgrep, getfacl]
   # Read-only use of network and daemon clients. curl can send GET requests to the addresses in the step's `network` field.
-  - programs: [curl, kubectl, oc, docker, podman, git, mysql, mariadb, sqlite3, redis-cli, ping]
+  - programs: [curl, kubectl, oc, helm, docker, podman, git, mysql, mariadb, sqlite3, redis-cli, ping]
     reads: true
     profiles: [staging-standard, prod-standard]
   - programs: [dig, nslookup, host, traceroute, tracepath]
@@ -66,7 +66,10 @@ allow:
   # Routine service changes, listed by subcommand. For curl, the subcommand is the HTTP method, and the address must be in the step's `network` field.
   # In prod, each step needs approval. The rules below require two approvals to delete or stop something.
   - programs: [kubectl, oc]
-    subcommands: [apply, rollout, scale, set, patch, label, annotate, cordon, uncordon, drain, delete, wait, exec]
+    subcommands: [apply, rollout, scale, set, patch, label, annotate, cordon, uncordon, drain, delete, wait, exec, diff, create-job-from-cronjob]
+    profiles: [staging-standard, prod-standard]
+  - programs: [helm]
+    subcommands: [rollback]
     profiles: [staging-standard, prod-standard]
   - programs: [curl]
     subcommands: [POST, PUT, PATCH, DELETE]
@@ -265,6 +268,23 @@ rules:
     reason: Deleting or stopping resources needs two approvals.
     programs: [kubectl, oc, helm, terraform, tofu, docker, podman, nomad, consul, vault, virsh, gcloud, az, aws]
     arguments: [delete, drain, uninstall, destroy, undefine, rm, rmi, rb, prune, kill, purge, stop, deallocate]
+  - id: destructive.kube-force
+    effect: two_keys
+    reason: Pruning or forcing a change can delete Kubernetes objects and needs two approvals.
+    programs: [kubectl, oc, helm]
+    arguments: [--prune, --prune=true, --force, --force=true, --force-replace]
+  - id: destructive.kube-scale-to-zero
+    effect: two_keys
+    reason: Scaling to zero replicas stops a service and needs two approvals.
+    programs: [kubectl, oc]
+    argument_prefixes: [--replicas=0]
+  # The same rule for `--replicas 0`, written as two arguments.
+  - id: destructive.kube-scale-to-zero-separate
+    effect: two_keys
+    reason: Scaling to zero replicas stops a service and needs two approvals.
+    programs: [kubectl, oc]
+    options: [replicas]
+    arguments: ["0"]
   - id: destructive.cloud
     effect: two_keys
     reason: Deleting or stopping resources needs two approvals.

@@ -76,6 +76,13 @@ rule_fits(rule) if {
 	rule_targets_fit(rule)
 	some command in input.facts.commands
 	command_fits(rule, command)
+	not is_harmless(rule, command)
+}
+
+# Two approvals guard against destructive changes, which the worker's Kubernetes proxy prevents in a read-only step.
+is_harmless(rule, command) if {
+	rule.effect == "two_keys"
+	command.enforced_read
 }
 
 command_fits(rule, command) if {

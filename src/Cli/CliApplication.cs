@@ -18,6 +18,7 @@ using Cavra.Actors.Cli.Evidence;
 using Cavra.Actors.Cli.Hooks;
 using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Kubernetes;
 using Cavra.Actors.Cli.Mcp;
 using Cavra.Actors.Cli.Notifications;
 using Cavra.Actors.Cli.OnCall;
@@ -112,6 +113,7 @@ internal static partial class CliApplication
             PolicyCommands.Create(context),
             CredentialCommands.Create(context),
             HostCommands.Create(context),
+            KubeCommands.Create(context),
             SourceCommands.Create(context),
             ScheduleCommands.Create(context),
             HookCommands.Create(context),

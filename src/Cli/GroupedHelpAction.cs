@@ -11,7 +11,7 @@ internal sealed class GroupedHelpAction : SynchronousCommandLineAction
     [
         ("Core commands", ["run", "runbook", "approvals", "approve", "reject", "investigate", "do"]),
         ("Automation commands", ["schedule", "hook", "source", "notification", "mcp"]),
-        ("Administration commands", ["host", "credential", "worker", "account", "policy", "on-call", "break-glass"]),
+        ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass"]),
         ("Audit commands", ["evidence", "retention", "assurance", "verify", "gameday"]),
         ("Local instance commands", ["up", "down", "reset", "cluster", "demo", "dev"]),
         ("Additional commands", ["completion", "console", "saas"]),

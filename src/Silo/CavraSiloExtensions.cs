@@ -169,6 +169,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.SessionIds);
         services.AddStore(s => s.Credentials);
         services.AddStore(s => s.Hosts);
+        services.AddStore(s => s.KubeClusters);
         services.AddStore(s => s.Sources);
         services.AddStore(s => s.InputFiles);
         services.AddStore(s => s.KeptFiles);

@@ -13,6 +13,7 @@ using Cavra.Actors.ApiHost.Endpoints.Hooks;
 using Cavra.Actors.ApiHost.Endpoints.Hosts;
 using Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
+using Cavra.Actors.ApiHost.Endpoints.Kubernetes;
 using Cavra.Actors.ApiHost.Endpoints.Notifications;
 using Cavra.Actors.ApiHost.Endpoints.OnCall;
 using Cavra.Actors.ApiHost.Endpoints.Operations;
@@ -81,6 +82,7 @@ internal static class ApiFeatureExtensions
         routes.MapRunbookEndpoints();
         routes.MapCredentialEndpoints();
         routes.MapHostEndpoints();
+        routes.MapKubeClusterEndpoints();
         routes.MapSourceEndpoints();
         routes.MapPeopleEndpoints();
         routes.MapAccountRequestEndpoints();

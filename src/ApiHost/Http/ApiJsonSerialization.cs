@@ -21,6 +21,7 @@ using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
@@ -83,6 +84,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Credential))]
 [JsonSerializable(typeof(Page<Credential>))]
 [JsonSerializable(typeof(Page<InventoryHost>))]
+[JsonSerializable(typeof(Page<KubernetesCluster>))]
 [JsonSerializable(typeof(Page<ServiceAccount>))]
 [JsonSerializable(typeof(NewTokenAnswer))]
 [JsonSerializable(typeof(AgentStopAnswer))]

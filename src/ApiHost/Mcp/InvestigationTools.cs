@@ -47,6 +47,20 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
             : ToolResultFactory.FromErrorResponse(started);
     }
 
+    [McpServerTool(Name = "list_kube_clusters", Title = "List Kubernetes clusters", ReadOnly = true, OpenWorld = false)]
+    [Description("Lists the Kubernetes clusters that run_commands can use, with their environments and allowed namespaces.")]
+    public async Task<CallToolResult> ListKubeClustersAsync(
+        [Description("The next_cursor value from the previous page.")] string? cursor = null)
+    {
+        var response = await api.GetAsync("/api/v1/kube-clusters", ("limit", "200"), ("cursor", cursor));
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        string[] fields = ["name", "environment", "default_namespace", "namespaces", "labels"];
+        var clusters = response.Json["items"]!.AsArray()
+            .Select(cluster => new JsonObject(fields.Select(field => KeyValuePair.Create(field, cluster![field]?.DeepClone()))));
+        return ToolResultFactory.FromJson(
+            new JsonObject { ["items"] = new JsonArray([.. clusters]), ["next_cursor"] = response.Json["next_cursor"]?.DeepClone() });
+    }
+
     [McpServerTool(Name = "close_investigation", Title = "Close an investigation", Destructive = false, Idempotent = true, OpenWorld = false)]
     [Description("Records the outcome of a ticket's investigation and closes it.")]
     public async Task<CallToolResult> CloseInvestigationAsync(
@@ -72,6 +86,9 @@ internal sealed record CommandToRun
     [JsonPropertyName("hosts"), Description("Host names, or selectors such as role=web. Default: an empty sandbox.")]
     public string[]? Hosts { get; init; }
 
+    [JsonPropertyName("cluster"), Description("The Kubernetes cluster for kubectl, oc and helm (see list_kube_clusters). Use instead of hosts.")]
+    public string? Cluster { get; init; }
+
     [JsonPropertyName("rollback"), Description("If the command makes a change, the shell command that rolls it back.")]
     public string? Rollback { get; init; }
 
@@ -83,6 +100,7 @@ internal sealed record CommandToRun
     {
         var json = new JsonObject { ["command"] = Command };
         if (Hosts is { Length: > 0 }) json["hosts"] = new JsonArray([.. Hosts.Select(h => JsonValue.Create(h))]);
+        if (!string.IsNullOrEmpty(Cluster)) json["cluster"] = Cluster;
         if (Rollback is not null) json["rollback"] = Rollback;
         if (NoRollback is not null) json["no_rollback"] = NoRollback;
         return json;

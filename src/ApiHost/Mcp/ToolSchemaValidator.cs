@@ -34,6 +34,7 @@ internal static class ToolSchemaValidator
         ["close_investigation"] = """{"type":"object","properties":{"closed":{"type":"string"}},"required":["closed"]}""",
         ["list_runs"] = ListSchema,
         ["list_hosts"] = ListSchema,
+        ["list_kube_clusters"] = ListSchema,
         ["find_runbooks"] = ListSchema,
         ["read_runbook"] = """{"type":"object","properties":{"version":{"type":"integer"},"runbook":{"type":"object"}},"required":["runbook"]}""",
         ["propose_runbook"] = """{"type":"object","properties":{"proposed":{"type":"string"}},"required":["proposed"]}""",

@@ -2,9 +2,11 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -12,12 +14,16 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>A request to open or join the investigation of a ticket.</summary>
-public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Profile, string? Reason, string? PageName, string? Page);
+public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Profile, string? Reason, string? PageName, string? Page)
+{
+    /// <summary>The default Kubernetes cluster for the investigation's commands.</summary>
+    public string? Cluster { get; init; }
+}
 
 /// <summary>Opens, joins and closes investigations. A ticket has at most one open investigation.</summary>
 public sealed class InvestigationService(
     IInvestigationStore investigations, ISessionIdGenerator ids, ISessionReader sessions, IClusterFormat format, ServiceAccountAuthorizer accounts,
-    TimeProvider time)
+    TimeProvider time, IRegistryDirectory<KubernetesCluster> clusters)
 {
     private const int MaxUpdateAttempts = 5;
 
@@ -42,6 +48,13 @@ public sealed class InvestigationService(
         {
             return EditResult<Investigation>.FromRefusal(
                 ApiError.ClusterUpgrading, "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
+        }
+
+        if (request.Cluster is { } name)
+        {
+            await clusters.RefreshAsync(cancellationToken);
+            if (!clusters.GetItems(author.Actor.Tenant).ContainsKey(name))
+                return EditResult<Investigation>.ForInvalidField("cluster", $"{name} is not in the inventory; run `cavra kube list` to see the clusters");
         }
 
         // If two people open one concurrently, the second attempt joins the winner's.
@@ -97,8 +110,18 @@ public sealed class InvestigationService(
                 $"the open investigation for {request.Ticket} uses {EnvironmentProfileCatalog.GetRules(profile).Name}; close it before you open another one");
         }
 
+        if (ValidateCluster(author.Actor, request, profile) is { } wrongCluster)
+            return wrongCluster;
+        // Changing the default would silently send the other participants' commands to another cluster.
+        if (request.Cluster is not null && stored.Investigation.Cluster is { } current && current != request.Cluster)
+        {
+            return EditResult<Investigation>.ForInvalidField(
+                "cluster", $"the open investigation for {request.Ticket} uses the cluster {current}; to use {request.Cluster}, specify it with each command");
+        }
+
         Investigation ApplyJoin(Investigation before) => AddParticipant(before, author.Actor) with
         {
+            Cluster = before.Cluster ?? request.Cluster,
             Page = request.Page ?? before.Page,
             PageName = request.Page is null ? before.PageName : request.PageName,
         };
@@ -110,16 +133,21 @@ public sealed class InvestigationService(
     private async Task<EditResult<Investigation>?> TryCreateAsync(
         ChangeAuthor author, InvestigationRequest request, CancellationToken cancellationToken)
     {
-        if (request.Profile is not { } profile)
+        var clusterProfile = FindCluster(author.Actor, request) is { } cluster
+            ? EnvironmentProfileCatalog.GetAdHocProfile(cluster.Environment)
+            : (EnvironmentProfile?)null;
+        if ((request.Profile ?? clusterProfile) is not { } profile)
             return EditResult<Investigation>.ForInvalidField("environment_profile", "is required because no investigation of this ticket is open");
         var outOfScope = CheckScope(author.Actor, profile);
         if (outOfScope is not null) return new(null, outOfScope);
+        if (ValidateCluster(author.Actor, request, profile) is { } wrongCluster) return wrongCluster;
 
         var created = new Investigation
         {
             InvestigationId = await ids.GetNextIdAsync(cancellationToken),
             TicketId = request.Ticket,
             EnvironmentProfile = profile,
+            Cluster = request.Cluster,
             Reason = request.Reason,
             OpenedBy = author.Actor.Subject,
             OpenedAt = time.GetUtcNow(),
@@ -131,6 +159,15 @@ public sealed class InvestigationService(
             ? new(created) { IsNew = true }
             : null;
     }
+
+    private KubernetesCluster? FindCluster(Actor actor, InvestigationRequest request) =>
+        request.Cluster is { } name ? clusters.GetItems(actor.Tenant).GetValueOrDefault(name) : null;
+
+    private EditResult<Investigation>? ValidateCluster(Actor actor, InvestigationRequest request, EnvironmentProfile profile) =>
+        FindCluster(actor, request) is { } cluster && EnvironmentProfileCatalog.GetRules(profile) is var rules && rules.Environment != cluster.Environment
+            ? EditResult<Investigation>.ForInvalidField(
+                "cluster", $"{cluster.Name} belongs to {cluster.Environment.ToWireName()}, but the investigation uses {rules.Name}")
+            : null;
 
     /// <summary>Applies a change, and retries after a concurrent update. Returns null if the investigation was closed meanwhile.</summary>
     private async Task<Investigation?> UpdateWithRetryAsync(

@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Investigations;
 
-/// <summary>Rules for ad hoc commands that inspect a paused run: they may act only on that run's hosts.</summary>
+/// <summary>Rules for ad hoc commands that inspect a paused run: they may act only on that run's hosts and Kubernetes clusters.</summary>
 public static class PausedSessionCommandRules
 {
     /// <summary>Returns a refusal unless the run is paused.</summary>
@@ -20,9 +20,25 @@ public static class PausedSessionCommandRules
         return [.. steps.SelectMany(s => s.Hosts).Select(h => h.Host).Distinct()];
     }
 
-    /// <summary>Refuses a command that targets other hosts. A command that names no hosts defaults to the run's hosts.</summary>
-    public static EditResult<AdHocCommand> RestrictToHosts(AdHocCommand command, ImmutableArray<string> hosts)
+    /// <summary>Lists the Kubernetes clusters of the run's steps, starting with the cluster of the current step.</summary>
+    public static ImmutableArray<string> ListClusters(SessionView session) =>
+    [
+        .. session.Steps.Where(s => !s.Fields.IsDefault).OrderBy(s => s.StepNumber != session.CurrentStep)
+            .SelectMany(s => s.Fields).Where(f => f.Name == "cluster").Select(f => f.Value).Distinct(),
+    ];
+
+    /// <summary>
+    /// Refuses a command that targets other hosts or clusters. A command that names neither defaults to the run's hosts or, if there are none,
+    /// to its first cluster.
+    /// </summary>
+    public static EditResult<AdHocCommand> RestrictToTargets(AdHocCommand command, ImmutableArray<string> hosts, ImmutableArray<string> clusters)
     {
+        if (command.GetAllCommands().Select(c => c.Cluster).OfType<string>().FirstOrDefault(name => !clusters.Contains(name)) is { } cluster)
+        {
+            return EditResult<AdHocCommand>.ForInvalidField(
+                "cluster", $"{cluster} is not one of the run's clusters; allowed clusters: {(clusters.IsEmpty ? "none" : string.Join(", ", clusters))}");
+        }
+
         var disallowedHost = command.GetAllCommands().SelectMany(c => c.Hosts).FirstOrDefault(host => !hosts.Contains(host));
         if (disallowedHost is not null)
         {
@@ -30,7 +46,8 @@ public static class PausedSessionCommandRules
             return EditResult<AdHocCommand>.ForInvalidField("hosts", $"{disallowedHost} is not one of the run's hosts; allowed hosts: {allowed}");
         }
 
-        AdHocCommand ApplyDefaultHosts(AdHocCommand item) => item.Hosts.IsEmpty ? item with { Hosts = hosts } : item;
-        return new(ApplyDefaultHosts(command) with { Then = [.. command.Then.Select(ApplyDefaultHosts)] });
+        AdHocCommand ApplyDefaultHosts(AdHocCommand item) => item is { Hosts.IsEmpty: true, Cluster: null } ? item with { Hosts = hosts } : item;
+        var onHosts = ApplyDefaultHosts(command) with { Then = [.. command.Then.Select(ApplyDefaultHosts)] };
+        return new(onHosts.WithDefaultCluster(clusters.FirstOrDefault()));
     }
 }

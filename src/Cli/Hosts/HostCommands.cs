@@ -115,7 +115,7 @@ internal static class HostCommands
         ? $"{host.GetText("become_method")}, password {password}"
         : host.GetText("become_method");
 
-    private static string FormatLabels(JsonElement host)
+    internal static string FormatLabels(JsonElement host)
     {
         if (host.GetByPath("labels") is not { ValueKind: JsonValueKind.Object } labels)
             return "";

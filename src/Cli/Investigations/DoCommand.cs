@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
@@ -31,6 +32,16 @@ internal sealed class DoCommand
     {
         Description = "Hosts to run the command on, given as a host name or a label selector such as role=web (repeatable)",
         HelpName = "HOSTS",
+    };
+    private readonly Option<string?> _cluster = new("--cluster")
+    {
+        Description = "Kubernetes cluster for kubectl, oc and helm (default: the cluster of the investigation; see `cavra kube list`)",
+        HelpName = "NAME",
+    };
+    private readonly Option<string?> _namespace = new("--namespace")
+    {
+        Description = "Default namespace in the cluster. The command cannot change anything outside it.",
+        HelpName = "NAME",
     };
     private readonly Option<string?> _become = new("--become") { Description = "User to run the command as, such as root", HelpName = "USER" };
     private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
@@ -66,7 +77,7 @@ internal sealed class DoCommand
         {
             instance._command, instance._ticket, instance._run, instance._hosts, instance._become, instance._timeout, instance._rollback,
             instance._noRollback, instance._reason, instance._use,
-            instance._input, instance._comment, instance._noStdin,
+            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin,
         };
         command.Validators.Add(result =>
         {
@@ -115,7 +126,16 @@ internal sealed class DoCommand
 
         var session = await call.Api.PostAsync(parentPath + "/commands", json => WriteRequestBody(json, call, command, inputs),
             RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+        WarnIfClusterIsMissing(call, session, command);
         return await WatchCommandAsync(call, session, piped is null ? stdin : null);
+    }
+
+    private static void WarnIfClusterIsMissing(ApiCommandContext call, JsonElement session, string? command)
+    {
+        var hasTarget = session.GetItems("steps")
+            .Any(step => step.GetItems("hosts").Any() || step.GetItems("fields").Any(field => field.GetText("name") == "cluster"));
+        if (!hasTarget && command is not null && MissingClusterDetector.FindClient(command) is { } program)
+            call.Printer.PrintStatus($"{program} cannot reach a cluster without --cluster NAME; to see the names: {CliExecutable.Name} kube list");
     }
 
     private void WriteRequestBody(
@@ -128,6 +148,8 @@ internal sealed class DoCommand
 
         WriteIfNotNull("command", command);
         WriteIfNotNull("runbook_id", call.GetValue(_use));
+        WriteIfNotNull("cluster", call.GetValue(_cluster));
+        WriteIfNotNull("namespace", call.GetValue(_namespace));
         WriteIfNotNull("become", call.GetValue(_become));
         WriteIfNotNull("timeout", call.GetValue(_timeout));
         WriteIfNotNull("rollback", call.GetValue(_rollback));
@@ -153,7 +175,7 @@ internal sealed class DoCommand
 
     /// <summary>Streams the run's output until the run stops, and returns the exit code.</summary>
     /// <param name="idleStdin">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
-    private static async Task<int> WatchCommandAsync(ApiCommandContext call, JsonElement session, PipedInputReader? idleStdin)
+    internal static async Task<int> WatchCommandAsync(ApiCommandContext call, JsonElement session, PipedInputReader? idleStdin)
     {
         var watched = new WatchedSession(session, 0);
         await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched);

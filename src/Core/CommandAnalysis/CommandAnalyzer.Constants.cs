@@ -33,7 +33,7 @@ internal sealed partial class CommandAnalyzer
     private CommandAnalyzer AnalyzeSeparately(IReadOnlyList<ShellWord> words)
     {
         // Nested scripts are read as written, which keeps the work linear.
-        var analyzer = new CommandAnalyzer(isOnHosts, tools) { _depth = _depth, _isAsWritten = true };
+        var analyzer = new CommandAnalyzer(isOnHosts, tools, usesKubeProxy) { _depth = _depth, _isAsWritten = true };
         analyzer.AddCommand(words, CommandOrigin.Script);
         return analyzer;
     }

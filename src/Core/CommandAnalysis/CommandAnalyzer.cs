@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Sessions;
@@ -10,7 +11,8 @@ namespace Cavra.Actors.CommandAnalysis;
 /// </summary>
 /// <param name="isOnHosts">Whether the command runs on inventory hosts, where sudo and doas switch to another user.</param>
 /// <param name="tools">The programs whose read-only use the policy declares.</param>
-internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<DeclaredTool> tools = default)
+/// <param name="usesKubeProxy">Whether kubectl connects through the worker's proxy, which makes dry runs read-only.</param>
+internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false)
 {
     private const int MaxDepth = 12;
     private const int MaxVariants = 256;
@@ -35,7 +37,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     {
         "PATH", "ENV", "BASH_ENV", "SHELLOPTS", "BASHOPTS", "PS4", "PROMPT_COMMAND", "PYTHONPATH", "PYTHONSTARTUP", "PERL5LIB", "PERL5OPT", "RUBYOPT",
         "NODE_OPTIONS", "GCONV_PATH", "PSQL_PAGER", "PAGER", "PSQLRC", "OPENSSL_CONF", "OPENSSL_ENGINES", "OPENSSL_MODULES",
-        "BASH_CMDS", "BASH_ALIASES",
+        "BASH_CMDS", "BASH_ALIASES", "KUBECTL_EXTERNAL_DIFF",
     };
 
     private readonly List<AnalyzedCommand> _commands = [];
@@ -52,9 +54,9 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
     public static CommandAnalysisResult Analyze(
         StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null,
-        ImmutableArray<DeclaredTool> tools = default)
+        ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false)
     {
-        var analyzer = new CommandAnalyzer(isOnHosts, tools);
+        var analyzer = new CommandAnalyzer(isOnHosts, tools, usesKubeProxy);
         if (account is not null)
         {
             // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
@@ -152,7 +154,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
                 List<ShellWord> arguments = [.. command.Arguments];
                 arguments[index] = new ShellWord(text);
                 if (!word.Splits && !ReadOnlyCommandCatalog.AppearsReadOnly(command.Program, arguments, out _)
-                    && !DeclaredTool.IsDeclaredRead(tools, command.Program, arguments))
+                    && !IsReadOnlyInThisStep(command.Program, arguments))
                     _variants.Add(
                         command with { Arguments = arguments, AppearsReadOnly = false, Subcommand = Subcommand.Parse(command.Program, arguments) });
             }
@@ -206,13 +208,16 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
             IsFunction = isFunction,
             Sql = sql,
             AppearsReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts)
-                || DeclaredTool.IsDeclaredRead(tools, program, arguments),
+                || IsReadOnlyInThisStep(program, arguments),
             Hosts = program == "curl" && hosts.Count == 0 ? [.. subcommand.Operands.Select(o => o.Text)] : hosts,
             Writes = WrittenFileAnalyzer.FindWrittenFiles(program, arguments),
             Subcommand = subcommand,
             BecomeUser = isOnHosts && BecomeInvocation.IsSudoOrDoas(program) ? BecomeInvocation.Parse(program, arguments)?.Account : _account,
         });
     }
+
+    private bool IsReadOnlyInThisStep(string program, IReadOnlyList<ShellWord> arguments) =>
+        DeclaredTool.IsDeclaredRead(tools, program, arguments) || (usesKubeProxy && KubeProxyReadRules.IsReadOnlyCall(program, arguments));
 
     private void AddNestedCommands(string program, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, ImmutableHashSet<string>? functions)
     {

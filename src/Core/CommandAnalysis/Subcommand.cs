@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Reading;
 
 namespace Cavra.Actors.CommandAnalysis;
@@ -28,6 +29,9 @@ internal sealed record Subcommand(ShellWord? Verb, IReadOnlyList<ShellWord> Oper
         ["apt-get"] = ["-t", "--target-release"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
+    /// <summary>A second name that covers only this form of the subcommand, or null. An allow list entry can use either name.</summary>
+    public string? FormName { get; init; }
+
     /// <summary>Returns whether the options that may precede this program's subcommand are known.</summary>
     public static bool SupportsProgram(string program) => program is "curl" or "nginx" or "shutdown" || ValueOptions.ContainsKey(program);
 
@@ -42,6 +46,8 @@ internal sealed record Subcommand(ShellWord? Verb, IReadOnlyList<ShellWord> Oper
         "nginx" => ParseNginxSignal(arguments),
         "shutdown" =>
             new Subcommand(RebootSyntax.MatchArguments(arguments, out _) == ReadOnlyMatchResult.ReadOnly ? new ShellWord("reboot") : null, []),
+        "kubectl" or "oc" when KubectlArguments.IsCreateJobFromCronJob(arguments) =>
+            ParseFromFirstOperand(program, arguments) with { FormName = KubectlArguments.CreateJobSubcommand },
         // Redis command names are case-insensitive.
         "redis-cli" when ParseFromFirstOperand(program, arguments) is { Verb: { Dynamic: false } verb } subcommand =>
             subcommand with { Verb = verb with { Text = verb.Text.ToLowerInvariant() } },

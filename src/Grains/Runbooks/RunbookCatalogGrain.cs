@@ -6,6 +6,7 @@ using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
@@ -42,18 +43,20 @@ internal sealed partial class RunbookCatalogGrain(
     WallClock? clock = null,
     IOnCallDirectory? onCall = null,
     IChangeRecordReader? changes = null,
-    ISourceDirectory? sources = null
+    ISourceDirectory? sources = null,
+    IRegistryDirectory<KubernetesCluster>? kubeClusters = null
 ) : Grain, IRunbookCatalog
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
-        ApiError.HostsInvalid];
+        ApiError.HostsInvalid, ApiError.KubeClusterInvalid];
 
     // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
     private PlanCache _plans = new();
     private ImmutableDictionary<string, KnownCredential> _credentials = ImmutableDictionary<string, KnownCredential>.Empty;
     private long _credentialsVersion = -1;
     private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
-    private long _hostsVersion = -1;
+    private IReadOnlyDictionary<string, KubernetesCluster> _kubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty;
+    private (long? Hosts, long? KubeClusters) _inventoryVersion;
     private ImmutableSortedDictionary<string, CatalogEntry> _latest = ImmutableSortedDictionary.Create<string, CatalogEntry>(StringComparer.Ordinal);
 
     // Runbooks stored by another release that fail this release's validation. They cannot start until they are saved again. Other runbooks
@@ -192,17 +195,18 @@ internal sealed partial class RunbookCatalogGrain(
     /// </summary>
     private async Task<bool> RefreshRegistriesAsync()
     {
-        var before = (credentials.Version, hosts?.Version);
+        var before = (credentials.Version, hosts?.Version, kubeClusters?.Version);
         try
         {
-            await Task.WhenAll(credentials.RefreshAsync(CancellationToken.None), hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
+            await Task.WhenAll(credentials.RefreshAsync(CancellationToken.None), hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
+                kubeClusters?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
         }
         catch (StoreUnavailableException)
         {
             return false;
         }
 
-        return before != (credentials.Version, hosts?.Version);
+        return before != (credentials.Version, hosts?.Version, kubeClusters?.Version);
     }
 
     private async Task<PlanReply> BuildPlanAsync(PlanRequest request)
@@ -230,7 +234,7 @@ internal sealed partial class RunbookCatalogGrain(
     private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry)
     {
         ReloadCredentialsIfChanged();
-        ReloadHostsIfChanged();
+        ReloadInventoryIfChanged();
         var (policyData, plans) = (policy.GetForTenant(Tenant), _plans);
         var key = new PlanReplyCacheKey(
             entry.Document.Digest,
@@ -265,6 +269,7 @@ internal sealed partial class RunbookCatalogGrain(
             Policy = policyData,
             Credentials = _credentials,
             Hosts = _hosts,
+            KubeClusters = _kubeClusters,
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
         var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
@@ -323,11 +328,11 @@ internal sealed partial class RunbookCatalogGrain(
         _plans = new();
     }
 
-    private void ReloadHostsIfChanged()
+    private void ReloadInventoryIfChanged()
     {
-        if (hosts is null || _hostsVersion == hosts.Version) return;
-        _hostsVersion = hosts.Version;
-        _hosts = hosts.GetItems(Tenant);
+        if (_inventoryVersion == (hosts?.Version, kubeClusters?.Version)) return;
+        _inventoryVersion = (hosts?.Version, kubeClusters?.Version);
+        (_hosts, _kubeClusters) = (hosts?.GetItems(Tenant) ?? _hosts, kubeClusters?.GetItems(Tenant) ?? _kubeClusters);
         _plans = new();
     }
 

@@ -12,6 +12,7 @@ using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -99,6 +100,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         Credentials = new CredentialStore(Database);
         SealedRows = new SealedValueRowStore(Database);
         Hosts = new RegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
+        KubeClusters = new RegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
         Sources = new SourceStore(Database);
         Accounts = new AccountStore(Database);
         Schedules = new(Database);
@@ -191,6 +193,8 @@ public sealed class PostgresStorage : IAsyncDisposable
     public ISealedRowStore SealedRows { get; }
 
     public IRegistryStore<InventoryHost> Hosts { get; }
+
+    public IRegistryStore<KubernetesCluster> KubeClusters { get; }
 
     /// <summary>Stores the repositories from which runbooks are synced.</summary>
     public ISourceStore Sources { get; }

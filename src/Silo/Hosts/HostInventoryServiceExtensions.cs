@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,9 +9,10 @@ namespace Cavra.Actors.Silo.Hosts;
 /// <summary>Registers the host inventory.</summary>
 internal static class HostInventoryServiceExtensions
 {
-    /// <summary>Adds the host directory and the host editor.</summary>
+    /// <summary>Adds the directories and editors of hosts and Kubernetes clusters.</summary>
     public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
-        services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>();
+        services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>()
+            .AddRegistryDirectory(s => s.KubeClusters).AddSingleton<KubeClusterEditor>();
 
     /// <summary>Adds the background service that imports the configured inventory sources.</summary>
     public static IServiceCollection AddHostImports(this IServiceCollection services, SiloSettings settings)

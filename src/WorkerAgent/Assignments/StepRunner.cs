@@ -170,10 +170,17 @@ internal sealed partial class StepRunner(
         var processesExited = false;
         try
         {
+            var (kube, problem) = step.Cluster is { } cluster ? KubeAccessFactory.Default.CreateAccess(cluster, assignment, leased, redactor) : default;
+            if (problem is not null)
+            {
+                processesExited = true;
+                return StepExecutionResult.CreateNotRun(StepReason.CredentialError, problem);
+            }
+
             prepared = prepared with
             {
                 Credentials = [.. prepared.Credentials, .. leased.Files.Where(file => file.Id != step.Cluster?.Credential)],
-                Kube = CreateKubeAccess(step, assignment, leased),
+                Kube = kube,
                 SecretEnvironment = leased.Variables,
                 Redactor = redactor,
                 ShellStateKey = leased.ShellStateKey,
@@ -192,15 +199,6 @@ internal sealed partial class StepRunner(
             await leased.ReleaseAsync(processesExited);
         }
     }
-
-    private static KubeAccess? CreateKubeAccess(PlannedStep step, AssignFrame assignment, StepCredentials leased) =>
-        step.Cluster is not { } cluster ? null : new KubeAccess(cluster)
-        {
-            Credential = leased.Files.FirstOrDefault(file => file.Id == cluster.Credential)?.Content ?? default,
-            Requester = assignment.Requester,
-            RunId = assignment.SessionId.ToString(),
-            TicketId = assignment.TicketId,
-        };
 
     /// <summary>
     /// Waits until the server confirms this worker's lease. Returns false if the step was stopped or revoked in the meantime.

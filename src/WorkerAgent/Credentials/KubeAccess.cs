@@ -6,8 +6,7 @@ namespace Cavra.Actors.WorkerAgent.Credentials;
 internal sealed record KubeAccess(PlannedKubeCluster Cluster)
 {
     /// <summary>
-    /// A bearer token, or a PEM client certificate and private key. Empty if the cluster uses the worker's own service account. The memory is
-    /// wiped when the step ends.
+    /// A bearer token, or a PEM client certificate and private key. Do not use it after the step ends, when leased values are wiped.
     /// </summary>
     internal ReadOnlyMemory<byte> Credential { get; init; }
 

@@ -9,6 +9,7 @@ public sealed class IfMatchTests(ApiFixture fixture)
     /// <summary>For each versioned resource: its collection, a valid body, a value in that body and a replacement for the value.</summary>
     public static TheoryData<string, string, string, string> VersionedResources => new()
     {
+        { "kube-clusters", """{"environment":"dev","worker_account":true,"default_namespace":"shop"}""", "shop", "pay" },
         { "hosts", """{"address":"192.0.2.1","user":"deploy","environment":"dev"}""", "deploy", "root" },
         { "schedules", """{"runbook_id":"rb-harmless","environment_profile":"dev-flex","cron":"0 3 * * *"}""", "0 3", "0 4" },
         { "sources", """{"url":"https://git.example/one.git"}""", "one.git", "two.git" },

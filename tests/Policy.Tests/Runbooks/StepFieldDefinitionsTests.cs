@@ -45,6 +45,8 @@ public sealed class StepFieldDefinitionsTests
         ["folder"] = "folder: playbooks, connector: ansible, hosts: [web-1]",
         ["become"] = "become: root, hosts: [web-1]",
         ["rollout"] = "rollout: {at_once: 2, stop_after: 10%, canary: 1}, hosts: [web-1]",
+        ["cluster"] = "cluster: eu",
+        ["namespace"] = "namespace: shop, cluster: eu",
         ["lock"] = "lock: false",
         ["services"] = "services: [nginx], connector: host",
         ["id"] = "id: found",

@@ -14,7 +14,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.RetryBackoff), nameof(RunbookStep.Credentials), nameof(RunbookStep.Writable), nameof(RunbookStep.Network),
         nameof(RunbookStep.Targets), nameof(RunbookStep.Cwd), nameof(RunbookStep.Connector), nameof(RunbookStep.Inventory),
         nameof(RunbookStep.Become), nameof(RunbookStep.Lock), nameof(RunbookStep.Services), nameof(RunbookStep.Folder), nameof(RunbookStep.Ask),
-        nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use),
+        nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use), nameof(RunbookStep.Cluster), nameof(RunbookStep.Namespace),
     ];
 
     private static readonly string[] DefaultedFields =

@@ -23,6 +23,18 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
     }
 
     [Fact]
+    public async Task AcquireLocks_KubeClusterAndItsNamespaces_ExcludeEachOther()
+    {
+        (await AcquireLocksAsync(1, "kube:eu/shop")).ShouldBeEmpty();
+        (await AcquireLocksAsync(2, "kube:eu/pay", "kube:eu-2", "db/a")).ShouldBeEmpty();
+        (await AcquireLocksAsync(3, "kube:eu")).ShouldBe([new("kube:eu/pay", new(2)), new("kube:eu/shop", new(1))]);
+        (await AcquireLocksAsync(3, "kube:eu-2/shop")).ShouldBe([new TargetLockView("kube:eu-2", new(2))]);
+        (await AcquireLocksAsync(3, "kube:e", "db")).ShouldBeEmpty();
+        await fixture.Storage.Targets.ReleaseLocksAsync(_tenant, new(2));
+        (await AcquireLocksAsync(1, "kube:eu", "kube:eu/shop")).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task ReleaseLocksExcept_RetainedTarget_FreesOnlyTheOthers()
     {
         var store = fixture.Storage.Targets;

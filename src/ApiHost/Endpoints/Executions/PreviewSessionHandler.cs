@@ -5,9 +5,11 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Targets;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -62,6 +64,8 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
             if (request is { Draft: null, Command: null }
                 && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
                 warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored));
+            if (!reply.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid))
+                warnings = warnings.AddRange(MissingClusterDetector.GetWarnings(plan));
             var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);
             await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await workerAcceptance.ApplyAsync(sheet, plan, actor.Tenant));
         }

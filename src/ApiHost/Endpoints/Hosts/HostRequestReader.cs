@@ -47,7 +47,7 @@ internal static class HostRequestReader
             BecomeMethod = body.OneOf<BecomeMethod>("become_method", "The privilege escalation method (default: sudo)") ?? BecomeMethod.Sudo,
             BecomeCredential = body.ReadString("become_credential", "The ID of the credential that contains the sudo password", MaxIdLength),
             HostKeys = keys,
-            Labels = ReadLabels(body),
+            Labels = ReadLabels(body, LabelShape),
         };
         foreach (var (field, message) in InventoryHostValidator.Validate(host))
         {
@@ -58,10 +58,10 @@ internal static class HostRequestReader
         return (host, body.ReadExpectedVersion());
     }
 
-    private static ImmutableSortedDictionary<string, string> ReadLabels(JsonBody body)
+    public static ImmutableSortedDictionary<string, string> ReadLabels(JsonBody body, DictionaryShape shape)
     {
         var labels = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        if (body.ReadElement("labels", LabelShape) is not { } labelsJson)
+        if (body.ReadElement("labels", shape) is not { } labelsJson)
             return labels.ToImmutable();
         foreach (var label in labelsJson.EnumerateObject())
         {

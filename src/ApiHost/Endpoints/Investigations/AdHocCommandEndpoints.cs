@@ -39,6 +39,9 @@ internal sealed class AdHocCommandEndpoints(
     private sealed record CommandParent(SessionId Id, string TicketId, EnvironmentProfile Profile, ImmutableArray<string> SessionHosts)
     {
         public bool IsPausedSession => !SessionHosts.IsDefault;
+
+        /// <summary>The Kubernetes clusters of the investigation or paused session.</summary>
+        public ImmutableArray<string> Clusters { get; init; } = [];
     }
 
     private sealed record CommandRequestBody(
@@ -84,6 +87,8 @@ internal sealed class AdHocCommandEndpoints(
         var runbookId = body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength);
         if (string.IsNullOrWhiteSpace(command.Text) == runbookId is null) body.Fail("command",
             "is required unless 'runbook_id' is set; specify only one of the two");
+        if (runbookId is not null && (command.Cluster ?? command.Namespace) is not null)
+            body.Fail("cluster", "cannot be combined with 'runbook_id', because a runbook selects its own cluster and namespace");
         return new(
             runbookId is null ? command : null, runbookId, PlanRequestReader.ReadInputs(body),
             body.ReadMaskedString("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReasonLength),
@@ -103,6 +108,9 @@ internal sealed class AdHocCommandEndpoints(
         {
             Hosts = [.. body.ReadNameList(
                 "hosts", "Host names or selectors to run the command on. By default, the command runs in a private sandbox on a worker", MaxHosts, MaxNameLength) ?? []],
+            Cluster = body.ReadName(
+                "cluster", "The Kubernetes cluster that kubectl, oc and helm use (default: the cluster of the investigation or run)", MaxNameLength),
+            Namespace = body.ReadName("namespace", "The default namespace in the cluster. The command cannot change anything outside it", MaxNameLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change", AdHocCommand.MaxTextLength),
@@ -158,10 +166,10 @@ internal sealed class AdHocCommandEndpoints(
     private static async ValueTask<PlanRequest?> BuildPlanRequestOrWriteProblemAsync(
         HttpContext context, Actor actor, CommandParent parent, CommandRequestBody request)
     {
-        var command = request.Command;
+        var command = parent.IsPausedSession ? request.Command : request.Command?.WithDefaultCluster(parent.Clusters.FirstOrDefault());
         if (parent.IsPausedSession && command is not null)
         {
-            var restricted = PausedSessionCommandRules.RestrictToHosts(command, parent.SessionHosts);
+            var restricted = PausedSessionCommandRules.RestrictToTargets(command, parent.SessionHosts, parent.Clusters);
             if (restricted.Refusal is { } refusal)
             {
                 await ProblemResponseWriter.WriteAsync(context, refusal);
@@ -191,7 +199,10 @@ internal sealed class AdHocCommandEndpoints(
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         if (isStarting) await service.AddParticipantAsync(actor, stored, context.RequestAborted);
         var investigation = stored.Investigation;
-        return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default);
+        return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default)
+        {
+            Clusters = investigation.Cluster is { } cluster ? [cluster] : [],
+        };
     }
 
     private async ValueTask<CommandParent?> FindPausedSessionParentAsync(HttpContext context, bool isStarting)
@@ -199,7 +210,10 @@ internal sealed class AdHocCommandEndpoints(
         var session = await sessions.GetViewOrWriteNotFoundAsync(context);
         if (session is null) return null;
         if (PausedSessionCommandRules.RefuseUnlessPaused(session) is not { } refusal)
-            return new(session.SessionId, session.TicketId, session.EnvironmentProfile, PausedSessionCommandRules.ListHosts(session));
+            return new(session.SessionId, session.TicketId, session.EnvironmentProfile, PausedSessionCommandRules.ListHosts(session))
+            {
+                Clusters = PausedSessionCommandRules.ListClusters(session),
+            };
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return null;
     }

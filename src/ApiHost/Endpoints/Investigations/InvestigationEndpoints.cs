@@ -6,6 +6,7 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
@@ -75,7 +76,12 @@ internal sealed class InvestigationEndpoints(
         body.ReadMaskedString("page",
             "A Markdown runbook to follow during the investigation. Its commands never run automatically. Secrets that match a redaction "
                 + "rule are masked",
-            Investigation.MaxPageLength));
+            Investigation.MaxPageLength))
+    {
+        Cluster = body.ReadName("cluster",
+            "The Kubernetes cluster for commands that name neither hosts nor a cluster. It also selects the default environment profile",
+            KubernetesCluster.MaxNameLength),
+    };
 
     private static string ReadOutcome(JsonBody body) => body.ReadMaskedString("outcome",
         "The outcome of the investigation", Investigation.MaxReasonLength, required: true) ?? "";

@@ -21,6 +21,19 @@ internal sealed record DeclaredCredentials(ImmutableArray<string> Files, Immutab
         PathVariables = [.. uses.Where(use => use.PathEnv is not null).Select(use => new NamedValue(use.PathEnv!, $"{SandboxFolder}/{use.Id}"))],
     };
 
+    /// <summary>Returns the credentials that the step's command receives. The credential of its Kubernetes cluster is not among them.</summary>
+    public static DeclaredCredentials ForStep(PlannedStep step, bool isOnHosts)
+    {
+        if (step.Cluster is not { } cluster)
+            return Create(step.Credentials, isOnHosts);
+        var uses = step.Credentials.RemoveAll(use => use.Id == cluster.Credential);
+        // With both a kubeconfig of its own and network access, a step could reach an API server without the proxy.
+        return Create(uses, isOnHosts) with { UsesKubeProxy = uses.IsEmpty || step.Network.IsEmpty };
+    }
+
+    /// <summary>Whether the step's kubectl can reach a cluster only through the worker's proxy.</summary>
+    public bool UsesKubeProxy { get; init; }
+
     /// <summary>The variables that hold the path of a credential's file, with that path.</summary>
     public ImmutableArray<NamedValue> PathVariables { get; init; } = [];
 

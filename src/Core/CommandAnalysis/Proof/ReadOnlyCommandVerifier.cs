@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
@@ -125,7 +126,8 @@ internal sealed class ReadOnlyCommandVerifier
         {
             throw new UnsupportedShellException($"{program} in a form that may change the shell or start a program");
         }
-        else if (!hasInput && DeclaredTool.IsDeclaredRead(_tools, program, arguments))
+        else if ((!hasInput && DeclaredTool.IsDeclaredRead(_tools, program, arguments))
+            || (_credentials.UsesKubeProxy && KubeProxyReadRules.IsReadOnlyCall(program, arguments)))
         {
             proven.Add(program);
         }

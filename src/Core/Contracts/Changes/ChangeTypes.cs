@@ -18,6 +18,7 @@ public static class ChangeTypes
         ["approval"] = "approval",
         ["worker"] = Worker,
         ["host"] = "host",
+        ["kube_cluster"] = "kube_cluster",
         ["account"] = "account",
         ["schedule"] = "schedule",
         ["hook"] = "hook",

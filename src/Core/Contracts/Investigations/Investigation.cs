@@ -33,6 +33,9 @@ public sealed record Investigation
     /// <summary>The environment profile that the commands run under.</summary>
     public required EnvironmentProfile EnvironmentProfile { get; init; }
 
+    /// <summary>The Kubernetes cluster for commands that name neither hosts nor a cluster; absent if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Cluster { get; init; }
+
     /// <summary>A description of the problem.</summary>
     public string? Reason { get; init; }
 

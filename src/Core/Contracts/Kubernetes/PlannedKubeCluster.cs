@@ -7,7 +7,7 @@ namespace Cavra.Actors.Kubernetes;
 public sealed record PlannedKubeCluster
 {
     /// <summary>The capability of a worker that can run steps against a Kubernetes cluster.</summary>
-    public const string Capability = "kubernetes";
+    public const string Capability = "cluster-steps";
 
     /// <summary>The prefix of every user name that Cavra impersonates, as in <c>cavra:alice</c>.</summary>
     public const string ImpersonatedUserPrefix = "cavra:";

@@ -35,6 +35,19 @@ public sealed record AdHocCommand(string Text)
     /// </summary>
     [Id(6)] public ImmutableArray<AdHocCommand> Then { get; init; } = [];
 
+    /// <summary>The Kubernetes cluster that the command uses.</summary>
+    [Id(100)] public string? Cluster { get; init; }
+
+    /// <summary>The command's namespace in its Kubernetes cluster.</summary>
+    [Id(101)] public string? Namespace { get; init; }
+
+    /// <summary>Returns this command with a cluster for itself and each follow-up command that names neither hosts nor a cluster.</summary>
+    public AdHocCommand WithDefaultCluster(string? cluster) => this with
+    {
+        Cluster = Cluster ?? (Hosts.IsDefaultOrEmpty ? cluster : null),
+        Then = Then.IsDefaultOrEmpty ? Then : [.. Then.Select(command => command.WithDefaultCluster(cluster))],
+    };
+
     /// <summary>Returns this command followed by its follow-up commands.</summary>
     public IEnumerable<AdHocCommand> GetAllCommands() => Then.IsDefaultOrEmpty ? [this] : [this, .. Then];
 
@@ -48,6 +61,8 @@ public sealed record AdHocCommand(string Text)
             if (value is not null) inputs[name] = ToJsonString(value);
         }
 
+        if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
+        if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);
         if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(ToJsonString))}]";
         if (!Then.IsDefaultOrEmpty) inputs["then"] = $"[{string.Join(',', Then.Select(t => t.ToJson()))}]";
         return inputs.ToImmutable();

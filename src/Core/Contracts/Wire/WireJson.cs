@@ -9,6 +9,7 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
@@ -85,6 +86,7 @@ public static class WireJson
 [JsonSerializable(typeof(ImmutableArray<LeaseNote>))]
 [JsonSerializable(typeof(CredentialRun))]
 [JsonSerializable(typeof(InventoryHost))]
+[JsonSerializable(typeof(KubernetesCluster))]
 [JsonSerializable(typeof(ServiceAccount))]
 [JsonSerializable(typeof(AgentStop))]
 [JsonSerializable(typeof(CredentialLease))]

@@ -1,4 +1,5 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Targets;
@@ -43,9 +44,13 @@ internal sealed class TargetLockQueue
         {
             if (QueueOrder.Compare(other, request) >= 0) return null;
             foreach (var target in other.Targets)
-                if (request.Targets.Contains(target, StringComparer.Ordinal)) return (other.Session, target);
+                if (ConflictsWithAny(target, request.Targets)) return (other.Session, target);
         }
 
         return null;
     }
+
+    private static bool ConflictsWithAny(string target, ImmutableArray<string> targets) => KubeLockTargets.IsKubeTarget(target)
+        ? targets.Any(other => KubeLockTargets.AreConflicting(target, other))
+        : targets.Contains(target, StringComparer.Ordinal);
 }

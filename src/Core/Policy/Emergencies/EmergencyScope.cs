@@ -37,7 +37,7 @@ internal sealed class EmergencyScope(EmergencyRule rule, PolicyData data, Sessio
         var addresses = AffectedHostResolver.ListForStep(plan, step)
             .SelectMany(name => new[] { name, change.Inventory.GetValueOrDefault(name)?.Address })
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
-        return addresses.Count > 0
+        return addresses.Count > 0 && (step.Cluster is null || !isMutating)
             && (step.Network.IsDefaultOrEmpty ? !isMutating : step.Network.All(entry => addresses.Contains(ParseHostName(entry))));
     }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -58,6 +59,9 @@ public sealed record CompileRequest
     /// <summary>The inventory hosts, by name.</summary>
     public IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
 
+    /// <summary>The Kubernetes clusters in the inventory, by name.</summary>
+    public IReadOnlyDictionary<string, KubernetesCluster> KubeClusters { get; init; } = ImmutableDictionary<string, KubernetesCluster>.Empty;
+
     /// <summary>The sizes of the stored files that the inputs refer to, by digest.</summary>
     public IReadOnlyDictionary<string, long> FileSizes { get; init; } = ImmutableDictionary<string, long>.Empty;
 
@@ -76,7 +80,7 @@ public sealed record CompileRequest
     internal string PolicyRevision => ExternalDecisions is null ? Policy.Revision : Policy.Revision + "+" + ExternalDecisions.Revision;
 
     /// <summary>
-    /// Computes a key for caching the compiled plan. Callers must invalidate entries when <see cref="Credentials"/> or <see cref="Hosts"/>
+    /// Computes a key for caching the compiled plan. Callers must invalidate entries when <see cref="Credentials"/> or the inventory
     /// change, and must not cache plans compiled with <see cref="ExternalDecisions"/>.
     /// </summary>
     public string ComputeCacheKey()

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Expressions;
@@ -45,6 +46,8 @@ public static class PlanCompiler
             planner.HostProblems[steps.FindIndex(s => s.Step.Wave?.Key == key) + 1] = problem;
         if (PlanValidator.CreateInvalidHostsRefusal(planner.HostProblems) is { } hostsRefusal)
             problems.Add(hostsRefusal);
+        if (planner.ClusterRefusal is { } clusterRefusal)
+            problems.Add(clusterRefusal);
         problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Create(
             p.Value == EvaluationBudget.ExceededMessage ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
             $"The condition of step {p.Key} cannot be evaluated: {p.Value}")));
@@ -136,13 +139,15 @@ public static class PlanCompiler
             ? [StepTemplate.OwnOutputsCapability]
             : [];
         string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
+        var forWorkerAccounts = steps.Where(s => s.Planned.Cluster is { Credential: null })
+            .Select(s => KubernetesCluster.GetWorkerAccountCapability(s.Planned.Cluster!.Name));
         string[] forLongPlan = steps.Count > SessionPlan.LongPlanThreshold ? [SessionPlan.LongPlanCapability] : [];
         return declared with
         {
             Capabilities =
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
-                    .Concat(forLongPlan).Concat(forFolders)
+                    .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders)
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ],
         };

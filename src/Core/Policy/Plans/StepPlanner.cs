@@ -9,6 +9,7 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -23,6 +24,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     private readonly StepHostResolver _hostPlanner = new(request.Hosts, EnvironmentProfileCatalog.GetRules(request.Profile).Environment);
 
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
+    private readonly KubeStepPlanner _kubePlanner = new(request, checkedInputs.Values);
     private readonly TerminalPlanner _terminalPlanner = new();
     private readonly HashSet<int> _readOnlySteps = [];
     private readonly HashSet<string> _changedHosts = new(StringComparer.Ordinal);
@@ -33,6 +35,9 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
 
     /// <summary>Errors from resolving step hosts, by step number.</summary>
     public SortedDictionary<int, string> HostProblems => _hostPlanner.Problems;
+
+    /// <summary>The reason why steps cannot use their Kubernetes clusters, or null.</summary>
+    public Refusal? ClusterRefusal => _kubePlanner.Refusal;
 
     /// <summary>Errors for template values that are not allowed at their position in a command, by step number.</summary>
     public Dictionary<int, string> ValueProblems { get; } = [];
@@ -67,7 +72,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                 : template,
             Omitted = omitted,
         };
-        planned = AddShellState(PlannedStepFields.CopyToPlannedStep(planned, step, _inputs), step);
+        planned = AddShellState(_kubePlanner.AddCluster(PlannedStepFields.CopyToPlannedStep(planned, step, _inputs), step), step);
         if (request is { CanDeferReadChecks: true, IsReadOnly: false })
             planned = DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy);
         _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
@@ -84,6 +89,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         // Read-only steps do not lock their hosts, so they neither block other runs nor wait for them.
         if (step.Lock && !hosts.IsDefaultOrEmpty && _readOnlySteps.Contains(number))
             planned = planned with { Targets = CollectLockTargets(step, default) };
+        planned = _kubePlanner.ConfineAndLock(planned, step, _readOnlySteps.Contains(number));
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
     }
 
@@ -251,7 +257,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         return planned with
         {
             Destructive = destructive,
-            EnforceReadOnly = _readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned),
+            EnforceReadOnly = planned.EnforceReadOnly
+                || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = decision,
             RollbackDecision = rollbackDecision,
             MaxRetries = StepFailureRules.GetMaxRetries(step, planned.Phase, destructive),

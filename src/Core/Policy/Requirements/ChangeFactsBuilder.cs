@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -23,8 +24,9 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         ["runbook"] = ["id", "owner", "version"],
         ["purpose"] = ["reason", "expected_outcome", "security_effect"],
         ["hosts"] = [],
+        ["cluster"] = [],
         ["run"] = ["hosts", "blast_radius"],
-        ["step"] = ["number", "id", "connector", "reads", "changes", "as", "blast_radius", "destructive", "irreversible"],
+        ["step"] = ["number", "id", "connector", "reads", "changes", "as", "blast_radius", "destructive", "irreversible", "namespace"],
         ["now"] = ["weekday", "hour", "minute", "day", "month", "year", "date", "time"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
@@ -45,7 +47,7 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
     private readonly Dictionary<string, object?[]> _hostLists = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns one set of facts (a view) for each user that the step runs as, without the <c>now</c> fact. A group step that also has
+    /// Returns one set of facts (a view) for each user and namespace of the step, without the <c>now</c> fact. A group step that also has
     /// direct hosts gets views with and without the group's hosts, because additional hosts can make a condition such as
     /// <c>hosts.all(...)</c> false.
     /// </summary>
@@ -55,7 +57,29 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
             GetHostList(AffectedHostResolver.ListDirectHosts(step)));
         object?[][] lists = directHosts.Length == 0 || directHosts == allHosts ? [allHosts] : [allHosts, directHosts];
         return [.. StepAccountResolver.SplitByAccount(step, plan.EnvironmentProfile)
-            .SelectMany(_ => lists, (s, hosts) => CreateView(s, isReadOnly, hosts))];
+            .SelectMany(_ => lists, (s, hosts) => (Step: s, Hosts: hosts))
+            .SelectMany(_ => ListNamespaces(step), (view, name) => CreateView(view.Step, isReadOnly, view.Hosts, name))];
+    }
+
+    /// <summary>
+    /// Lists the namespaces that the step can change or, if it is read-only, read. Null stands for a step that is not limited to any, so that
+    /// a condition on the namespace cannot be evaluated and its requirement applies.
+    /// </summary>
+    private static IEnumerable<string?> ListNamespaces(PlannedStep step) => step.Cluster switch
+    {
+        null => [""],
+        { WriteNamespaces.IsEmpty: false } cluster when !step.EnforceReadOnly => cluster.WriteNamespaces,
+        { Namespaces.IsEmpty: false } cluster => cluster.Namespaces,
+        _ => new string?[] { null },
+    };
+
+    private Dictionary<string, object?> BuildClusterFacts(PlannedKubeCluster? cluster)
+    {
+        var facts = labels.ToDictionary(label => label, object? (_) => "", StringComparer.Ordinal);
+        foreach (var (label, value) in cluster?.Labels ?? ImmutableSortedDictionary<string, string>.Empty)
+            facts[label] = value;
+        facts["name"] = cluster?.Name ?? "";
+        return facts;
     }
 
     /// <summary>Marks a view's hosts as unavailable, so that any condition that reads them cannot be evaluated.</summary>
@@ -65,7 +89,7 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         view["hosts"] = view["run.hosts"] = CelProgram.Unavailable;
     }
 
-    private Dictionary<string, object?> CreateView(PlannedStep step, bool isReadOnly, object?[] hosts)
+    private Dictionary<string, object?> CreateView(PlannedStep step, bool isReadOnly, object?[] hosts, string? kubeNamespace)
     {
         if (!_sessionFacts.ContainsKey("run"))
         {
@@ -79,18 +103,18 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         return new Dictionary<string, object?>(_sessionFacts, StringComparer.Ordinal)
         {
             ["hosts"] = hosts,
-            ["step"] = new Dictionary<string, object?>(StringComparer.Ordinal)
-            {
-                ["number"] = (long)step.Number,
-                ["id"] = step.StepId ?? "",
-                ["connector"] = step.Connector ?? StepConnectorRegistry.Default,
-                ["reads"] = isReadOnly,
-                ["changes"] = !isReadOnly,
-                ["as"] = step.Become ?? "",
-                ["blast_radius"] = step.BlastRadius.ToWireName(),
-                ["destructive"] = step.Destructive,
-                ["irreversible"] = step.Irreversible,
-            },
+            ["cluster"] = BuildClusterFacts(step.Cluster),
+            ["step"] = CreateFactMap(
+                ("number", (long)step.Number),
+                ("id", step.StepId ?? ""),
+                ("connector", step.Connector ?? StepConnectorRegistry.Default),
+                ("reads", isReadOnly),
+                ("changes", !isReadOnly),
+                ("as", step.Become ?? ""),
+                ("blast_radius", step.BlastRadius.ToWireName()),
+                ("destructive", step.Destructive),
+                ("irreversible", step.Irreversible),
+                ("namespace", kubeNamespace)),
         };
     }
 

@@ -42,7 +42,7 @@ internal static class FactDomainCatalog
 
     private static readonly FrozenSet<string> TextFacts = FrozenSet.Create(
         StringComparer.Ordinal, "ticket", "requester.name", "requester.owner", "runbook.id", "runbook.owner", "step.id", "step.as",
-        "purpose.reason", "purpose.expected_outcome", "purpose.security_effect");
+        "step.namespace", "cluster.name", "purpose.reason", "purpose.expected_outcome", "purpose.security_effect");
 
     /// <summary>Returns the possible values of a fact such as <c>now.weekday</c>, or null for a list or an unknown name.</summary>
     public static ValueDomain? FindDomain(string name) => TextFacts.Contains(name) ? ValueDomain.Text : Domains.GetValueOrDefault(name);

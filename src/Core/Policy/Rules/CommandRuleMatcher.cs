@@ -18,7 +18,8 @@ internal static class CommandRuleMatcher
             return null;
         if (!rule.OpaqueTypes.IsEmpty)
             return facts.Opaque.FirstOrDefault(o => rule.OpaqueTypes.Contains(o.Kind)) is { Kind: not null } opaque ? opaque.Detail : null;
-        return facts.Commands.FirstOrDefault(c => MatchesRule(rule, c))?.Program;
+        // Two approvals guard against destructive changes, which a dry run such as `kubectl delete --dry-run=server` cannot make.
+        return facts.Commands.FirstOrDefault(c => MatchesRule(rule, c) && !(rule.Effect == RuleEffect.TwoKeys && question.IsEnforcedRead(c)))?.Program;
     }
 
     public static bool IsAllowedByEntry(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
@@ -37,7 +38,8 @@ internal static class CommandRuleMatcher
         && entry.Tool?.MatchesArguments(command.Arguments) != false
         && (entry.WritableFiles.IsEmpty
             || (command.Writes.Count > 0 && command.Writes.All(f => entry.WritableFiles.Any(p => MatchesNamePattern(p, f)))))
-        && (entry.Subcommands.IsEmpty || (command.Subcommand.Verb is { Dynamic: false } word && entry.Subcommands.Contains(word.Text)))
+        && (entry.Subcommands.IsEmpty || (command.Subcommand.Verb is { Dynamic: false } word && entry.Subcommands.Contains(word.Text))
+            || (command.Subcommand.FormName is { } form && entry.Subcommands.Contains(form)))
         && (entry.Services.IsEmpty || AreAllServicesAllowed(entry, command))
         && (entry.Targets.IsEmpty || (!question.Targets.IsEmpty && question.Targets.All(t => entry.Targets.Any(p => MatchesNamePattern(p, t)))));
 

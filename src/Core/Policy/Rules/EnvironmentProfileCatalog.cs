@@ -68,6 +68,14 @@ public static class EnvironmentProfileCatalog
 
     public static ProfileRules GetRules(EnvironmentProfile profile) => RulesByProfile[profile];
 
+    /// <summary>Returns the default profile for ad hoc commands. In prod, it is not <c>prod-critical</c>, which forbids shell pipes.</summary>
+    public static EnvironmentProfile GetAdHocProfile(TargetEnvironment environment) => environment switch
+    {
+        TargetEnvironment.Dev => EnvironmentProfile.DevFlex,
+        TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
+        _ => EnvironmentProfile.ProdStandard,
+    };
+
     /// <summary>Returns the rules of the profile with this wire name, or null if there is none.</summary>
     public static ProfileRules? FindByName(string name) => RulesByProfile.Values.FirstOrDefault(r => r.Name == name);
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -27,7 +28,22 @@ public static class OpaInputWriter
         json.WriteBoolean("without_way_back", question.LacksMandatoryRollback);
         WriteStringArray(json, "network", question.Network);
         WriteStringArray(json, "targets", question.Targets);
+        if (question.Cluster is { } cluster)
+            WriteCluster(json, cluster);
         WriteFacts(json, question, question.AnalyzeCommand());
+        json.WriteEndObject();
+    }
+
+    private static void WriteCluster(Utf8JsonWriter json, PlannedKubeCluster cluster)
+    {
+        json.WriteStartObject("cluster");
+        json.WriteString("name", cluster.Name);
+        WriteStringArray(json, "namespaces", cluster.Namespaces);
+        WriteStringArray(json, "write_namespaces", cluster.WriteNamespaces);
+        json.WriteStartObject("labels");
+        foreach (var (key, value) in cluster.Labels)
+            json.WriteString(key, value);
+        json.WriteEndObject();
         json.WriteEndObject();
     }
 
@@ -48,12 +64,15 @@ public static class OpaInputWriter
             json.WriteString(
                 "origin", command.Origin switch { CommandOrigin.Argv => "argv", CommandOrigin.StepShell => "step_shell", _ => "script" });
             WriteShellWordArray(json, "arguments", command.Arguments);
-            WriteShellWordArray(json, "subcommand", command.Subcommand.Verb is { } verb ? [verb] : []);
+            WriteShellWordArray(json, "subcommand", command.Subcommand.Verb is not { } verb ? []
+                : command.Subcommand.FormName is { } form ? [verb, new ShellWord(form)] : [verb]);
             WriteShellWordArray(json, "operands", command.Subcommand.Operands);
             WriteStringArray(json, "sql", command.Sql.Order(StringComparer.Ordinal));
             json.WriteBoolean("reads", command.AppearsReadOnly);
             if (question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
                 json.WriteBoolean("undeclared_kubeconfig", true);
+            if (question.IsEnforcedRead(command))
+                json.WriteBoolean("enforced_read", true);
             WriteStringArray(json, "hosts", command.Hosts);
             WriteStringArray(json, "writes", command.Writes);
             json.WriteEndObject();

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
@@ -40,12 +41,22 @@ public sealed record PolicyQuestion
     /// <summary>The targets that the step declares.</summary>
     public ImmutableArray<string> Targets { get; init; } = [];
 
+    /// <summary>The step's Kubernetes cluster, or null.</summary>
+    public PlannedKubeCluster? Cluster { get; init; }
+
+    /// <summary>Whether the worker restricts the step to reading.</summary>
+    public bool EnforcesReadOnly { get; init; }
+
+    /// <summary>Returns whether the command is a Kubernetes client that cannot change anything, because the worker's proxy prevents it.</summary>
+    internal bool IsEnforcedRead(AnalyzedCommand command) =>
+        EnforcesReadOnly && Credentials.UsesKubeProxy && command.Program is "kubectl" or "oc" or "helm";
+
     internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
 
     /// <summary>Finds every program that the command may start.</summary>
     /// <param name="data">The policy whose declared tools count as read-only, or null to use only built-in knowledge.</param>
     internal CommandAnalysisResult AnalyzeCommand(PolicyData? data = null) =>
-        CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms, data?.Tools ?? []);
+        CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms, data?.Tools ?? [], Credentials.UsesKubeProxy);
 
     /// <summary>Creates the policy question for a planned step. The worker evaluates it again before running the step.</summary>
     public static PolicyQuestion ForStep(PlannedStep step, EnvironmentProfile profile) => new()
@@ -55,12 +66,14 @@ public sealed record PolicyQuestion
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
         BecomePrograms = GetBecomePrograms(step),
-        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorRegistry.GetForStep(step).RequiresHosts),
+        Credentials = DeclaredCredentials.ForStep(step, StepConnectorRegistry.GetForStep(step).RequiresHosts),
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
         LacksMandatoryRollback = step.Irreversible && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
         Network = GetNetworkDestinations(step),
         Targets = step.Targets,
+        Cluster = step.Cluster,
+        EnforcesReadOnly = step.EnforceReadOnly,
     };
 
     /// <summary>Creates the policy question for a step's rollback, or returns null if the step has none.</summary>
@@ -70,10 +83,12 @@ public sealed record PolicyQuestion
         Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: true)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Rollback?.Become),
-        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorRegistry.GetForStep(step).RequiresHosts),
+        Credentials = DeclaredCredentials.ForStep(step, StepConnectorRegistry.GetForStep(step).RequiresHosts),
         BecomePrograms = GetBecomePrograms(step),
         Network = GetNetworkDestinations(step),
         Targets = step.Targets,
+        Cluster = step.Cluster,
+        EnforcesReadOnly = step.EnforceReadOnly,
     };
 
     /// <summary>Creates the policy question for the preview that runs again just before a step, or returns null if the step has none.</summary>

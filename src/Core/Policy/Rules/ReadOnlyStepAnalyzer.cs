@@ -86,7 +86,8 @@ public static class ReadOnlyStepAnalyzer
         ProveReadOnly(question.Command, question.Credentials, data);
 
     private static CommandAnalysisResult? ProveReadOnly(StepCommand command, DeclaredCredentials credentials, PolicyData data) =>
-        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command, isOnHosts: false, tools: data.Tools), data) is { } facts
+        GetFactsIfReadOnly(
+            CommandAnalyzer.Analyze(command, isOnHosts: false, tools: data.Tools, usesKubeProxy: credentials.UsesKubeProxy), data) is { } facts
             && ReadOnlyCommandVerifier.VerifyCommand(command, credentials, data.Tools).FailureReason is null ? facts : null;
 
     private static CommandAnalysisResult? GetFactsIfReadOnly(CommandAnalysisResult facts, PolicyData data) =>

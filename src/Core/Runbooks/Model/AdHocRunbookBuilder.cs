@@ -13,7 +13,10 @@ public static class AdHocRunbookBuilder
 
     // Maps each step field to the request field that its errors are reported under.
     private static readonly (string Step, string Request)[] RequestFieldMap =
-        [("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback")];
+    [
+        ("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback"),
+        ("cluster", "cluster"), ("namespace", "namespace"),
+    ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
     public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal)
@@ -146,6 +149,8 @@ public static class AdHocRunbookBuilder
             json.WriteEndArray();
         }
 
+        WriteOptionalString(json, "cluster", command.Cluster);
+        WriteOptionalString(json, "namespace", command.Namespace);
         WriteOptionalString(json, "become", command.Become);
         WriteOptionalString(json, "timeout", command.Timeout);
         if (command.Rollback is { } rollback)

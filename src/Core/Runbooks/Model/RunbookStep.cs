@@ -51,6 +51,12 @@ public sealed record RunbookStep
     public ImmutableArray<string> Keep { get; internal set; } = [];
     public string? When { get; internal set; }
 
+    /// <summary>The name of the step's Kubernetes cluster, or null.</summary>
+    public string? Cluster { get; internal set; }
+
+    /// <summary>The step's namespace in its Kubernetes cluster, or null.</summary>
+    public string? Namespace { get; internal set; }
+
     /// <summary>The name under which steps share shell variables and a working directory, or null if the step shares none.</summary>
     public string? Terminal { get; internal set; }
 

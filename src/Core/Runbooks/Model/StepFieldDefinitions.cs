@@ -1,4 +1,5 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -128,6 +129,8 @@ internal static class StepFieldDefinitions
                 h => h.Labels.SelectMany(l => new[] { l.Key, l.Value }).Prepend(h.Address).Prepend(h.Name).Append(""))],
             Capability = "playbook-inventory",
         },
+        KubeStepFields.Cluster,
+        KubeStepFields.Namespace,
         new(StepFolder.Field, StepFolder.Shape, StepFolder.ReadIntoStep, StepFolder.WriteNormalForm)
         {
             IsShared = true,
@@ -144,7 +147,7 @@ internal static class StepFieldDefinitions
             IsShared = true,
         },
         StepField.CreateBooleanField(
-            "lock", "Whether to lock the step's hosts against other runs. Default: true.", s => s.Lock, (s, v) => s.Lock = v),
+            "lock", "Whether to lock the step's hosts or Kubernetes namespaces against other runs. Default: true.", s => s.Lock, (s, v) => s.Lock = v),
         StepField.CreateStringListField("services",
             new ListShape("The systemd units that the step can start, stop, restart and reload on the worker.",
             new TextShape("A unit, such as nginx.", 255), 1, 32, Unique: true), s => s.Services, (s, v) => s.Services = v) with
@@ -238,6 +241,7 @@ internal static class StepFieldDefinitions
         // Hosts use their own network settings, so the runbook-level destinations apply only to steps on the worker.
         if (!reader.HasField("network") && StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true })
             step.Network = [];
+        KubeStepFields.RemoveInapplicableDefaults(step, reader);
         return step;
     }
 

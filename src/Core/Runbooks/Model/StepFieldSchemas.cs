@@ -263,10 +263,11 @@ internal static class StepFieldSchemas
 
     /// <summary>
     /// Reads a step's host selectors. A step that sets a connector but no hosts inherits the runbook's hosts only if that connector
-    /// requires hosts.
+    /// requires hosts. A step that sets a cluster does not inherit them.
     /// </summary>
     public static ImmutableArray<string> ReadHosts(RawMapReader reader, RunbookStep step) =>
         reader.HasField("hosts") ? reader.GetStringOrList("hosts")
+        : reader.HasField("cluster") ? []
         : reader.GetString("connector") is not { } connector || StepConnectorRegistry.FindByName(connector) is { RequiresHosts: true }
             ? step.Hosts
             : [];

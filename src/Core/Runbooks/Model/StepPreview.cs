@@ -139,6 +139,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Cwd = step.Cwd,
             Connector = step.Connector,
             Inventory = step.Inventory,
+            Cluster = step.Cluster,
+            Namespace = step.Namespace,
             Become = step.Become,
             Lock = step.Lock,
             Services = step.Services,

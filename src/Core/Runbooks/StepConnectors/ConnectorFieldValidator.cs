@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -12,7 +13,8 @@ internal static class ConnectorFieldValidator
             return [];
         var problems = connector.ValidateStep(step)
             .Concat(connector.RequiresHosts ? ValidateHostStepFields(step, connector) : ValidateWorkerStepFields(step))
-            .Concat(ValidateFolderField(step, connector));
+            .Concat(ValidateFolderField(step, connector))
+            .Concat(KubeStepFields.ValidateStep(step));
         return step.Inventory.IsEmpty || connector.HandlesMultipleHosts ? problems
             : problems.Append(("inventory", "The inventory field requires connector: ansible."));
     }

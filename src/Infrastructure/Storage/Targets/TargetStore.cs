@@ -1,6 +1,7 @@
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Targets;
 using Npgsql;
@@ -25,6 +26,14 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
 
     private const string SelectHoldersSql = "SELECT target, session_id FROM target_locks WHERE tenant_id = $1 AND target = ANY ($2) ORDER BY target";
 
+    // A Kubernetes cluster's target conflicts with the targets of its namespaces (see KubeLockTargets).
+    private const string SelectOverlappingHoldersSql = """
+        SELECT target, session_id FROM target_locks l WHERE tenant_id = $1 AND (target = ANY ($2) OR (starts_with(target, 'kube:') AND EXISTS (
+            SELECT FROM unnest($2::text[]) AS w (name)
+            WHERE starts_with(w.name, 'kube:') AND (starts_with(l.target, w.name || '/') OR starts_with(w.name, l.target || '/')))))
+        ORDER BY target
+        """;
+
     private const string ReleaseAllLocksSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2";
 
     private const string UndoAcquireSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND taken_at = $3";
@@ -47,10 +56,16 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
     public async Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(
         TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now)
     {
+        if (await FindKubeConflictsAsync(tenant, session, targets) is { IsEmpty: false } overlapping)
+            return overlapping;
         var conflicts = await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(AcquireLocksSql, tenant.Value, session.Value, targets.ToArray(), now.UtcDateTime),
             DatabaseExecutor.CreateArrayReader(ReadLock)
         );
+
+        // The primary key does not detect a race between a cluster's lock and a namespace's lock. At least one of two writers sees it here.
+        if (conflicts.IsEmpty)
+            conflicts = await FindKubeConflictsAsync(tenant, session, targets);
 
         // Locking is all or nothing. After losing a race partway, release the new locks and keep only those that the session already held.
         if (!conflicts.IsEmpty)
@@ -61,7 +76,9 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
 
     public Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets)
         => database.QueryAsSystemAsync(
-            DatabaseExecutor.CreateCommand(SelectHoldersSql, tenant.Value, targets.ToArray()), DatabaseExecutor.CreateArrayReader(ReadLock));
+            DatabaseExecutor.CreateCommand(
+                targets.Any(KubeLockTargets.IsKubeTarget) ? SelectOverlappingHoldersSql : SelectHoldersSql, tenant.Value, targets.ToArray()),
+            DatabaseExecutor.CreateArrayReader(ReadLock));
 
     public Task ReleaseLocksAsync(TenantId tenant, SessionId session)
         => database.QueryAsSystemAsync(
@@ -91,6 +108,9 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
             DatabaseExecutor.CreateArrayReader(
                 r => new TargetAction(r.GetString(0), new(r.GetInt64(1)), r.GetInt32(2), r.GetInt32(3), new(r.GetDateTime(4)))),
             cancellationToken);
+
+    private async Task<ImmutableArray<TargetLockView>> FindKubeConflictsAsync(TenantId tenant, SessionId session, ImmutableArray<string> targets) =>
+        targets.Any(KubeLockTargets.IsKubeTarget) ? (await GetLockHoldersAsync(tenant, targets)).RemoveAll(h => h.HeldBySession == session) : [];
 
     private static TargetLockView ReadLock(NpgsqlDataReader row) => new(row.GetString(0), new(row.GetInt64(1)));
 }

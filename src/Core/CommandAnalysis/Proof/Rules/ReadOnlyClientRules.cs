@@ -25,21 +25,27 @@ internal static class ReadOnlyClientRules
 
     private static readonly ReadOnlyProgramRule Kubectl = ForGetopt(ClusterOptions).WithSubcommands(
         ("get", ForGetopt(
-            SelectorOptions + "w =oL --output= --no-headers --sort-by= --field-selector= --show-labels --label-columns= --ignore-not-found",
+            SelectorOptions + "w =oL --output= --no-headers --sort-by= --field-selector= --show-labels --label-columns= --ignore-not-found "
+            + "--show-kind --watch?",
             code: HasKnownResourceTypes)),
-        ("describe", ForGetopt(SelectorOptions, code: HasKnownResourceTypes)),
+        ("describe", ForGetopt(SelectorOptions + "--show-events?", code: HasKnownResourceTypes)),
+        ("wait", ForGetopt(SelectorOptions + "--for= --timeout= --all? --field-selector=", code: HasKnownResourceTypes)),
         ("logs", ForGetopt(
-            ClusterOptions + "p =lc --selector= --tail= --since= --since-time= --container= --previous --timestamps --prefix --all-containers "
-            + "--follow")),
+            ClusterOptions + "pf =lc --selector= --tail= --since= --since-time= --container= --previous --timestamps --prefix --all-containers "
+            + "--follow --limit-bytes=")),
         ("top", ForGetopt(ClusterOptions)
-            .WithSubcommands(("pod pods po node nodes no", ForGetopt(SelectorOptions + "--containers --no-headers --sort-by= --field-selector=")))),
-        ("explain", ForGetopt(ClusterOptions + "=o --output=")),
-        ("version api-resources api-versions", ForGetopt(ClusterOptions + "=o --output= --no-headers --sort-by=", "")),
+            .WithSubcommands(("pod pods po node nodes no", ForGetopt(SelectorOptions + "--containers --no-headers --sort-by= --field-selector= --sum")))),
+        ("explain", ForGetopt(ClusterOptions + "=o --output= --recursive")),
+        ("version api-resources api-versions", ForGetopt(
+            ClusterOptions + "=o --output= --no-headers --sort-by= --client? --namespaced? --api-group= --verbs=", "")),
         ("cluster-info", ForGetopt(ClusterOptions, "")),
-        ("events", ForGetopt(ClusterOptions + "Aw =o --all-namespaces --output= --no-headers", "")),
+        ("events", ForGetopt(ClusterOptions + "Aw =o --all-namespaces --output= --no-headers --for= --types= --watch?", "")),
         ("rollout", ForGetopt(ClusterOptions).WithSubcommands(
-            ("status", ForGetopt(ClusterOptions + "w =l --selector=")), ("history", ForGetopt(ClusterOptions + "=ol --output= --selector=")))),
-        ("auth", ForGetopt(ClusterOptions).WithSubcommands(("can-i", ForGetopt(ClusterOptions + "A --all-namespaces --no-headers")))),
+            ("status", ForGetopt(ClusterOptions + "w =l --selector= --timeout= --watch? --revision=")),
+            ("history", ForGetopt(ClusterOptions + "=ol --output= --selector= --revision=")))),
+        ("auth", ForGetopt(ClusterOptions).WithSubcommands(
+            ("can-i", ForGetopt(ClusterOptions + "Aq --all-namespaces --no-headers --list")),
+            ("whoami", ForGetopt(ClusterOptions + "=o --output=", "")))),
         ("config", ForGetopt(ClusterOptions).WithSubcommands(("current-context", ForGetopt(ClusterOptions, "")))));
 
     private static readonly ReadOnlyProgramRule Docker = ForGetopt("").WithSubcommands(
@@ -90,8 +96,8 @@ internal static class ReadOnlyClientRules
         ("docker podman", Docker),
         ("git", Git),
         ("helm", ForGetopt("=n --namespace=").WithSubcommands(
-            ("list ls", ForGetopt("aq =no --namespace= --output= --all --all-namespaces --short", "")),
-            ("status history", ForGetopt("=no --namespace= --output=", "*")),
+            ("list ls", ForGetopt("aqA =no --namespace= --output= --all --all-namespaces --short --max=", "")),
+            ("status history", ForGetopt("=no --namespace= --output= --max=", "*")),
             ("version", ForGetopt("--short", "")))),
         ("zpool", ForCustomParser("").WithSubcommands(("status list get iostat history", ForCustomParser("HLPpv =oT")))),
         ("zfs", ForCustomParser("").WithSubcommands(("list get", ForCustomParser("Hpr =dostS")))),

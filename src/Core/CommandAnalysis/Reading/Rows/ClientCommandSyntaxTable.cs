@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Sql;
 
 namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
@@ -22,12 +23,13 @@ internal static class ClientCommandSyntaxTable
             + "inspect ...,volume ls,volume inspect ...,system df,compose ps ...,compose logs ...");
 
     private static readonly ReadOnlyCommandSyntax Kubectl = new(
-        "Awp =nolLc --namespace= --output= --selector= --all-namespaces --no-headers --sort-by= --field-selector= --show-labels --label-columns= "
+        "Awpfq =nolLc --namespace= --output= --selector= --all-namespaces --no-headers --sort-by= --field-selector= --show-labels --label-columns= "
             + "--context= --cluster= --kubeconfig= --tail= --since= --since-time= --container= --previous --timestamps --prefix --all-containers --follow "
-            + "--limit= --chunk-size= --request-timeout= --ignore-not-found --containers",
+            + "--limit= --chunk-size= --request-timeout= --ignore-not-found --containers --timeout= --for= --all? --watch? --show-kind --revision= "
+            + "--client? --list --types= --namespaced? --api-group= --verbs= --recursive --limit-bytes= --show-events? --sum",
         "get ...,describe ...,logs ...,top ...,explain ...,version,cluster-info,api-resources,api-versions,events,rollout status ...,rollout "
-            + "history ...,auth can-i ...,config current-context",
-        ExtraCheck: read => IsFirstOperandTheVerb(read) && !read.Operands.Exists(o => o.Text.Contains("secret", StringComparison.OrdinalIgnoreCase)));
+            + "history ...,auth can-i ...,auth whoami,config current-context,wait ...",
+        ExtraCheck: read => IsFirstOperandTheVerb(read) && !MayReadSecrets(read));
 
     public static (string Names, ReadOnlyCommandSyntax Command)[] All { get; } =
     [
@@ -40,7 +42,7 @@ internal static class ClientCommandSyntaxTable
         ("redis-cli", Redis),
         ("kubectl oc", Kubectl),
         ("docker podman", Docker),
-        ("helm", new("aq =no --namespace= --output= --all --all-namespaces --short", "list,ls,status *,history *,version")),
+        ("helm", new("aqA =no --namespace= --output= --all --all-namespaces --short --max=", "list,ls,status *,history *,version")),
         ("supervisorctl", new("=c", "status ...,avail,pid ...,version")),
         ("zpool", new("HLPpv =oT", "status ...,list ...,get ...,iostat ...,history ...")),
         ("zfs", new("Hprdt =ostSd", "list ...,get ...")),
@@ -64,6 +66,11 @@ internal static class ClientCommandSyntaxTable
             index += option.Contains('=', StringComparison.Ordinal) || option is [_, not '-', _, ..] ? 1 : 2;
         return index < parsed.All.Count && parsed.All[index] == parsed.Operands[0];
     }
+
+    /// <summary>Returns whether kubectl could fetch Secrets. Except for <c>logs</c>, <c>-f</c> names a manifest, which could list some.</summary>
+    private static bool MayReadSecrets(ParsedCommandArguments parsed) => parsed.Operands[0].Text != "logs"
+        && (parsed.Options.Exists(option => option.Name == "f")
+            || (parsed.Operands[0].Text is not ("auth" or "explain") && parsed.Operands.Exists(KubectlArguments.NamesSecrets)));
 
     /// <summary>
     /// Rejects options that are mutating for specific Git subcommands: <c>branch -C x</c> copies a branch, and <c>stash -a list</c> stashes

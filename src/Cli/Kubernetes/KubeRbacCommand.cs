@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Cavra.Actors.Kubernetes;
+
+namespace Cavra.Actors.Cli.Kubernetes;
+
+/// <summary>Implements <c>cavra kube rbac</c>, which prints a manifest and needs no server.</summary>
+internal static class KubeRbacCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var namespaces = new Option<string[]>("--namespace")
+        {
+            Description = "Grant access only in this namespace (repeatable; default: all namespaces, and nodes)",
+            HelpName = "NAME",
+        };
+        var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs need write access." };
+        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions for `cavra kube add --impersonate`" };
+        var users = new Option<string[]>("--user")
+        {
+            Description = "With --impersonate, allow impersonating only this Cavra user (repeatable; default: any user)",
+            HelpName = "NAME",
+        };
+        var account = new Option<string?>("--service-account")
+        {
+            Description = "Use an existing service account, such as a worker's, instead of creating one with a token",
+            HelpName = "NAMESPACE/NAME",
+        };
+        var command = new Command("rbac", "Print the Kubernetes manifest that gives Cavra access to a cluster\nPipe it to `kubectl apply -f -`.")
+        {
+            namespaces, readOnly, impersonate, users, account,
+        };
+        command.SetAction(parsed =>
+        {
+            var manifest = new KubeRbacManifest
+            {
+                Namespaces = [.. (parsed.GetValue(namespaces) ?? []).SelectMany(list => list.Split(',')).Distinct(StringComparer.Ordinal)],
+                IsReadOnly = parsed.GetValue(readOnly),
+                Impersonates = parsed.GetValue(impersonate),
+                Users = [.. parsed.GetValue(users) ?? []],
+                ExistingAccount = parsed.GetValue(account) is { } text ? ParseAccount(text) : null,
+            };
+            if (manifest.Namespaces.FirstOrDefault(name => !KubernetesCluster.IsValidNamespace(name)) is { } invalid)
+                throw new CliFailureException($"--namespace '{invalid}' is not a valid namespace name.", ExitCodes.Usage);
+            if (manifest is { Users.IsEmpty: false, Impersonates: false })
+                throw new CliFailureException("--user requires --impersonate.", ExitCodes.Usage);
+            context.Out.Write(manifest.ToYaml());
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static (string Namespace, string Name) ParseAccount(string text) =>
+        text.Split('/') is [var space, var name] && KubernetesCluster.IsValidNamespace(space) && name.Split('.').All(KubernetesCluster.IsValidNamespace)
+            ? (space, name)
+            : throw new CliFailureException($"--service-account '{text}' must have the format NAMESPACE/NAME, such as cavra/cavra-worker.", ExitCodes.Usage);
+}

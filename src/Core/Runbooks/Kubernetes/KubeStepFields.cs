@@ -1,0 +1,77 @@
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Kubernetes;
+
+/// <summary>Defines and validates the step fields <c>cluster</c> and <c>namespace</c>.</summary>
+internal static class KubeStepFields
+{
+    public const string ClusterField = "cluster";
+
+    public const string NamespaceField = "namespace";
+
+    public static readonly StepField Cluster = StepField.CreateStringField(
+        ClusterField, new TextShape("The Kubernetes cluster that kubectl, oc and helm use, by its name in the inventory.", 200),
+        s => s.Cluster, (s, v) => s.Cluster = v) with
+    {
+        IsShared = true,
+        MinFormatLevel = FormatLevel.Seventh,
+        EffectDescription = "the Kubernetes cluster",
+        GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Cluster?.Name),
+        GetDigestValues = FormatForDigest,
+        Capability = PlannedKubeCluster.Capability,
+    };
+
+    public static readonly StepField Namespace = StepField.CreateStringField(
+        NamespaceField, new TextShape("The default namespace in the cluster. The step locks it and cannot change anything outside it.", 200),
+        s => s.Namespace, (s, v) => s.Namespace = v) with
+    {
+        IsShared = true,
+        MinFormatLevel = FormatLevel.Seventh,
+        EffectDescription = "the Kubernetes namespace",
+        GetDisplayValues = s => s.Cluster?.WriteNamespaces ?? [],
+    };
+
+    /// <summary>Removes the runbook's cluster and namespace from a step that is not a command on the worker.</summary>
+    public static void RemoveInapplicableDefaults(RunbookStep step, RawMapReader reader)
+    {
+        if (step is { Connector: StepConnectorRegistry.Default, Ask: null })
+            return;
+        step.Cluster = reader.GetString(ClusterField);
+        step.Namespace = reader.GetString(NamespaceField);
+    }
+
+    public static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
+    {
+        if (step.Namespace is { } name && !InputTemplateParser.HasTemplate(name) && !KubernetesCluster.IsValidNamespace(name))
+            yield return (NamespaceField, KubeClusterValidator.DescribeInvalidNamespace(name));
+        if (step.Cluster is not { } cluster)
+        {
+            if (step.Namespace is not null)
+                yield return (NamespaceField, "A step with a namespace also needs a cluster. Set `cluster` on the step or on the runbook.");
+            yield break;
+        }
+
+        if (!InputTemplateParser.HasTemplate(cluster) && !KubernetesCluster.IsValidName(cluster))
+            yield return (ClusterField, $"'{HostSelector.SanitizeForMessage(cluster)}' is not a valid cluster name. Run `cavra kube list` to see the names.");
+        if (step.Connector != StepConnectorRegistry.Default)
+            yield return (ClusterField, "A step with a cluster runs its command on the worker, so it cannot have hosts or another connector.");
+        if (step.Credentials.Any(c => c.Env == "KUBECONFIG" || c.PathEnv == "KUBECONFIG"))
+            yield return ("credentials", "Cavra sets KUBECONFIG for a step with a cluster. Remove the credential that sets this variable.");
+    }
+
+    private static ImmutableArray<string> FormatForDigest(PlannedStep step) => step.Cluster is not { } cluster ? [] :
+    [
+        cluster.Name, cluster.Server, cluster.CertificateAuthority ?? "", cluster.TlsServerName ?? "", cluster.Credential ?? "",
+        cluster.DefaultNamespace, string.Join(',', cluster.Namespaces), string.Join(',', cluster.WriteNamespaces),
+        cluster.AllowHelmSecrets ? "helm-secrets" : "", cluster.Impersonate ? "impersonate" : "",
+        .. cluster.Labels.SelectMany(label => new[] { label.Key, label.Value }),
+    ];
+}

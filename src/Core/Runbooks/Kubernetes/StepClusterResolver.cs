@@ -1,0 +1,74 @@
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.Kubernetes;
+
+/// <summary>Resolves each step's Kubernetes cluster and pins it in the plan, so that approvals cover the exact server and limits.</summary>
+internal sealed class StepClusterResolver(IReadOnlyDictionary<string, KubernetesCluster> inventory, TargetEnvironment environment)
+{
+    private const int MaxListedClusters = 10;
+
+    /// <summary>The errors, by step number.</summary>
+    public SortedDictionary<int, string> Problems { get; } = [];
+
+    /// <summary>Returns the step's cluster, or null if the step has none or cannot use it.</summary>
+    public PlannedKubeCluster? ResolveCluster(int stepNumber, RunbookStep step, IReadOnlyDictionary<string, string> inputs)
+    {
+        // A step that received the credential itself could bypass the proxy, and might be able to impersonate any user.
+        foreach (var credential in step.Credentials)
+        {
+            if (inventory.Values.FirstOrDefault(c => c.Credential == credential.Id && c.Environment == environment) is { } owner)
+                return Fail(stepNumber, $"The credential {credential.Id} belongs to the Kubernetes cluster {owner.Name} and is never passed to steps. "
+                    + $"Remove it from `credentials` and set `cluster: {owner.Name}`.");
+        }
+
+        if (step.Cluster is null)
+            return null;
+        var name = InputSubstitution.SubstituteInputs([step.Cluster], inputs)[0];
+        var stepNamespace = step.Namespace is null ? null : InputSubstitution.SubstituteInputs([step.Namespace], inputs)[0];
+        if (inventory.GetValueOrDefault(name) is not { } cluster)
+            return Fail(stepNumber, $"The Kubernetes cluster '{HostSelector.SanitizeForMessage(name)}' is not in the inventory. {ListClusters()}");
+        if (cluster.Environment != environment)
+            return Fail(stepNumber, $"The Kubernetes cluster {name} belongs to {cluster.Environment.ToWireName()}, but this run is in "
+                + $"{environment.ToWireName()}. {ListClusters()}");
+        if (stepNamespace is not null && !KubernetesCluster.IsValidNamespace(stepNamespace))
+            return Fail(stepNumber, KubeClusterValidator.DescribeInvalidNamespace(stepNamespace));
+        if (stepNamespace is not null && !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(stepNamespace))
+            return Fail(stepNumber, DescribeForbiddenNamespace(name, cluster.Namespaces, stepNamespace));
+        return new PlannedKubeCluster
+        {
+            Name = cluster.Name,
+            Server = cluster.Server,
+            CertificateAuthority = cluster.CertificateAuthority,
+            TlsServerName = cluster.TlsServerName,
+            Credential = cluster.Credential,
+            DefaultNamespace = stepNamespace ?? cluster.DefaultNamespace,
+            Namespaces = cluster.Namespaces,
+            WriteNamespaces = stepNamespace is null ? [] : [stepNamespace],
+            Labels = cluster.Labels,
+            AllowHelmSecrets = cluster.AllowHelmSecrets,
+            Impersonate = cluster.Impersonate,
+        };
+    }
+
+    public static string DescribeForbiddenNamespace(string cluster, ImmutableArray<string> allowed, string name) =>
+        $"The namespace {name} is not allowed in the Kubernetes cluster {cluster}. Allowed namespaces: {string.Join(", ", allowed)}.";
+
+    private string ListClusters()
+    {
+        var names = inventory.Values.Where(c => c.Environment == environment).Select(c => c.Name).Order(StringComparer.Ordinal).ToList();
+        return names.Count == 0
+            ? $"There are no clusters in {environment.ToWireName()}. An admin can add one with `cavra kube add`."
+            : $"Clusters in {environment.ToWireName()}: {string.Join(", ", names.Take(MaxListedClusters))}{(names.Count > MaxListedClusters ? ", ..." : ".")}";
+    }
+
+    private PlannedKubeCluster? Fail(int stepNumber, string problem)
+    {
+        Problems[stepNumber] = problem;
+        return null;
+    }
+}
