@@ -44,6 +44,8 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
 
     private StepOutputFrame RedactOutputFrame(StepOutputFrame frame)
     {
+        if (frame.KubernetesRequest is { } request)
+            return frame with { Data = "", KubernetesRequest = request with { Name = RedactText(request.Name) } };
         var key = new OutputStreamKey(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, frame.ChunkType);
         if (!_streams.TryGetValue(key, out var stream))
         {

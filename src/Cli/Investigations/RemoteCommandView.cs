@@ -35,7 +35,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 foreach (var failed in payload.GetItems("hosts").Where(h => h.GetText("state") == "failed" && h.GetText("reason") != "exit_code"))
                     PrintStatus($"{failed.GetText("host")}: {failed.GetText("reason")} {failed.GetText("detail")}".TrimEnd());
                 break;
-            case "execution.step.failed" when payload.GetText("exit_code").Length == 0:
+            case "execution.step.failed" when payload.GetText("exit_code").Length == 0 || payload.GetText("outcome") == "unknown":
                 PrintStatus($"{payload.GetText("reason")} {payload.GetText("detail")}".TrimEnd());
                 break;
         }

@@ -35,6 +35,7 @@ internal static class StepFrameFactory
         Data = chunk.Data,
         Host = chunk.Host,
         Hosts = chunk.Hosts,
+        KubernetesRequest = chunk.KubernetesRequest,
         Traceparent = command.Traceparent,
     };
 

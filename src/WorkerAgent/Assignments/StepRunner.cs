@@ -32,6 +32,7 @@ internal sealed partial class StepRunner(
     ILogger<StepRunner> logger)
 {
     private static readonly TimeSpan LeaseRetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RequestRecordTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>
     /// Runs the command when a concurrency slot is free, and reports the result. If the worker's lease has expired, waits for the server to
@@ -254,8 +255,15 @@ internal sealed partial class StepRunner(
         outbox.EnqueueDeferred(StepFrameFactory.CreateStartedFrame(command, key));
     }
 
-    private ValueTask ReportOutputAsync(CommandFrame command, StepKey key, OutputChunk chunk, CancellationToken cancellationToken) =>
-        outbox.EnqueueOutputAsync(key, StepFrameFactory.CreateOutputFrame(command, key, chunk), cancellationToken);
+    private async ValueTask ReportOutputAsync(CommandFrame command, StepKey key, OutputChunk chunk, CancellationToken cancellationToken)
+    {
+        // A Kubernetes request is sent only after the server has stored its record, so the evidence lists it even if this worker dies.
+        var stored = chunk.KubernetesRequest is { StatusCode: null }
+            ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        await outbox.EnqueueOutputAsync(key, StepFrameFactory.CreateOutputFrame(command, key, chunk), cancellationToken, stored);
+        if (stored is not null)
+            await stored.Task.WaitAsync(RequestRecordTimeout, time, cancellationToken);
+    }
 
     /// <summary>Forwards a step's start and output to the journal and the server.</summary>
     private sealed class ReportingStepObserver(StepRunner runner, CommandFrame command, ActiveStepExecution execution) : IStepObserver

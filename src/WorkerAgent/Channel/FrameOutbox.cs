@@ -35,7 +35,7 @@ internal sealed class FrameOutbox : IDisposable
     internal FrameOutbox() =>
         _batchTimer = new Timer(static state => ((FrameOutbox)state!).OnBatchDelayElapsed(), this, Timeout.Infinite, Timeout.Infinite);
 
-    private sealed record QueuedFrame(AgentFrame Frame, StepKey? OutputKey);
+    private sealed record QueuedFrame(AgentFrame Frame, StepKey? OutputKey, TaskCompletionSource? Acknowledged);
 
     private sealed class UnackedStepOutput(SessionId session)
     {
@@ -77,7 +77,9 @@ internal sealed class FrameOutbox : IDisposable
     }
 
     /// <summary>Queues an output frame. Waits while the step execution has too much unacknowledged output.</summary>
-    internal async ValueTask EnqueueOutputAsync(StepKey stepKey, StepOutputFrame frame, CancellationToken cancellationToken)
+    /// <param name="acknowledged">Is completed when the orchestrator acknowledges the frame, but not when the frame is discarded.</param>
+    internal async ValueTask EnqueueOutputAsync(
+        StepKey stepKey, StepOutputFrame frame, CancellationToken cancellationToken, TaskCompletionSource? acknowledged = null)
     {
         while (true)
         {
@@ -89,7 +91,7 @@ internal sealed class FrameOutbox : IDisposable
                 if (!output.IsFull)
                 {
                     output.CharacterCount += frame.Data.Length;
-                    output.Frames.Enqueue(AppendFrame(frame, stepKey));
+                    output.Frames.Enqueue(AppendFrame(frame, stepKey, acknowledged));
                     _framesAvailable.TrySetResult();
                     return;
                 }
@@ -213,12 +215,12 @@ internal sealed class FrameOutbox : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _batchTimer.Dispose();
 
-    private LinkedListNode<QueuedFrame> AppendFrame(AgentFrame frame, StepKey? outputKey)
+    private LinkedListNode<QueuedFrame> AppendFrame(AgentFrame frame, StepKey? outputKey, TaskCompletionSource? acknowledged = null)
     {
         // An acknowledgement keeps the message ID of the frame that it acknowledges.
         var isAck = frame is AckFrame;
         var id = isAck ? frame.MessageId : string.Create(CultureInfo.InvariantCulture, $"{_senderId}-{++_messageCounter}");
-        var node = _frames.AddLast(new QueuedFrame(frame with { MessageId = id }, outputKey));
+        var node = _frames.AddLast(new QueuedFrame(frame with { MessageId = id }, outputKey, acknowledged));
         if (!isAck)
             _framesByMessageId[id!] = node;
         _nextToSend ??= node;
@@ -241,6 +243,8 @@ internal sealed class FrameOutbox : IDisposable
         {
             output.Frames.Dequeue();
             output.CharacterCount -= frame.Data.Length;
+            if (lastSequence != long.MaxValue)
+                node.Value.Acknowledged?.TrySetResult();
             Remove(node);
         }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -38,7 +39,7 @@ internal interface IStepObserver
 
 /// <summary>A chunk of a step's output.</summary>
 /// <param name="SequenceNumber">The 1-based sequence number, shared by both streams of one attempt.</param>
-/// <param name="Type"><c>stdout</c>, <c>stderr</c>, <c>status</c> or <c>hosts</c>.</param>
+/// <param name="Type"><c>stdout</c>, <c>stderr</c>, <c>status</c>, <c>hosts</c> or <c>kubernetes</c>.</param>
 /// <param name="Data">At most 32 KiB as UTF-8, with no split characters and no NUL.</param>
 internal sealed record OutputChunk(long SequenceNumber, string Type, string Data)
 {
@@ -47,4 +48,10 @@ internal sealed record OutputChunk(long SequenceNumber, string Type, string Data
 
     /// <summary>The per-host progress, for a chunk of type <c>hosts</c>.</summary>
     internal ImmutableArray<HostProgress> Hosts { get; init; }
+
+    /// <summary>
+    /// The request, for a chunk of type <c>kubernetes</c>. If it has no status, the receiver completes only when the server has stored the
+    /// chunk, and throws <see cref="TimeoutException"/> if the server does not.
+    /// </summary>
+    internal KubernetesRequestRecord? KubernetesRequest { get; init; }
 }

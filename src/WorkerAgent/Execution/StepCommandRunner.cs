@@ -44,7 +44,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
     internal Task<StepExecutionResult> RunAsync(
         StepExecution step, PlannedHost? host, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
         CancellationToken cancellationToken) =>
-        RunCoreAsync(AddCarriedSecrets(step, host), host, null, recordStart, ensureLease, pump, cancellationToken);
+        step.Kube is not null ? RunWithClusterAsync(AddCarriedSecrets(step, host), recordStart, ensureLease, pump, cancellationToken)
+            : RunCoreAsync(AddCarriedSecrets(step, host), host, null, recordStart, ensureLease, pump, cancellationToken);
 
     /// <summary>Runs the command for several hosts in one process that reports a result per host.</summary>
     internal async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
@@ -135,7 +136,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         if (step.Certificates is { } certificates)
             launch = await certificates.AddCertificatesAsync(
                 launch, call!, step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Step, cancellationToken);
-        var request = BuildSandboxRequest(step, launch, network);
+        var request = AddKubernetesProxy(BuildSandboxRequest(step, launch, network), step);
         return (launch, lines is null ? request : await AddRoutesAsync(request, launch, lines, cancellationToken));
     }
 
@@ -285,6 +286,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var stopTask = StopOnCancellationAsync(running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
         var stdoutTask = running.HostOutputReader is { } lines
             ? lines.PumpOutputAsync(outSource, output, running.Call!)
+            : step.KubeProxy?.Preview is { } preview ? WritePreviewReportAsync(preview, process, outSource, output, pump)
             : pump.PumpStreamAsync(snapshots ?? outSource, output);
         await Task.WhenAll(stdoutTask, pump.PumpStreamAsync(errorSource, error));
         var exit = await process.Completion;

@@ -4,6 +4,8 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
+using Cavra.Actors.WorkerAgent.Kubernetes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -52,6 +54,12 @@ internal sealed record StepExecution
     internal ImmutableArray<SecretVariable> SecretEnvironment { get; init; } = [];
 
     internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
+
+    /// <summary>Runs around each change that the step makes in its Kubernetes cluster. Null if changes are only forwarded.</summary>
+    internal IKubernetesMutationInterceptor? KubeInterceptor { get; init; }
+
+    /// <summary>The proxy through which the step reaches its Kubernetes cluster. Set only while the command runs.</summary>
+    internal KubernetesProxy? KubeProxy { get; init; }
 
     /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
     internal LoginCertificateProvider? Certificates { get; init; }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -64,6 +65,26 @@ internal sealed class StepOutputPump : IAsyncDisposable
         await FlushPendingAsync();
         await DeliverChunkAsync(("hosts", null), "", hosts);
     });
+
+    /// <summary>Reports a Kubernetes request, in order with the output. Returns false if the server may not have it.</summary>
+    internal async Task<bool> ReportKubernetesRequestAsync(KubernetesRequestRecord request)
+    {
+        try
+        {
+            await RunUnderLockAsync(async () =>
+            {
+                await FlushPendingAsync();
+                if (!_cancellationToken.IsCancellationRequested)
+                    await _receive(
+                        new(++LastSequenceNumber, KubernetesRequestRecord.ChunkType, "") { KubernetesRequest = request }, _cancellationToken);
+            });
+            return !_cancellationToken.IsCancellationRequested;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Reads one stream to the end and forwards its content.</summary>
     internal async Task PumpStreamAsync(Stream source, RedactingOutputDecoder stream)

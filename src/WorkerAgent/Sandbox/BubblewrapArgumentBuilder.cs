@@ -24,7 +24,7 @@ internal static class BubblewrapArgumentBuilder
 
     internal const string CredentialFolder = "/run/cavra/credentials";
     private const int ConnectionTmpfsBytes = 1024 * 1024;
-    private const string DefaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    internal const string DefaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     /// <summary>Builds bwrap's command line. <c>argv[0]</c> is the label that lets a restarted worker find the process.</summary>
     internal static ImmutableArray<string> BuildArgv(SandboxRequest request) =>

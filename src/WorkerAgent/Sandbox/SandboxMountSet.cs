@@ -28,7 +28,7 @@ internal sealed class SandboxMountSet
             .Select(path => new RequestedMount(path, path, IsWritable: !request.ReadOnlyPaths.Contains(path), NoLinks: true, AsOwner: true));
         List<RequestedMount> requested =
         [
-            new(request.WorkFolder, request.WorkMountPath, IsWritable: true, NoLinks: false, AsOwner: true),
+            new(request.WorkFolder, request.WorkMountPath, IsWritable: !request.IsWorkFolderReadOnly, NoLinks: false, AsOwner: true),
             .. declared,
             .. request.ReadOnlyMounts.Select(tool => new RequestedMount(tool.Source, tool.Target, IsWritable: false, NoLinks: false, AsOwner: false)),
         ];

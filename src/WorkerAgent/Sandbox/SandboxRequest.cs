@@ -44,6 +44,10 @@ internal sealed record PinnedNetworkTarget(string Host, IPAddress Address, int P
 /// </summary>
 internal sealed record ReadOnlyMount(string Source, string Target);
 
+/// <summary>A service of the worker that listens on a loopback address inside one sandbox. It stops when the sandbox's processes exit.</summary>
+/// <param name="StartAsync">Starts the service on the listening socket, which it then owns.</param>
+internal sealed record LoopbackService(IPEndPoint Endpoint, Func<System.Net.Sockets.Socket, Task<IAsyncDisposable>> StartAsync);
+
 /// <summary>Describes one process tree to start in a sandbox.</summary>
 internal sealed record SandboxRequest
 {
@@ -67,6 +71,11 @@ internal sealed record SandboxRequest
     /// that root.
     /// </summary>
     internal string WorkMountPath => View == MachineView.Host ? "/run/cavra/work" : "/work";
+
+    internal bool IsWorkFolderReadOnly { get; init; }
+
+    /// <summary>A service that only this sandbox can reach. It is not a network target, so every profile allows it.</summary>
+    internal LoopbackService? LoopbackService { get; init; }
 
     /// <summary>How much of the machine's file system the sandbox can see.</summary>
     internal MachineView View { get; init; }

@@ -91,6 +91,9 @@ internal static class SandboxStartBarrier
         {
             if (!sandbox.Request.Network.IsEmpty)
                 process.AttachedServices.Add(await EgressProxy.StartForSandboxAsync(child.Pid, sandbox.Request.Network));
+            if (sandbox.Request.LoopbackService is { } service)
+                process.AttachedServices.Add(
+                    await service.StartAsync((await NamespaceListenerFactory.ListenInSandboxAsync(child.Pid, [service.Endpoint]))[0]));
             if (!sandbox.Request.Services.IsDefault && SandboxSystemMounts.SystemctlPath is { } program)
                 process.AttachedServices.Add(await SystemctlBroker.StartForSandboxAsync(child.Pid, program, sandbox.Request.Services));
         }

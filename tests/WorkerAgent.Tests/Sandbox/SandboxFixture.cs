@@ -71,7 +71,10 @@ public sealed class SandboxFixture : IAsyncLifetime
     /// <param name="allowedNetworks">Networks that a step may list although the default egress policy denies them.</param>
     internal SandboxStepExecutor CreateExecutor(string allowedNetworks = "", MachineSandboxSupport? machine = null, TimeProvider? time = null) =>
         new(
-            new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allowedNetworks)!), time ?? TimeProvider.System, "cavra-test"),
+            new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allowedNetworks)!), time ?? TimeProvider.System, "cavra-test")
+            {
+                ClientSearchPath = Testing.Kubernetes.KubernetesPrograms.Folder,
+            },
             machine ?? MachineSupport,
             Verifier,
             TimeProvider.System);

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -78,11 +79,20 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
     private static MemberConstraints<StepOutputFrame> BuildOutputConstraints() =>
         BuildStepConstraints<StepOutputFrame>(f => f.StepNumber, f => f.Attempt)
             .AddNumber("stream_seq", f => f.StreamSeq, 1)
-            .AddAllowedValues("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts")
+            .AddAllowedValues("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts", KubernetesRequestRecord.ChunkType)
             .AddUtf8Text("data", f => f.Data, MaxDataBytes)
             .AddText("host", f => f.Host, 1, MaxIdLength)
             .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
+            .AddObject("kubernetes_request", f => f.KubernetesRequest, BuildKubernetesRequestConstraints())
             .AddConditionalList("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
+
+    private static MemberConstraints<KubernetesRequestRecord> BuildKubernetesRequestConstraints() => new MemberConstraints<KubernetesRequestRecord>()
+        .AddTextWithoutNul("audit_id", r => r.AuditId, 1, MaxIdLength, isRequired: true)
+        .AddTextWithoutNul("verb", r => r.Verb, 1, MaxIdLength, isRequired: true)
+        .AddTextWithoutNul("resource", r => r.Resource, 1, KubernetesRequestRecord.MaxTextLength, isRequired: true)
+        .AddTextWithoutNul("subresource", r => r.Subresource, 1, KubernetesRequestRecord.MaxTextLength)
+        .AddTextWithoutNul("namespace", r => r.Namespace, 1, KubernetesRequestRecord.MaxTextLength)
+        .AddTextWithoutNul("name", r => r.Name, 1, KubernetesRequestRecord.MaxTextLength);
 
     private static MemberConstraints<HostProgress> BuildHostConstraints() => new MemberConstraints<HostProgress>()
         .AddTextWithoutNul("host", h => h.Host, 1, MaxIdLength, isRequired: true)

@@ -96,6 +96,14 @@ internal sealed class MemberConstraints<T> : IMemberConstraints
         });
     }
 
+    /// <summary>Applies constraints to an optional object.</summary>
+    public MemberConstraints<T> AddObject<TMember>(string name, Func<T, TMember?> getValue, MemberConstraints<TMember> constraints)
+        where TMember : class
+    {
+        _checks.Add(item => getValue(item) is { } member && constraints.FindInvalidMember(member) is { } fault ? $"{name}.{fault}" : null);
+        return AddMemberSchema(name, constraints.ApplyToSchema);
+    }
+
     /// <summary>Requires a list to be non-empty if and only if another member has the given value.</summary>
     public MemberConstraints<T> AddConditionalList(
         string name, Func<T, bool> hasItems, string otherName, Func<T, bool> isOtherMatch, string otherValue)

@@ -26,7 +26,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
                 PrintOutputLine(outputStep, stream, text, host);
             return;
         }
-        if (step is { } endedStep && envelope.GetText("event") is not ("execution.step.started" or "execution.step.hosts"))
+        if (step is { } endedStep && envelope.GetText("event") is not ("execution.step.started" or "execution.step.hosts" or "execution.step.kubernetes_request"))
         {
             foreach (var (stream, text, host) in _output.Flush(endedStep)) PrintOutputLine(endedStep, stream, text, host);
         }
@@ -99,6 +99,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "execution.step.filled" => $"{name}: using {FormatResolvedValues(payload)}",
             "execution.step.skipped" => $"{name}: skipped, {payload.GetText("detail")}",
             "execution.step.started" => $"{name}: started",
+            "execution.step.kubernetes_request" => FormatKubernetesRequest(payload, number),
             "execution.step.completed" => $"{name}: succeeded, {ElapsedTimeFormatter.FormatMilliseconds(payload.GetInt64OrNull("execution_ms"))}",
             "execution.step.failed" when WasStoppedOnRequest(payload) =>
                 $"{name}: {(payload.GetText("detail") is { Length: > 0 } stopDetail ? stopDetail : "stopped")}",
@@ -114,6 +115,16 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "worker.recovered" => $"worker {GetWorkerId(envelope, payload)} reconnected{FormatRecoveredOutcome(payload, name)}",
             _ => null,
         };
+    }
+
+    /// <summary>Describes a request that got a response. Returns null for the event that precedes the request.</summary>
+    private static string? FormatKubernetesRequest(JsonElement payload, string stepNumber)
+    {
+        if (payload.GetText("request.status_code") is not { Length: > 0 } status) return null;
+        string[] parts = [payload.GetText("request.resource"), payload.GetText("request.name"), payload.GetText("request.subresource")];
+        var place = payload.GetText("request.namespace") is { Length: > 0 } name ? " in namespace " + name : "";
+        return $"step {stepNumber} sent {payload.GetText("request.verb")} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
+            + $"HTTP {status}, audit ID {payload.GetText("request.audit_id")}";
     }
 
     /// <summary>Returns a " by USER" suffix if a user caused the event, or an empty string.</summary>

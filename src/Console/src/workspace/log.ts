@@ -186,12 +186,23 @@ function failure(payload: SessionEvent['payload']): string {
   return `${reason === 'exit code' ? '' : `${reason}, `}exit code ${String(payload['exit_code'])}`
 }
 
+/** Describes a request that got a response. Returns null for the event that precedes the request. */
+function describeKubernetesRequest(event: SessionEvent): string | null {
+  const request = event.payload['request'] as Partial<Record<'verb' | 'resource' | 'name' | 'subresource' | 'namespace' | 'audit_id', string>> & { status_code?: number }
+  if (request.status_code === undefined) return null
+  const target = [request.resource, request.name, request.subresource].filter(Boolean).join('/')
+  const place = request.namespace ? ` in namespace ${request.namespace}` : ''
+  return `Step ${event.step_number} sent ${request.verb} ${target}${place}: HTTP ${request.status_code}, audit ID ${request.audit_id}`
+}
+
 function markOf(event: SessionEvent, attempt: number): string | null {
   const payload = event.payload
   const again = attempt > 1 ? `, attempt ${attempt}` : ''
   switch (event.event) {
     case 'execution.step.started':
       return `Step ${event.step_number} started${again}`
+    case 'execution.step.kubernetes_request':
+      return describeKubernetesRequest(event)
     case 'execution.step.completed':
       return `Step ${event.step_number} succeeded in ${duration(Number(payload['execution_ms'] ?? 0))}`
     case 'execution.step.failed':

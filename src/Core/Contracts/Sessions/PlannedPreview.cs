@@ -17,6 +17,9 @@ public sealed record PlannedPreview(StepCommand Command, ImmutableArray<string> 
     /// <summary>The prefix of the generated preview step's name.</summary>
     public const string StepNamePrefix = "What would change: ";
 
+    /// <summary>Whether the preview is a forced dry run of the step's own command against its Kubernetes cluster.</summary>
+    [Id(105), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsAuto { get; init; }
+
     /// <summary>The ID of the generated preview step.</summary>
     [JsonIgnore] public string PreviewStepId => Found.Split('.')[1];
 }

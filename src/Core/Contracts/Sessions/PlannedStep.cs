@@ -183,6 +183,13 @@ public sealed record PlannedStep
     [Id(48), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedPreview? Preview { get; init; }
 
+    /// <summary>
+    /// Whether the step is an automatic preview. The worker turns each of its Kubernetes changes into a dry run, and gives it no other
+    /// network access, credentials or writable paths.
+    /// </summary>
+    [Id(105), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDryRun { get; init; }
+
     /// <summary>Additional hosts whose details the step can read but that it cannot act on. Default: none.</summary>
     [Id(49), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KnownHost> Inventory { get; init; }

@@ -11,10 +11,23 @@ public static class PreviewStepFactory
 {
     /// <summary>
     /// Creates a step that runs the preview command with the original step's hosts, user and credentials. It saves no artifacts.
+    /// An automatic preview gets only the cluster.
     /// </summary>
     public static PlannedStep CreateFromStep(PlannedStep step)
     {
         var preview = step.Preview ?? throw new ArgumentException("the step has no preview", nameof(step));
+        if (preview.IsAuto)
+        {
+            step = step with
+            {
+                IsDryRun = true,
+                Credentials = [.. step.Credentials.Where(credential => credential.Id == step.Cluster?.Credential)],
+                Network = [],
+                Writable = [],
+                Services = default,
+            };
+        }
+
         return step with
         {
             Command = preview.Command,

@@ -1,19 +1,10 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
-
-/// <summary>Is told about each mutating request that is not a dry run, so that the run's evidence can list it.</summary>
-internal interface IKubernetesAuditTrail
-{
-    /// <summary>Called before the request is sent. The request is not sent if this call fails.</summary>
-    Task RecordRequestAsync(string auditId, KubernetesRequestInfo request);
-
-    /// <summary>Called when the API server has responded.</summary>
-    /// <param name="createdName">The name of the object that a <c>create</c> made, or null.</param>
-    Task RecordResponseAsync(string auditId, int statusCode, string? createdName);
-}
 
 /// <summary>Sends one step's requests to an API server, with the cluster's credential and an audit ID.</summary>
 internal sealed class KubernetesApiClient : IDisposable
@@ -21,6 +12,7 @@ internal sealed class KubernetesApiClient : IDisposable
     /// <summary>The limit for a response that is read into memory. Responses that the proxy streams have no limit.</summary>
     internal const int MaxBufferedResponseBytes = 32 * 1024 * 1024;
 
+    private const int KeepAliveSeconds = 30;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     // Longer than the API server's default request timeout of 60 seconds, so that its own error arrives first.
@@ -39,14 +31,18 @@ internal sealed class KubernetesApiClient : IDisposable
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
             ConnectTimeout = ConnectTimeout,
+            ConnectCallback = connection.Address is { } address ? (context, token) =>
+                ConnectAsync(new(address, context.DnsEndPoint.Port), token) : null,
             SslOptions = CreateTlsOptions(connection),
         });
     }
 
     /// <summary>The headers that are added to every request, such as those for impersonation.</summary>
-    internal ImmutableArray<KeyValuePair<string, string>> IdentityHeaders { get; set; } = [];
+    internal ImmutableArray<KeyValuePair<string, string>> IdentityHeaders { get; init; } = [];
 
-    internal IKubernetesAuditTrail? AuditTrail { get; init; }
+    internal string UserAgentSuffix { get; init; } = "cavra";
+
+    internal KubernetesAuditTrail? AuditTrail { get; init; }
 
     public void Dispose() => _http.Dispose();
 
@@ -107,6 +103,24 @@ internal sealed class KubernetesApiClient : IDisposable
     private static bool IsTransportError(Exception error, CancellationToken cancellationToken) =>
         error is HttpRequestException or IOException or OperationCanceledException && !cancellationToken.IsCancellationRequested;
 
+    private static async ValueTask<Stream> ConnectAsync(IPEndPoint endpoint, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            // Load balancers drop connections that look idle, such as a quiet watch.
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            await socket.ConnectAsync(endpoint, cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     private static SslClientAuthenticationOptions CreateTlsOptions(KubernetesConnection connection)
     {
         var options = new SslClientAuthenticationOptions();
@@ -137,7 +151,8 @@ internal sealed class KubernetesApiClient : IDisposable
     private async Task<(HttpResponseMessage Response, string AuditId)> SendCoreAsync(
         KubernetesRequest request, IEnumerable<KeyValuePair<string, string>> headers, CancellationToken cancellationToken)
     {
-        var address = new Uri(_connection + request.Info.PathAndQuery, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        var address =
+            new Uri(_connection + request.Info.PathAndQuery, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         var message = new HttpRequestMessage(request.Info.Method, address);
         // Always send content with a mutating request: HttpClient may silently resend a request that has none.
         if (!request.Body.IsEmpty || request.Info is { IsMutating: true, IsConnect: false })
@@ -150,7 +165,7 @@ internal sealed class KubernetesApiClient : IDisposable
         var auditId = Guid.NewGuid().ToString();
         foreach (var (name, value) in headers.Concat(IdentityHeaders))
             message.Headers.TryAddWithoutValidation(name, value);
-        message.Headers.TryAddWithoutValidation("User-Agent", request.UserAgent ?? "cavra");
+        message.Headers.TryAddWithoutValidation("User-Agent", $"{request.UserAgent ?? "cavra/1"} {UserAgentSuffix}");
         message.Headers.TryAddWithoutValidation("Audit-ID", auditId);
         // HttpClient verifies the server's certificate against the Host header.
         if (_connection.TlsServerName is { } serverName)
@@ -159,7 +174,15 @@ internal sealed class KubernetesApiClient : IDisposable
             message.Headers.Authorization = new AuthenticationHeaderValue("Bearer", getToken());
         if (IsAudited(request.Info))
             await AuditTrail!.RecordRequestAsync(auditId, request.Info);
-        return (await _http.SendAsync(message, cancellationToken), auditId);
+        try
+        {
+            return (await _http.SendAsync(message, cancellationToken), auditId);
+        }
+        catch (Exception error) when (IsTransportError(error, cancellationToken) && CreateConnectionException(error) is { MayHaveBeenApplied: false })
+        {
+            AuditTrail?.RecordNotSent(auditId);
+            throw;
+        }
     }
 
     private KubernetesConnectionException CreateConnectionException(Exception error)

@@ -3,6 +3,9 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
 /// <summary>The address of an API server and the credential for it.</summary>
 internal sealed record KubernetesConnection(Uri Server)
 {
+    /// <summary>The address to connect to. If null, the host of <see cref="Server"/> is resolved for each connection.</summary>
+    internal System.Net.IPAddress? Address { get; init; }
+
     /// <summary>The PEM certificates to trust. If null, the worker's system trust store is used.</summary>
     internal string? CaPem { get; init; }
 

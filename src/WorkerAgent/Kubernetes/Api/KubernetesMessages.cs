@@ -49,6 +49,7 @@ internal sealed record KubernetesResponse(int StatusCode, ReadOnlyMemory<byte> B
             409 => "Conflict",
             413 => "RequestEntityTooLarge",
             415 => "UnsupportedMediaType",
+            422 => "UnprocessableEntity",
             _ => "ServiceUnavailable",
         },
         ["code"] = statusCode,

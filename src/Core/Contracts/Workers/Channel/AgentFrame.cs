@@ -294,8 +294,8 @@ public sealed record StepOutputFrame : SessionFrame
     [Id(3)] public required long StreamSeq { get; init; }
 
     /// <summary>
-    /// The type of the chunk. A <c>status</c> chunk is a message from the worker itself, and a <c>hosts</c> chunk reports progress on the step's
-    /// hosts.
+    /// The type of the chunk. A <c>status</c> chunk is a message from the worker itself, a <c>hosts</c> chunk reports progress on the step's
+    /// hosts, and a <c>kubernetes</c> chunk reports a request that can change the step's cluster.
     /// </summary>
     [Id(4)] public required string ChunkType { get; init; }
 
@@ -308,6 +308,10 @@ public sealed record StepOutputFrame : SessionFrame
     /// <summary>If <c>chunk_type</c> is <c>hosts</c>, the hosts whose status has changed since the last report.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
+
+    /// <summary>If <c>chunk_type</c> is <c>kubernetes</c>, the API request that the step is about to send or has received a response to.</summary>
+    [Id(105), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Kubernetes.KubernetesRequestRecord? KubernetesRequest { get; init; }
 }
 
 /// <summary><c>session.result</c>, sent by the worker: the result of a step.</summary>

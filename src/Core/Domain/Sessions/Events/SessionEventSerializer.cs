@@ -36,6 +36,7 @@ internal static class SessionEventSerializer
         (EventTypes.StepStarted, typeof(StepStarted)),
         (EventTypes.StepOutput, typeof(StepOutput)),
         (EventTypes.StepHosts, typeof(StepHosts)),
+        (EventTypes.StepKubernetesRequest, typeof(StepKubernetesRequest)),
         (EventTypes.StepCompleted, typeof(StepCompleted)),
         (EventTypes.StepFailed, typeof(StepFailed)),
         (EventTypes.StepRetrying, typeof(StepRetrying)),
@@ -161,6 +162,7 @@ internal static class SessionEventSerializer
 [JsonSerializable(typeof(StepFilled))]
 [JsonSerializable(typeof(StepSkipped))]
 [JsonSerializable(typeof(StepHosts))]
+[JsonSerializable(typeof(StepKubernetesRequest))]
 [JsonSerializable(typeof(StepCompleted))]
 [JsonSerializable(typeof(StepFailed))]
 [JsonSerializable(typeof(StepRetrying))]

@@ -82,6 +82,31 @@ internal sealed record StepHosts : SessionEvent
     public required ImmutableArray<HostProgress> Hosts { get; init; }
 }
 
+/// <summary>
+/// Recorded twice for each request that can change a Kubernetes cluster: before the worker sends it, and with the status of the response.
+/// Dry runs are not recorded. If the second event is missing, look up the audit ID in the cluster's audit log.
+/// </summary>
+internal sealed record StepKubernetesRequest : SessionEvent
+{
+    public override string Type => EventTypes.StepKubernetesRequest;
+
+    /// <summary>The event's number in the sequence that it shares with the step's <c>execution.step.output</c> events.</summary>
+    public required long StreamSeq { get; init; }
+    public required int Attempt { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRollback { get; init; }
+
+    /// <summary>The cluster's name in the inventory.</summary>
+    public required string Cluster { get; init; }
+
+    /// <summary>
+    /// The request's <c>audit_id</c>, <c>verb</c>, <c>resource</c>, <c>subresource</c>, <c>namespace</c> and <c>name</c>. The second event
+    /// adds the <c>status_code</c>.
+    /// </summary>
+    public required Kubernetes.KubernetesRequestRecord Request { get; init; }
+}
+
 /// <summary>The result fields shared by all events that end a step attempt or a rollback.</summary>
 internal abstract record RunEnded : SessionEvent
 {

@@ -2,6 +2,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -40,8 +41,10 @@ internal static partial class SessionMachine
             return SessionTurn.CreateNoOp("duplicate", lastStoredSeq);
         if (frame.StreamSeq != lastStoredSeq + 1)
             return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {lastStoredSeq + 1} is missing", lastStoredSeq);
+        if (frame.ChunkType == KubernetesRequestRecord.ChunkType)
+            return HandleKubernetesRequest(turn, frame);
         if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
-            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status or hosts", lastStoredSeq);
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status, hosts or kubernetes", lastStoredSeq);
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } unknownHost)
             return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", lastStoredSeq);
         EnsureStepStarted(turn);
@@ -49,6 +52,24 @@ internal static partial class SessionMachine
             EmitHostProgress(turn, turn.Session.Run!.Key, frame.StreamSeq, frame.Hosts.IsDefault ? [] : frame.Hosts);
         else
             EmitOutputChunk(turn, frame.StreamSeq, frame.ChunkType, frame.Data, frame.Host);
+        return turn.ToAcceptedDecision(frame.StreamSeq);
+    }
+
+    private static SessionDecision HandleKubernetesRequest(SessionTurn turn, StepOutputFrame frame)
+    {
+        if (turn.Session.Plan.Steps[frame.StepNumber - 1].Cluster is not { } cluster || frame.KubernetesRequest is not { } request)
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed,
+                "a kubernetes chunk must have kubernetes_request and belong to a step with a cluster", turn.Session.Run!.LastStreamSeq);
+        EnsureStepStarted(turn);
+        turn.EmitEvent(new StepKubernetesRequest
+        {
+            Step = frame.StepNumber,
+            StreamSeq = frame.StreamSeq,
+            Attempt = frame.Attempt,
+            IsRollback = frame.IsRollback,
+            Cluster = cluster.Name,
+            Request = request,
+        });
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }
 

@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
+
+/// <summary>
+/// Shows the difference between two versions of an object as YAML lines that start with <c>-</c> or <c>+</c>. The only context is the path
+/// to each changed field, so a change to an unrelated field does not alter the text.
+/// </summary>
+internal sealed class KubernetesObjectDiff
+{
+    // Above this size, the differing middle of a list or text is shown as removed and added in full.
+    private const int MaxComparisonCells = 1_000_000;
+
+    private static readonly string[] VolatileMetadata =
+        ["uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "managedFields", "selfLink"];
+
+    private readonly StringBuilder _text = new();
+
+    /// <summary>
+    /// Returns the difference, or an empty string if there is none. Status and server-managed metadata are ignored, and the values of a
+    /// Secret are masked.
+    /// </summary>
+    /// <param name="before">The earlier version, or null if the object did not exist.</param>
+    /// <param name="after">The later version, or null if the object no longer exists.</param>
+    internal static string Format(JsonObject? before, JsonObject? after)
+    {
+        (before, after) = (RemoveVolatileFields(before), RemoveVolatileFields(after));
+        if ((before ?? after)?["kind"]?.ToString() == "Secret")
+            SecretMasker.MaskForDiff(before, after);
+        var diff = new KubernetesObjectDiff();
+        diff.CompareObjects(before ?? [], after ?? [], 0);
+        return diff._text.ToString();
+    }
+
+    private static JsonObject? RemoveVolatileFields(JsonObject? original)
+    {
+        if (original?.DeepClone() is not JsonObject copy)
+            return null;
+        copy.Remove("status");
+        if (copy["metadata"] is not JsonObject metadata)
+            return copy;
+        foreach (var name in VolatileMetadata)
+            metadata.Remove(name);
+        // This annotation repeats the whole object.
+        if (metadata["annotations"] is JsonObject annotations && annotations.Remove(SecretMasker.LastAppliedAnnotation) && annotations.Count == 0)
+            metadata.Remove("annotations");
+        return copy;
+    }
+
+    /// <summary>Returns the names of a list's items, such as containers, or null unless each item has a unique name.</summary>
+    private static List<string>? GetItemNames(JsonArray items)
+    {
+        var names = items.Select(item => (item as JsonObject)?["name"] as JsonValue).OfType<JsonValue>().Select(name => name.ToString()).ToList();
+        return names.Distinct(StringComparer.Ordinal).Count() == items.Count ? names : null;
+    }
+
+    private void CompareObjects(JsonObject before, JsonObject after, int depth)
+    {
+        foreach (var name in before.Concat(after).Select(pair => pair.Key).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        {
+            if (!JsonNode.DeepEquals(before[name], after[name]))
+                CompareFields(name, before[name], after[name], depth);
+        }
+    }
+
+    private void CompareFields(string name, JsonNode? before, JsonNode? after, int depth)
+    {
+        var label = YamlLineFormatter.FormatText(name) + ":";
+        if (before is JsonObject oldMap && after is JsonObject newMap)
+        {
+            AppendLines(' ', depth, [label]);
+            CompareObjects(oldMap, newMap, depth + 1);
+        }
+        else if (before is JsonArray oldItems && after is JsonArray newItems)
+        {
+            AppendLines(' ', depth, [label]);
+            CompareLists(oldItems, newItems, depth + 1);
+        }
+        else if (YamlLineFormatter.SplitLines(before) is { } oldLines && YamlLineFormatter.SplitLines(after) is { } newLines)
+        {
+            AppendLines(' ', depth, [label + " |"]);
+            CompareSequences(oldLines, newLines, depth + 1);
+        }
+        else
+        {
+            AppendLines('-', depth, before is null ? [] : YamlLineFormatter.FormatField(name, before));
+            AppendLines('+', depth, after is null ? [] : YamlLineFormatter.FormatField(name, after));
+        }
+    }
+
+    private void CompareLists(JsonArray before, JsonArray after, int depth)
+    {
+        if (GetItemNames(before) is not { } oldNames || GetItemNames(after) is not { } newNames
+            || !oldNames.Intersect(newNames, StringComparer.Ordinal).SequenceEqual(
+                newNames.Intersect(oldNames, StringComparer.Ordinal), StringComparer.Ordinal))
+        {
+            CompareSequences([.. before.Select(FormatItem)], [.. after.Select(FormatItem)], depth);
+            return;
+        }
+
+        var oldItems = oldNames.Zip(before).ToDictionary(StringComparer.Ordinal);
+        foreach (var name in oldNames.Except(newNames, StringComparer.Ordinal))
+            AppendLines('-', depth, YamlLineFormatter.FormatItem(oldItems[name]));
+        foreach (var (name, item) in newNames.Zip(after))
+        {
+            if (!oldItems.TryGetValue(name, out var oldItem))
+            {
+                AppendLines('+', depth, YamlLineFormatter.FormatItem(item));
+            }
+            else if (!JsonNode.DeepEquals(oldItem, item))
+            {
+                AppendLines(' ', depth, ["- name: " + YamlLineFormatter.FormatText(name)]);
+                CompareObjects(oldItem!.AsObject(), item!.AsObject(), depth + 1);
+            }
+        }
+
+        static string FormatItem(JsonNode? item) => string.Join('\n', YamlLineFormatter.FormatItem(item));
+    }
+
+    /// <summary>Writes the entries that are not part of the longest common subsequence.</summary>
+    private void CompareSequences(string[] before, string[] after, int depth)
+    {
+        var start = before.AsSpan().CommonPrefixLength(after);
+        (before, after) = (before[start..], after[start..]);
+        var end = Enumerable.Reverse(before).Zip(Enumerable.Reverse(after)).TakeWhile(pair => pair.First == pair.Second).Count();
+        (before, after) = (before[..^end], after[..^end]);
+        var width = after.Length + 1;
+        var common = (long)(before.Length + 1) * width <= MaxComparisonCells ? new int[(before.Length + 1) * width] : null;
+        for (var i = before.Length - 1; common is not null && i >= 0; i--)
+        {
+            for (var j = after.Length - 1; j >= 0; j--)
+            {
+                var cell = (i * width) + j;
+                common[cell] = before[i] == after[j] ? common[cell + width + 1] + 1 : Math.Max(common[cell + width], common[cell + 1]);
+            }
+        }
+
+        for (int i = 0, j = 0; i < before.Length || j < after.Length;)
+        {
+            if (common is not null && i < before.Length && j < after.Length && before[i] == after[j])
+                (i, j) = (i + 1, j + 1);
+            else if (j == after.Length || (i < before.Length && (common is null || common[((i + 1) * width) + j] >= common[(i * width) + j + 1])))
+                AppendLines('-', depth, before[i++].Split('\n'));
+            else
+                AppendLines('+', depth, after[j++].Split('\n'));
+        }
+    }
+
+    private void AppendLines(char sign, int depth, IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            _text.Append(sign).Append(' ', 1 + (2 * depth)).Append(line).Append('\n');
+    }
+}

@@ -1,0 +1,197 @@
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+
+/// <summary>Handles the API requests of one step: checks each against the step's plan and forwards it with the cluster's credential.</summary>
+internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAccessMode mode, IKubernetesMutationInterceptor? interceptor = null)
+    : IDisposable
+{
+    /// <summary>How long a mutating request can continue after its step has ended. Its outcome is then unknown.</summary>
+    private static readonly TimeSpan MutationGraceTimeout = TimeSpan.FromSeconds(30);
+
+    // All other headers are dropped, including Authorization and Audit-ID.
+    private static readonly string[] ForwardedHeaders = ["Accept", "Accept-Encoding", "If-None-Match"];
+
+    private static readonly string[] UpgradeHeaders =
+        ["Connection", "Upgrade", "Sec-WebSocket-Key", "Sec-WebSocket-Version", "Sec-WebSocket-Protocol", "X-Stream-Protocol-Version"];
+
+    private readonly KubernetesAccessRules _rules = new(session.Cluster, mode);
+    private readonly KubernetesApiInspector _inspector = new(session.Client);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _graceExpired = new();
+
+    // Requests that are held in memory are handled one at a time. This bounds the memory, and it orders the changes for a rollback.
+    private readonly SemaphoreSlim _bufferedRequestLock = new(1, 1);
+
+    /// <summary>Collects the changes of a preview. Null in the other modes.</summary>
+    internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? new(session.Client) : null;
+
+    /// <summary>The reason why a preview could not include one of the command's changes, or null if it includes all of them.</summary>
+    internal string? RefusedChange { get; private set; }
+
+    public void Dispose()
+    {
+        _stopping.Dispose();
+        _graceExpired.Dispose();
+        _bufferedRequestLock.Dispose();
+    }
+
+    /// <summary>Ends all streams and accepts no more requests. Completes when no mutating request is in progress.</summary>
+    internal async Task StopAsync()
+    {
+        await _stopping.CancelAsync();
+        _graceExpired.CancelAfter(MutationGraceTimeout);
+        await _bufferedRequestLock.WaitAsync(CancellationToken.None);
+    }
+
+    internal async Task HandleAsync(HttpContext context)
+    {
+        using var canceled = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopping.Token);
+        KubernetesRequestInfo? info = null;
+        try
+        {
+            info = KubernetesRequestParser.Parse(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+            CheckHeaders(context, info);
+            await ForwardAsync(context, info, canceled.Token);
+        }
+        catch (Exception error) when (error is KubernetesRefusalException or KubernetesConnectionException && !context.Response.HasStarted)
+        {
+            var (statusCode, message) = error is KubernetesRefusalException refusal
+                ? (refusal.StatusCode, $"Cavra refused this request: {error.Message}")
+                : (StatusCodes.Status503ServiceUnavailable, $"cluster {session.Cluster.Name}: {error.Message}");
+            session.LastProblem = message;
+            if (Preview is not null && info?.IsMutating != false)
+                RefusedChange = message;
+            await KubernetesResponseWriter.WriteAsync(context, KubernetesResponse.FromError(statusCode, message));
+        }
+        catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException)
+        {
+            if (!canceled.IsCancellationRequested)
+                session.LastProblem = $"cluster {session.Cluster.Name}: the response of the API server ended early: {error.Message}";
+            // Reset the connection, so that the client cannot take a partial response for a complete one.
+            context.Abort();
+        }
+    }
+
+    private static void CheckHeaders(HttpContext context, KubernetesRequestInfo info)
+    {
+        var headers = context.Request.Headers;
+        if (headers.Keys.Any(name => name.StartsWith("Impersonate-", StringComparison.OrdinalIgnoreCase)))
+            throw new KubernetesRefusalException("a step cannot impersonate a user or group. Remove the --as, --as-group and --as-uid options");
+        if (headers.ContainsKey("Upgrade") && !(info.IsConnect && context.Features.GetRequiredFeature<IHttpUpgradeFeature>().IsUpgradableRequest))
+            throw KubernetesRefusalException.ForBadRequest("only exec, attach, portforward and proxy requests can upgrade the connection");
+        if (headers.ContainsKey("Content-Encoding") || headers.ContentType.Count > 1)
+            throw new KubernetesRefusalException("a request body must have one content type and must not be compressed", 415);
+    }
+
+    private static async Task<KubernetesRequest> ReadBodyAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
+    {
+        using var body = new MemoryStream();
+        try
+        {
+            await context.Request.Body.CopyToAsync(body, cancellationToken);
+        }
+        catch (BadHttpRequestException error) when (error.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            throw new KubernetesRefusalException($"the request body is larger than {KubernetesProxyServer.MaxRequestBodyBytes >> 20} MiB", error.StatusCode);
+        }
+
+        return new(
+            info, context.Request.ContentType, body.GetBuffer().AsMemory(0, (int)body.Length)) { UserAgent = context.Request.Headers.UserAgent };
+    }
+
+    private async Task ForwardAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
+    {
+        if (info.IsConnect)
+        {
+            await ConnectAsync(context, info, cancellationToken);
+        }
+        else if (info.IsMutating || info.IsSelfReview || Preview?.HandlesRead(info) == true)
+        {
+            var response = await SendBufferedAsync(context, info, cancellationToken);
+            // A missing object is often expected, for example by `kubectl apply`.
+            if (response.StatusCode >= 400 && (info.IsMutating || response.StatusCode != StatusCodes.Status404NotFound))
+                session.LastProblem = $"the API server rejected '{info}': {response.GetErrorMessage()}";
+            await KubernetesResponseWriter.WriteAsync(context, response);
+        }
+        else
+        {
+            var request = new KubernetesRequest(await AuthorizeAsync(info, cancellationToken)) { UserAgent = context.Request.Headers.UserAgent };
+            if (info.Verb == "watch" && Preview?.HasChanges == true)
+                session.LastProblem = "the command waited for the result of a change, but a preview changes nothing. Move the wait to a separate step";
+            using var response = await OpenStreamAsync(context, request, ForwardedHeaders, cancellationToken);
+            await KubernetesResponseWriter.RelayAsync(context, response, cancellationToken);
+        }
+    }
+
+    private async Task<KubernetesRequestInfo> AuthorizeAsync(KubernetesRequestInfo info, CancellationToken cancellationToken)
+    {
+        info = _rules.Authorize(info);
+        if (_rules.RequiresClusterScope(info) && !await _inspector.IsClusterScopedAsync(info, cancellationToken))
+            throw new KubernetesRefusalException(_rules.DescribeAllNamespacesRefusal(info));
+        if (info is { IsMutating: true, IsDryRun: true })
+            await _inspector.EnsureDryRunIsHonoredAsync(info, cancellationToken);
+        return info;
+    }
+
+    private async Task<KubernetesResponse> SendBufferedAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
+    {
+        await _bufferedRequestLock.WaitAsync(cancellationToken);
+        try
+        {
+            var request = await ReadBodyAsync(context, info, cancellationToken);
+            if (info.IsMutating)
+                request = DryRunEnforcer.Normalize(request, force: mode == KubernetesAccessMode.Preview);
+            request = request with { Info = await AuthorizeAsync(request.Info, cancellationToken) };
+            if (Preview is not null && !info.IsSelfReview)
+                return info.IsMutating
+                    ? await Preview.RecordDryRunAsync(request, cancellationToken) : await Preview.ReadAsync(request, cancellationToken);
+            if (!info.IsMutating || request.Info.IsDryRun)
+                return await session.Client.SendAsync(request, cancellationToken);
+            // Finish a change even if the client disconnects, so that its outcome is known.
+            cancellationToken.ThrowIfCancellationRequested();
+            return await (interceptor?.InterceptAsync(request, session.Client, _graceExpired.Token)
+                ?? session.Client.SendAsync(request, _graceExpired.Token));
+        }
+        finally
+        {
+            _bufferedRequestLock.Release();
+        }
+    }
+
+    private async Task ConnectAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
+    {
+        info = await AuthorizeAsync(info, cancellationToken);
+        interceptor?.CheckConnect(info);
+        HttpResponseMessage response;
+        await _bufferedRequestLock.WaitAsync(cancellationToken);
+        try
+        {
+            var isUpgrade = context.Request.Headers.ContainsKey("Upgrade");
+            var request = isUpgrade
+                ? new(info) { UserAgent = context.Request.Headers.UserAgent } : await ReadBodyAsync(context, info, cancellationToken);
+            response =
+                await OpenStreamAsync(context, request, isUpgrade ? [.. ForwardedHeaders, .. UpgradeHeaders] : ForwardedHeaders, cancellationToken);
+        }
+        finally
+        {
+            _bufferedRequestLock.Release();
+        }
+
+        using (response)
+            await KubernetesResponseWriter.RelayAsync(context, response, cancellationToken);
+    }
+
+    private async Task<HttpResponseMessage> OpenStreamAsync(
+        HttpContext context, KubernetesRequest request, string[] headerNames, CancellationToken cancellationToken)
+    {
+        var headers = headerNames.SelectMany(name => context.Request.Headers[name].Select(value => KeyValuePair.Create(name, value!)));
+        var response = await session.Client.OpenStreamAsync(request, headers, cancellationToken);
+        if (response.StatusCode == System.Net.HttpStatusCode.Unauthorized)
+            session.LastProblem = $"cluster {session.Cluster.Name} no longer accepts the credential (401 Unauthorized). It has expired or was revoked";
+        return response;
+    }
+}

@@ -1,0 +1,182 @@
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Kubernetes;
+using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Tests.Sandbox;
+using static Cavra.Actors.WorkerAgent.Kubernetes.Proxy.KubernetesAccessMode;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Kubernetes;
+
+/// <summary>Runs <c>preview: auto</c> with unmodified kubectl against a real API server.</summary>
+[Trait("Tier", "Slow")]
+public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
+{
+    [RealKubernetesFact]
+    public async Task EverydayCommands_ShowADiffPerObjectAndChangeNothing()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        await space.Cluster.CreateAsync("/api/v1/nodes", $$"""{"metadata":{"name":"{{space.Name}}"} }""");
+        await space.CreatePodAsync("worker", space.Name);
+        var before = await space.ReadVersionsAsync();
+
+        var run = await space.RunAsync(sandbox, Preview, $"""
+            kubectl scale deployment web --replicas=0
+            kubectl set image deployment/web app=web:2
+            kubectl rollout restart deployment web
+            kubectl delete configmap settings
+            kubectl create configmap new --from-literal=mode=fast
+            kubectl drain {space.Name} --force
+            """);
+
+        run.ShouldSucceed().Output.Replace(space.Name, "NS", StringComparison.Ordinal).ShouldBe("""
+            create configmaps/new in namespace NS
+            + apiVersion: v1
+            + data:
+            +   mode: fast
+            + kind: ConfigMap
+            + metadata:
+            +   name: new
+            +   namespace: NS
+
+            delete configmaps/settings in namespace NS
+
+            evict pods/worker in namespace NS
+
+            update nodes/NS
+              spec:
+            +   unschedulable: true
+
+            update deployments.apps/web in namespace NS
+              spec:
+                template:
+                  metadata:
+            +       annotations:
+            +         kubectl.kubernetes.io/restartedAt: <time of the restart>
+
+            update deployments.apps/web in namespace NS
+              spec:
+                template:
+                  spec:
+                    containers:
+                      - name: app
+            -           image: web:1
+            +           image: web:2
+
+            update deployments.apps/web in namespace NS
+              spec:
+            -   replicas: 2
+            +   replicas: 0
+
+            """);
+        (await space.ReadVersionsAsync()).ShouldBe(before);
+        (await space.Cluster.GetAsync("/api/v1/nodes/" + space.Name))["spec"]!["unschedulable"].ShouldBeNull();
+    }
+
+    [RealKubernetesFact]
+    public async Task AppliedSecret_ValuesAreMaskedInTheDiffAndInTheSandbox()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        const string apply = """echo '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"},"stringData":{VALUES}}' | kubectl apply -f -""";
+        (await space.RunAsync(sandbox, ReadWrite, apply.Replace("VALUES", """ "same":"hunter-1","changed":"hunter-2" """, StringComparison.Ordinal))).ShouldSucceed();
+
+        var run = await space.RunAsync(sandbox, Preview, "kubectl get secret db -o yaml >&2\n"
+            + apply.Replace("VALUES", """ "same":"hunter-1","changed":"hunter-3","added":"hunter-4" """, StringComparison.Ordinal));
+
+        run.ShouldSucceed().Output.ShouldBe(
+            $"update secrets/db in namespace {space.Name}\n  data:\n+   added: ***\n-   changed: *** (before)\n+   changed: *** (after)\n");
+        run.Error.ShouldContain("login: Kioq");
+        // "aHVudGVy" is "hunter" in base64.
+        run.Error.ShouldNotContain("hunter");
+        run.Error.ShouldNotContain("aHVudGVy");
+    }
+
+    [RealKubernetesFact]
+    public async Task GeneratedValuesAndNewNamespace_TwoPreviews_AreEqual()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        const string script = """
+            kubectl create -f - <<EOF
+            ---
+            {apiVersion: v1, kind: List, items: [
+              {apiVersion: batch/v1, kind: Job, metadata: {generateName: once-},
+                  spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}},
+              {apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a}]}},
+              {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {type: NodePort, ports: [{port: 80}]}},
+              {apiVersion: v1, kind: Namespace, metadata: {name: planned}},
+              {apiVersion: v1, kind: Secret, metadata: {name: a, namespace: planned}, stringData: {login: hunter-5}}]}
+            EOF
+            """;
+
+        var first = (await space.RunAsync(sandbox, Preview, script)).ShouldSucceed().Output;
+
+        (await space.RunAsync(sandbox, Preview, script)).ShouldSucceed().Output.ShouldBe(first);
+        first.ShouldContain("create jobs.batch/once-<random> in namespace");
+        first.ShouldContain("create secrets/a in namespace planned\n  (not validated, because the namespace does not exist yet)\n");
+        first.ShouldNotContain("hunter");
+    }
+
+    [RealKubernetesFact]
+    public async Task CommandWithoutDryRun_EvenIfItsErrorIsIgnored_FailsThePreview()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        await space.CreatePodAsync("worker");
+
+        var exec = (await space.RunAsync(sandbox, Preview, "kubectl exec worker -- rm -r /data || true")).Result;
+        var read = await space.RunAsync(sandbox, Preview, "kubectl get pods");
+
+        exec.Outcome.ShouldBe(StepOutcome.Failed);
+        exec.Detail!.ShouldContain($"pods/worker/exec in namespace {space.Name}' has no dry run, so Cavra cannot preview it");
+        read.ShouldSucceed().Output.ShouldStartWith("No changes: the command sent no request that changes the cluster.");
+    }
+
+    [RealKubernetesFact]
+    public async Task Sandbox_HasNoOtherNetworkCredentialOrWritablePath()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        var (folder, port) = (sandbox.CreateWorkFolder(), space.Cluster.Address.Port);
+        Directory.CreateDirectory(folder);
+        var script = $"""
+            if touch /work/file; then echo has work >&2; fi
+            if touch {folder}/file; then echo has path >&2; fi
+            if cat /run/cavra/credentials/other; then echo has file >&2; fi
+            if [ -n "$OTHER" ]; then echo has variable >&2; fi
+            if bash -c ': >/dev/tcp/127.0.0.1/{port}'; then echo has network >&2; fi
+            """;
+
+        foreach (var (mode, count) in new[] { (ReadWrite, 5), (Preview, 0) })
+        {
+            var run = await KubernetesTestNamespace.RunAsync(sandbox, space.CreateStep(sandbox, mode, script) with
+            {
+                Writable = [folder],
+                Network = [$"127.0.0.1:{port}"],
+                Credentials = [new CredentialFile("other", "x"u8.ToArray())],
+                SecretEnvironment = [new SecretVariable("OTHER", "x"u8.ToArray())],
+            });
+            run.ShouldSucceed().Error.Split('\n').Count(line => line.StartsWith("has ", StringComparison.Ordinal)).ShouldBe(count, run.Error);
+        }
+    }
+
+    [RealKubernetesFact]
+    public async Task ApprovedPreview_SurvivesStatusUpdatesButNotAChangeOfTheSameField()
+    {
+        const string effect = "steps.preview_1.effect";
+        var space = await KubernetesTestNamespace.CreateAsync();
+        var step = space.CreateStep(sandbox, ReadWrite, "kubectl scale deployment web --replicas=5");
+        var planned = step.Planned! with { Preview = new(step.Command, [], effect) { IsAuto = true }, Template = new() { Needs = [effect] } };
+        var preview = await KubernetesTestNamespace.RunAsync(sandbox, step with { Planned = PreviewStepFactory.CreateFromStep(planned) });
+        step = step with { Planned = planned with { Values = [new(effect, preview.ShouldSucceed().Result.Outputs.Single().Value)] } };
+        var web = space.DeploymentsPath + "/web";
+
+        await space.Cluster.PatchAsync(web, """{"spec":{"replicas":9}}""");
+        var drifted = await KubernetesTestNamespace.RunAsync(sandbox, step);
+
+        (drifted.Result.Outcome, drifted.Result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.DigestMismatch));
+        drifted.Observer.GetText("status").ShouldContain("-   replicas: 9");
+        drifted.Requests.ShouldBeEmpty();
+
+        await space.Cluster.PatchAsync(web, """{"metadata":{"labels":{"team":"shop"}},"spec":{"replicas":2}}""");
+        await space.Cluster.PatchAsync(web + "/status", """{"status":{"replicas":2}}""");
+        (await KubernetesTestNamespace.RunAsync(sandbox, step)).ShouldSucceed().Output.ShouldBe("deployment.apps/web scaled\n");
+        ((int)(await space.Cluster.GetAsync(web))["spec"]!["replicas"]!).ShouldBe(5);
+    }
+}
