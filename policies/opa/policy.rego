@@ -253,6 +253,9 @@ on_allow_list(command) if {
 	only_targets(entry)
 }
 
+# Cavra sets this fact if an entry in the tools section of the active policy allows the command in this profile.
+on_allow_list(command) if command.declared_tool
+
 shell_fits(entry, _) if not entry.step_shell
 
 shell_fits(_, command) if command.origin == "step_shell"

@@ -69,3 +69,9 @@ test_denied_host_with_brackets if {
 	d := policy.decision with input as {"profile": "dev-flex", "network": ["[fd00:ec2::254]:80"], "facts": {"commands": [], "opaque": [], "functions": []}}
 	not d.allow
 }
+
+test_declared_tool_is_on_the_allow_list if {
+	command := {"program": "ceph", "path": "ceph", "origin": "argv", "arguments": [], "reads": true}
+	policy.on_allow_list(object.union(command, {"declared_tool": true})) with input as {"profile": "prod-standard"}
+	not policy.on_allow_list(command) with input as {"profile": "prod-standard"}
+}

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.Workers;
@@ -76,6 +77,7 @@ public static class CavraSiloExtensions
             services.AddSingleton(openStorage);
         services.AddHostedService(s => s.GetRequiredService<SiloStorage>());
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
+        services.AddSingleton<ShellStateProtector>();
         services.AddSingleton<ServerListeningSignal>();
         services.AddHostedSingleton<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicyDirectory>();
         services.AddHostedSingleton<IClusterFormat, ClusterFormatMonitor>();

@@ -44,7 +44,10 @@ internal static class McpSessionSummarizer
     /// <summary>Summarizes the preview of a session, without the details that only workers need.</summary>
     public static JsonObject SummarizePreview(JsonObject preview)
     {
-        var plan = CopyProperties(preview, "startable", "runbook_id", "environment_profile", "problems", "point_of_no_return");
+        var plan = CopyProperties(
+            preview, "startable", "awaits_worker", "runbook_id", "environment_profile", "problems", "warnings", "point_of_no_return");
+        if (plan.ContainsKey("awaits_worker"))
+            plan["warnings"]!.AsArray().Insert(0, JsonValue.Create("No eligible worker is connected. The run would wait in the queue until one connects."));
         plan["steps"] = new JsonArray([.. preview["steps"]!.AsArray().Select(s => SummarizePlannedStep(s!.AsObject()))]);
         return plan;
     }

@@ -26,7 +26,7 @@ internal static class ToolSchemaValidator
     private static readonly FrozenDictionary<string, JsonElement> OutputSchemas = new Dictionary<string, string>
     {
         ["preview_run"] =
-            """{"type":"object","properties":{"startable":{"type":"boolean"},"steps":{"type":"array","items":{"type":"object"}}},"required":["startable","steps"]}""",
+            """{"type":"object","properties":{"startable":{"type":"boolean"},"awaits_worker":{"type":"boolean"},"warnings":{"type":"array","items":{"type":"string"}},"steps":{"type":"array","items":{"type":"object"}}},"required":["startable","steps"]}""",
         ["start_run"] = SessionSchema,
         ["get_run"] = SessionSchema,
         ["cancel_run"] = SessionSchema,

@@ -39,7 +39,7 @@ internal sealed partial class RunbookCatalogGrain
             compileRequest = compileRequest with
             {
                 ExternalDecisions = await ExternalPolicyDecisions.QueryEngineAsync(
-                secondEvaluator, compiled.Plan, CancellationToken.None)
+                secondEvaluator, compiled.Plan, compileRequest.Policy, CancellationToken.None)
             };
             compiled = await RunCompilerAsync(compileRequest);
         }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Dispatch;
@@ -62,12 +63,13 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         WallClock? wallClock = null,
         IChangeRecordReader? changeRecords = null,
         IRegistryDirectory<InventoryHost>? hosts = null,
-        IEventPublisher? publisher = null
+        IEventPublisher? publisher = null,
+        ShellStateProtector? protector = null
     )
     {
         (_format, _publisher) = (format, publisher);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, policy, telemetry, hasSecondEvaluator: secondEvaluator is not null, format);
+        _stored = new(_context, journal, this, policy, telemetry, hasSecondEvaluator: secondEvaluator is not null, format, protector);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);
@@ -104,7 +106,9 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
     public async Task<ImmutableArray<FrameReceipt>> ReportFramesAsync(WorkerId worker, ImmutableArray<SessionFrame> frames)
     {
-        if (!await _stored.TryEnsureLoadedAsync()) return CreateResendReceipts(frames);
+        if (!await _stored.TryEnsureLoadedAsync() || await _stored.TryPrepareFramesAsync(frames) is not { } prepared)
+            return CreateResendReceipts(frames);
+        frames = prepared;
 
         // A worker permanently drops refused frames, so refuse only on the basis of the latest stored state, never a stale activation.
         if (frames.Any(f => _stored.Current?.IsCurrentAssignment(worker, f.AssignmentId) != true) && !await _stored.TryReloadIfChangedAsync())
@@ -141,7 +145,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
             Tenant = session.Tenant,
             Environment = session.Plan.Environment,
             Uses = step.Credentials,
-            ShellStateScope = step.Terminal is null ? null : $"run/{session.Id}",
+            ShellStateScope = SessionShellStateGuard.GetKeyScope(session, step),
         };
     }
 

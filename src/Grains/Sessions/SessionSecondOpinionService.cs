@@ -28,13 +28,15 @@ internal sealed class SessionSecondOpinionService(StoredSession stored, IExterna
     /// Returns the strictest decision for the step's command and rollback across all hosts. A rollback that needs approval is denied,
     /// because no one could approve it later.
     /// </summary>
-    private static async Task<PolicyDecision> GetStrictestDecisionAsync(IExternalPolicyEngine evaluator, Session session, PlannedStep step)
+    private async Task<PolicyDecision> GetStrictestDecisionAsync(IExternalPolicyEngine evaluator, Session session, PlannedStep step)
     {
         var profile = session.Plan.EnvironmentProfile;
         var variants = PerHostOutputResolver.GetDistinctCommandVariants(step).ToList();
         var commands = variants.Select(s => PolicyQuestion.ForStep(s, profile)).ToList();
         var rollbacks = variants.Select(s => PolicyQuestion.ForRollback(s, profile)).OfType<PolicyQuestion>();
-        var decisions = await evaluator.EvaluateAsync([.. commands, .. rollbacks], CancellationToken.None);
+        var policy = stored.CreateDecisionContext("system").Policy;
+        var decisions = await evaluator.EvaluateAsync(
+            [.. commands.Concat(rollbacks).Select(q => q with { ToolDeclarations = policy })], CancellationToken.None);
         return decisions.Where((d, i) => i < commands.Count || d.Verdict == Verdict.Deny || d.TwoKey)
             .MaxBy(DecisionStrictnessComparer.GetStrictnessLevel)!;
     }

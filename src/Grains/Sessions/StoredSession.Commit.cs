@@ -5,6 +5,7 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -40,9 +41,18 @@ internal sealed partial class StoredSession
         }
 
         var before = Current;
-        var stored = StoredEventBuilder.BuildStoredEvents(before, after, events, _lastHash);
+        if (await TryEncryptAsync(after, events) is not var (encryptedEvents, plan))
+        {
+            extras.Result = new(AppendOutcome.Overloaded);
+            context.IsRetryDue = true;
+            listener.OnCommitFailed();
+            return AppendOutcome.Overloaded;
+        }
+
+        var stored = StoredEventBuilder.BuildStoredEvents(before, after, encryptedEvents, _lastHash);
         var assignments = SessionRowBuilder.BuildChangedAssignmentRows(before, after, events[0].OccurredAt);
-        var result = await journal.AppendCommitAsync(BuildCommit(before, after, events, stored, assignments, extras));
+        var result = await journal.AppendCommitAsync(
+            BuildCommit(before, before is null ? after with { Plan = plan } : after, events, stored, assignments, extras));
         extras.Result = result;
         switch (result.Outcome)
         {
@@ -70,6 +80,35 @@ internal sealed partial class StoredSession
         }
 
         return result.Outcome;
+    }
+
+    /// <summary>Returns the worker's frames with readable shell state, or null if the worker must send them again.</summary>
+    public async ValueTask<ImmutableArray<SessionFrame>?> TryPrepareFramesAsync(ImmutableArray<SessionFrame> frames)
+    {
+        try
+        {
+            return protector is null || Current is null ? frames : await protector.PrepareFramesAsync(Current, frames);
+        }
+        catch (StoreUnavailableException e)
+        {
+            SessionLog.LogLoadFailed(context.Log, e, context.Id);
+            return null;
+        }
+    }
+
+    /// <summary>Returns null if the key cannot be loaded. Nothing has been written at that point, so the turn can be retried.</summary>
+    private async ValueTask<(IReadOnlyList<SessionEvent> Events, SessionPlan Plan)?> TryEncryptAsync(
+        Session after, IReadOnlyList<SessionEvent> events)
+    {
+        try
+        {
+            return protector is null ? (events, after.Plan) : await protector.EncryptCommitAsync(after, events, isNew: Current is null);
+        }
+        catch (StoreUnavailableException e)
+        {
+            SessionLog.LogLoadFailed(context.Log, e, context.Id);
+            return null;
+        }
     }
 
     private SessionCommit BuildCommit(

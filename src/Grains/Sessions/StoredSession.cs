@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
@@ -18,7 +19,8 @@ internal sealed partial class StoredSession(
     PolicyDataProvider? policy,
     SessionTelemetry? telemetry,
     bool hasSecondEvaluator,
-    IClusterFormat? format
+    IClusterFormat? format,
+    ShellStateProtector? protector
 )
 {
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
@@ -27,6 +29,9 @@ internal sealed partial class StoredSession(
 
     /// <summary>True until this activation first accesses the store.</summary>
     private bool _isFirstAccess = true;
+
+    /// <summary>Encrypts the session's shell state. Null if the journal is not a database.</summary>
+    public ShellStateProtector? Protector => protector;
 
     /// <summary>The session, or null if it does not exist.</summary>
     public Session? Current { get; private set; }

@@ -74,7 +74,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         _groupCommit = new(connections, time, loggerFactory.CreateLogger("Cavra.Actors.Storage.Journal"));
         Database = new(connections);
         var plans = new StoredPlanCache(Database);
-        var histories = new SessionHistoryLoader(Database, plans);
+        var histories = new SessionHistoryLoader(Database, plans, connections.Options.DecryptHistory);
         _sessionIds = new SessionIdAllocator(Database, _sessionIdLock, time);
         Journal = new SessionJournal(_groupCommit, histories);
         Sessions = new SessionReader(Database, histories, plans, replay);

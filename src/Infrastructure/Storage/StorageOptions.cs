@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cavra.Actors.Changes;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Storage.Notifications;
 
@@ -54,6 +55,9 @@ public sealed record StorageOptions
 
     /// <summary>An optional callback that is invoked after each change is committed. It must not block.</summary>
     public Action<TenantId, Change>? OnChanged { get; init; }
+
+    /// <summary>Decrypts the shell state in a run's history after it is loaded.</summary>
+    public Func<SessionHistory, Task<SessionHistory>> DecryptHistory { get; init; } = Task.FromResult;
 
     /// <summary>How long delivered notifications are retained.</summary>
     public TimeSpan DeliveredLifetime { get; init; } = TimeSpan.FromDays(7);

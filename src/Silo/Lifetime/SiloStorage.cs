@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Silo.Changes;
@@ -96,6 +97,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, Ti
             ServerName = identity.ServerName,
             NotificationRoutes = settings.Notifications.BuildRouting(),
             OnChanged = Changes.AddChange,
+            DecryptHistory = history => new ShellStateProtector(Secrets.Values).DecryptHistoryAsync(history),
             Meter = meter,
             ArtifactLifetime = settings.ArtifactLifetime,
         };

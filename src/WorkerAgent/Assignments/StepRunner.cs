@@ -59,7 +59,7 @@ internal sealed partial class StepRunner(
         );
         // Do not wait for the journal write. The result is durable once the server has it, and a worker that dies before either happens
         // reports the step as unknown. The record matters only while the channel is down, and reporting must still work on a full disk.
-        _ = AppendToJournalAsync(new EndedRecord(execution.Key, result));
+        _ = AppendToJournalAsync(new EndedRecord(execution.Key, result with { ShellChanges = end.EncryptedShellChanges }));
         execution.IsReported = true;
         outbox.Enqueue(result);
     }

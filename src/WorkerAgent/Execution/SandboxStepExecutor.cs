@@ -46,12 +46,14 @@ internal sealed class SandboxStepExecutor(
         var result = !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
             : await driftChecker.CheckForDriftAsync(observer.OnStartingAsync, cancellationToken)
                 ?? await commands.RunAsync(step, null, observer.OnStartingAsync, observer.WaitForLeaseAsync, pump, cancellationToken);
+        var shellChanges = shellState?.GetChanges() ?? default;
         return result with
         {
             Truncated = pump.IsTruncated,
             LastStreamSeq = pump.LastSequenceNumber,
             Redactions = step.Redactor.Counts,
-            ShellChanges = shellState?.GetChanges() ?? default,
+            ShellChanges = shellChanges,
+            EncryptedShellChanges = shellState?.EncryptForJournal(shellChanges) ?? default,
         };
     }
 

@@ -129,6 +129,9 @@ internal sealed record StepExecutionResult
     /// <summary>The shell variables that the step changed, with secrets encrypted, or a default array if it saved none.</summary>
     internal ImmutableArray<ShellState> ShellChanges { get; init; }
 
+    /// <summary><see cref="ShellChanges"/> in the form that may be written to disk.</summary>
+    internal ImmutableArray<ShellState> EncryptedShellChanges { get; init; }
+
     /// <summary>The artifacts that the step saved, or a default array if there are none.</summary>
     internal ImmutableArray<KeptFile> Artifacts { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization.Metadata;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.Journal;
@@ -29,13 +30,24 @@ internal static class JournalLineCodec
     /// <summary>Encodes a record as a line. The checksum and batch offset are left blank for <see cref="WriteLineHeader"/> to fill in.</summary>
     internal static byte[] Encode(JournalRecord record)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(record, JournalJson.Default.JournalRecord);
+        var json = JsonSerializer.SerializeToUtf8Bytes(RemoveShellState(record), JournalJson.Default.JournalRecord);
         var line = new byte[JsonOffset + json.Length + 1];
         json.CopyTo(line, JsonOffset);
         line[BatchFieldOffset - 1] = line[JsonOffset - 1] = (byte)' ';
         line[^1] = (byte)'\n';
         return line;
     }
+
+    // A plan can start with the shell state of an earlier run. The state stays off the disk, and each command delivers it again.
+    private static JournalRecord RemoveShellState(JournalRecord record) => record switch
+    {
+        PlanRecord plan => plan with { Steps = RemoveShellState(plan.Steps) },
+        AssignedRecord assigned => new AssignedRecord(assigned.Frame with { RunbookSteps = RemoveShellState(assigned.Frame.RunbookSteps) }),
+        _ => record,
+    };
+
+    private static ImmutableArray<PlannedStep> RemoveShellState(ImmutableArray<PlannedStep> steps) => steps.IsDefault ? steps
+        : [.. steps.Select(s => s.Terminal is { State.IsDefault: false } terminal ? s with { Terminal = terminal with { State = default } } : s)];
 
     /// <summary>Writes the batch offset and the checksum into an encoded line.</summary>
     internal static void WriteLineHeader(Span<byte> line, long batchStart)

@@ -25,6 +25,8 @@ public sealed class McpToolsTests(ApiFixture fixture)
 
         read["runbook"]!["steps"]![0]!["command"]!.AsArray().Select(w => w!.ToString()).ShouldContain("admin:***");
         planned.ToJsonString().ShouldNotContain("TraceSecret2");
+        planned["awaits_worker"]!.GetValue<bool>().ShouldBeTrue();
+        planned["warnings"]![0]!.ToString().ShouldStartWith("No eligible worker is connected.");
     }
 
     [Fact]

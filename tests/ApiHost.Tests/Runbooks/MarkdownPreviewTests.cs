@@ -9,7 +9,7 @@ public sealed class MarkdownPreviewTests(ApiFixture fixture)
     public async Task SaveAndPreview_RunbookWithIgnoredCommands_Warn()
     {
         const string Page = "---\nrunbook: {id: rb-page}\n---\n# Page\n\n```sh\nls\n```\n\n## Rollback\n\n```sh\ndf\n```\n";
-        const string Warning = "The commands on line 13 are not part of the plan.";
+        const string Warning = "not part of the plan: line 13 (df).";
         var tenant = fixture.CreateTenant();
 
         var saved = await tenant.Admin.PutAsync("/api/v1/runbooks/rb-page", Page, "text/markdown");

@@ -62,6 +62,19 @@ public sealed class SessionShellStateTests
         scenario.Current.Steps[1].Reason.ShouldBe(reason);
     }
 
+    [Theory]
+    [InlineData("-computed-value")]
+    [InlineData("../computed-value")]
+    public void NextStep_ValueIsRefused_MessageDoesNotQuoteIt(string value)
+    {
+        var scenario = StartPage("arg=$(cat name)", "rm \"$arg\" \"/var/log/$arg\"");
+
+        ReportChanges(scenario, Plain("arg", value));
+
+        scenario.Current.Steps[1].Detail.ShouldNotBeNull().ShouldContain("$arg");
+        scenario.Current.Steps[1].Detail!.ShouldNotContain("computed-value");
+    }
+
     [Fact]
     public void NextStep_PlannedAsReadOnlyButValueIsHidden_IsDenied()
     {

@@ -35,6 +35,19 @@ public sealed class DeclaredToolTests
     public void Compile_DeclaredTool_AllowsOnlyItsReads(string script, string expected) =>
         GetOutcome(CreateRequest(CephPolicy, FormatScriptStep(script))).ShouldBe(expected);
 
+    [Theory]
+    [InlineData("status", EnvironmentProfile.ProdStandard, true)]
+    [InlineData("status", EnvironmentProfile.StagingStandard, false)]
+    [InlineData("purge", EnvironmentProfile.ProdStandard, false)]
+    public void WriteOpaInput_DeclaredTool_IsMarkedOnlyWhereItIsAllowed(string subcommand, EnvironmentProfile profile, bool isMarked)
+    {
+        using var buffer = new MemoryStream();
+        using (var json = new Utf8JsonWriter(buffer))
+            OpaInputWriter.Write(json, new() { Profile = profile, Command = new() { Argv = ["ceph", subcommand] }, ToolDeclarations = CephPolicy });
+
+        Encoding.UTF8.GetString(buffer.ToArray()).Contains("\"declared_tool\":true", StringComparison.Ordinal).ShouldBe(isMarked);
+    }
+
     [Fact]
     public void Compile_ProfileNotListed_IsDenied() =>
         GetOutcome(CreateRequest(CephPolicy, "{name: Work, command: [ceph, status]}") with { Profile = EnvironmentProfile.StagingStandard })

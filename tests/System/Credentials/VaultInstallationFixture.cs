@@ -131,9 +131,11 @@ public sealed class VaultInstallationFixture : IAsyncLifetime
     }
 
     /// <summary>Returns every row of every table as text.</summary>
-    internal async Task<string> DumpDatabaseAsync()
+    internal Task<string> DumpDatabaseAsync() => DumpDatabaseAsync(Installation);
+
+    internal static async Task<string> DumpDatabaseAsync(RunningInstallation installation)
     {
-        await using var source = NpgsqlDataSource.Create(Installation.Dev.Database);
+        await using var source = NpgsqlDataSource.Create(installation.Dev.Database);
         var tables = new List<string>();
         await using (
             var names = await source

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Credentials;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
@@ -45,6 +47,53 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     }
 
     [Fact]
+    public async Task Run_ServerAndWorkerRestartBetweenBlocks_CarriesValuesThatWereNeverStoredInClear()
+    {
+        const string value = "mnopqrstuvwx";
+        var (installation, signal) = (fixture.Processes, Path.Combine(fixture.MarkerDirectory, "server-is-down"));
+        var journal = Path.Combine(installation.Data.GetWorkerDirectory("local-1"), "data", "journal");
+        var run = await StartPageAsync("rb-restart", BuildPage(
+            "rb-restart",
+            ("bash", $"# writable: [{fixture.MarkerDirectory}]\nuntil [ -e {signal} ]; do sleep 0.1; done\n"
+                + "export ZONE=$(printf abcdefghijkl | tr a-l m-x)\nrestarted=(\"$ZONE\" '')"),
+            ("bash", "# critical: true\nprintf '%s,' \"$ZONE\" \"${restarted[@]}\" | tr m-x a-l")));
+        await fixture.Client.WaitForEventAsync(run, "execution.step.started");
+
+        // The block ends while the server is down, so only the worker's journal has its variables.
+        RunningInstallation.SendSignal(installation.ApiProcess, "KILL");
+        await installation.ApiProcess.WaitForExitAsync(TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(signal, "", TestContext.Current.CancellationToken);
+        await new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50)).UntilAsync(
+            async () => (await ReadLockedFileAsync(journal)).Contains("\"restarted\",", StringComparison.Ordinal), "the result to be journaled");
+        RunningInstallation.SendSignal(installation.WorkerProcesses["local-1"], "KILL");
+        await installation.WorkerProcesses["local-1"].WaitForExitAsync(TestContext.Current.CancellationToken);
+        await installation.StartApiAsync();
+        installation.StartWorker("local-1");
+        var waiting = await fixture.Client.ReadEventsUntilAsync(run, e => GetEventType(e) == "approval.notified");
+        using var http = installation.CreateClient("approver");
+        var approval = await http.GetStringAsync($"/api/v1/approvals?session_id={run}", TestContext.Current.CancellationToken);
+        var replayed = await http.GetStringAsync($"/api/v1/executions/{run}?at={waiting[^1]["event_id"]}", TestContext.Current.CancellationToken);
+        await fixture.Client.ApproveStepAsync(run, 2);
+
+        GetOutput(await fixture.Client.WaitForEndAsync(run)).ShouldBe("abcdefghijkl,abcdefghijkl,,");
+        approval.ShouldContain($"export ZONE={value}");
+        replayed.ShouldContain($"export ZONE={value}");
+        (await VaultInstallationFixture.DumpDatabaseAsync(installation) + await ReadLockedFileAsync(journal)).ShouldNotContain(value);
+    }
+
+    [Fact]
+    public async Task Run_ZshBlock_RunsInZsh()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/zsh"), "zsh is not installed");
+        var run = await StartPageAsync("rb-zsh", BuildPage("rb-zsh", ("zsh", "# critical: true\nwords=(one two); echo \"$words[1] $ZSH_NAME\"")));
+
+        await fixture.Client.WaitForEventAsync(run, "approval.notified");
+        await fixture.Client.ApproveStepAsync(run, 1);
+
+        GetOutput(await fixture.Client.WaitForEndAsync(run)).ShouldBe("one zsh\n");
+    }
+
+    [Fact]
     public async Task Run_SourcedFile_CarriesVariablesButNotFunctions()
     {
         var run = await StartPageAsync("rb-sourced", BuildPage(
@@ -84,6 +133,13 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     {
         await fixture.Client.PutRunbookAsync(id, page);
         return await fixture.Client.StartSessionAsync(id.ToUpperInvariant(), id, "dev-flex");
+    }
+
+    // .NET refuses to open a file that another process has locked.
+    private static async Task<string> ReadLockedFileAsync(string path)
+    {
+        using var cat = Process.Start(new ProcessStartInfo("cat", [path]) { RedirectStandardOutput = true })!;
+        return await cat.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
     }
 
     private static string GetEventType(JsonNode sessionEvent) => sessionEvent["event"]!.GetValue<string>();

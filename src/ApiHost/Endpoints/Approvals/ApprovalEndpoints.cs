@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -16,7 +17,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 /// Handles <c>GET /api/v1/approvals</c>. Lists approvals by time until expiry and reports whether the caller may vote on each.
 /// </summary>
 internal sealed class ApprovalEndpoints(
-    IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits, TimeProvider time)
+    IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits,
+    ShellStateProtector shellState, TimeProvider time)
 {
     private const int MaxHostsPerStep = 20;
 
@@ -99,7 +101,10 @@ internal sealed class ApprovalEndpoints(
     {
         var isOpen = item.State.IsOpen();
         var ineligibleReason = await voteAuthorizer.GetVoteErrorCodeAsync(item, actor);
-        return (accountLimits.CanViewEnvironment(actor, item.Environment) ? item : OutOfScopeRedactor.RedactApproval(item)) with
+        var visible = accountLimits.CanViewEnvironment(actor, item.Environment)
+            ? item with { Steps = await shellState.DecryptStepsAsync(actor.Tenant, item.Steps) }
+            : OutOfScopeRedactor.RedactApproval(item);
+        return visible with
         {
             SecondsLeft = isOpen && item.ExpiresAt is { } expiresAt ? Math.Max(0, (long)(expiresAt - time.GetUtcNow()).TotalSeconds) : 0,
             Eligible = ineligibleReason is null,

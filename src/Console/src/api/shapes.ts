@@ -78,6 +78,8 @@ export interface Preview {
   environment: string
   validation_mode: string
   startable: boolean
+  awaits_worker?: boolean
+  warnings?: string[]
   break_glass?: string
   problems: { code: string; detail: string; rules: Rule[] }[]
   rollback_plan: { step_number: number; command: CommandText }[]

@@ -12,6 +12,8 @@ import { Verdict } from '../workspace/Plan'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
 
+const AWAITS_WORKER = 'No eligible worker is connected. If you start this run, it waits in the queue until one connects.'
+
 interface Props {
   preview: Preview
   /** The step that the reader is at, elsewhere on the page. */
@@ -23,6 +25,7 @@ interface Props {
 /** The plan before the start: who acts, what changes, which rule applies, who must agree, and the way back. */
 export function Sheet({ preview, at, onGo }: Props) {
   const human = preview.steps.filter((s) => s.gate && !s.gate.automatic).length
+  const warnings = [...(preview.awaits_worker ? [AWAITS_WORKER] : []), ...(preview.warnings ?? [])]
   return (
     <div className="panel" data-startable={preview.startable}>
       <header>
@@ -32,11 +35,16 @@ export function Sheet({ preview, at, onGo }: Props) {
         </span>
         <Environment name={preview.environment} profile={preview.environment_profile} />
       </header>
-      {(preview.problems.length > 0 || preview.break_glass) && (
+      {(preview.problems.length > 0 || warnings.length > 0 || preview.break_glass) && (
         <div className="inside stack">
           {preview.problems.map((p) => (
             <Note key={p.code + p.detail} tone="bad" icon="failed">
               {p.detail}
+            </Note>
+          ))}
+          {warnings.map((warning) => (
+            <Note key={warning} tone="wait">
+              {warning}
             </Note>
           ))}
           {preview.break_glass && (

@@ -38,9 +38,16 @@ public sealed record ShellVariable(string Name)
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 
+    /// <summary>
+    /// The encrypted form of an ordinary value or array. Stored events and plans have this field instead of the value or the elements.
+    /// </summary>
+    [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? StoredValue { get; init; }
+
     /// <summary>Compares all fields, and arrays element by element.</summary>
     public bool Equals(ShellVariable? other) => other is not null
         && (Name, Value, SealedValue, Exported, Problem) == (other.Name, other.Value, other.SealedValue, other.Exported, other.Problem)
+        && StoredValue == other.StoredValue
         && Items.IsDefault == other.Items.IsDefault && Items.AsSpan().SequenceEqual(other.Items.AsSpan());
 
     /// <inheritdoc/>

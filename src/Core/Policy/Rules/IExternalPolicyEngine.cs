@@ -28,7 +28,7 @@ public sealed class ExternalPolicyDecisions
 
     /// <summary>Queries the engine for every step and rollback in a plan.</summary>
     public static async Task<ExternalPolicyDecisions> QueryEngineAsync(
-        IExternalPolicyEngine engine, SessionPlan plan, CancellationToken cancellationToken)
+        IExternalPolicyEngine engine, SessionPlan plan, PolicyData policy, CancellationToken cancellationToken)
     {
         var questions = ImmutableArray.CreateBuilder<((int Step, bool IsRollback) Key, PolicyQuestion Question)>();
         foreach (var step in plan.Steps)
@@ -38,7 +38,7 @@ public sealed class ExternalPolicyDecisions
                 questions.Add(((step.Number, true), rollback));
         }
 
-        var decisions = await engine.EvaluateAsync([.. questions.Select(a => a.Question)], cancellationToken);
+        var decisions = await engine.EvaluateAsync([.. questions.Select(a => a.Question with { ToolDeclarations = policy })], cancellationToken);
         return new ExternalPolicyDecisions(
             questions.Zip(decisions).ToImmutableDictionary(p => p.First.Key, p => p.Second),
             decisions.Select(d => d.Revision).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).LastOrDefault() ?? "");

@@ -30,7 +30,7 @@ public static class OpaInputWriter
         WriteStringArray(json, "targets", question.Targets);
         if (question.Cluster is { } cluster)
             WriteCluster(json, cluster);
-        WriteFacts(json, question, question.AnalyzeCommand());
+        WriteFacts(json, question, question.AnalyzeCommand(question.ToolDeclarations));
         json.WriteEndObject();
     }
 
@@ -73,6 +73,9 @@ public static class OpaInputWriter
                 json.WriteBoolean("undeclared_kubeconfig", true);
             if (question.IsEnforcedRead(command))
                 json.WriteBoolean("enforced_read", true);
+            if (question.ToolDeclarations is { } data
+                && data.AllowList.Any(entry => entry.Tool is not null && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
+                json.WriteBoolean("declared_tool", true);
             WriteStringArray(json, "hosts", command.Hosts);
             WriteStringArray(json, "writes", command.Writes);
             json.WriteEndObject();

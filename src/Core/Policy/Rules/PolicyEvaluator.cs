@@ -51,6 +51,9 @@ public sealed record PolicyQuestion
     internal bool IsEnforcedRead(AnalyzedCommand command) =>
         EnforcesReadOnly && Credentials.UsesKubeProxy && command.Program is "kubectl" or "oc" or "helm";
 
+    /// <summary>The active policy, from which an external engine learns the declared tools. The built-in evaluator ignores this.</summary>
+    public PolicyData? ToolDeclarations { get; init; }
+
     internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
 
     /// <summary>Finds every program that the command may start.</summary>

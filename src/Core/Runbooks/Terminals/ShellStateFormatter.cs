@@ -6,6 +6,9 @@ namespace Cavra.Actors.Runbooks.Terminals;
 /// <summary>Formats a step's shell state for approvers and for digests.</summary>
 internal static class ShellStateFormatter
 {
+    // Shorter values would also match ordinary words of a message.
+    private const int MinHiddenLength = 6;
+
     /// <summary>Returns a variable's name as it appears in messages.</summary>
     public static string DescribeName(string name) => name switch
     {
@@ -14,6 +17,17 @@ internal static class ShellStateFormatter
         ShellVariable.Umask => "the umask",
         _ => "$" + name,
     };
+
+    /// <summary>Replaces the values that earlier steps computed with the names of their variables, for a message that will be stored.</summary>
+    public static string HideValues(PlannedTerminal terminal, string message)
+    {
+        var predicted = terminal.Expected.Concat(terminal.ExpectedChanges).Select(v => v.Value).ToHashSet(StringComparer.Ordinal);
+        var values = new[] { terminal.State, terminal.Changes }.Where(states => !states.IsDefault).SelectMany(states => states)
+            .SelectMany(state => state.Variables).SelectMany(v => ShellStates.GetPlainValues(v).Select(value => (v.Name, Value: value)))
+            .Where(v => v.Value.Length >= MinHiddenLength && !predicted.Contains(v.Value));
+        return values.OrderByDescending(v => v.Value.Length)
+            .Aggregate(message, (text, v) => text.Replace(v.Value, "$" + v.Name, StringComparison.Ordinal));
+    }
 
     /// <summary>Returns the state in which the step starts, as shell commands with secrets masked.</summary>
     public static ImmutableArray<string> FormatForDisplay(PlannedStep step) => step.Terminal switch
@@ -64,6 +78,7 @@ internal static class ShellStateFormatter
             { Name: ShellVariable.Directory, Value: { } directory } => $"cd {QuoteForDisplay(directory)}",
             { Name: ShellVariable.Umask, Value: { } mask } => $"umask {mask}",
             { SealedValue: not null } => $"{target}=***",
+            { StoredValue: not null } => $"{target}=(encrypted)",
             { Items.IsDefault: false } => $"{variable.Name}=({string.Join(' ', variable.Items.Select(QuoteForDisplay))})",
             { Value: { } value } => $"{target}={QuoteForDisplay(value)}",
             _ => $"unset {variable.Name}",

@@ -21,6 +21,10 @@ public static class ShellStates
     public static ImmutableArray<ShellVariable> ApplyChanges(IEnumerable<ShellVariable> variables, IEnumerable<ShellVariable> changes) =>
         [.. variables.Concat(changes).Reverse().DistinctBy(v => v.Name, StringComparer.Ordinal).OrderBy(v => v.Name, StringComparer.Ordinal)];
 
+    /// <summary>Transforms every variable. A default array stays a default array.</summary>
+    public static ImmutableArray<ShellState> MapVariables(ImmutableArray<ShellState> states, Func<ShellVariable, ShellVariable> transform) =>
+        states.IsDefault ? states : [.. states.Select(state => state with { Variables = [.. state.Variables.Select(transform)] })];
+
     /// <summary>Creates a variable that a failed step may have been about to set. It could be exported, so no later step can ignore it.</summary>
     public static ShellVariable CreateMissing(string name, string problem) => new(name) { Exported = true, Problem = problem };
 
@@ -36,7 +40,7 @@ public static class ShellStates
         || states.Sum(s => s.Hosts.Sum(h => h.Length + 3L) + JsonOverheadBytes + s.Variables.Sum(MeasureVariable)) > ShellState.MaxBytes;
 
     /// <summary>Returns whether a variable from a frame is safe to store and to insert into a script.</summary>
-    public static bool IsWellFormed(ShellVariable variable) => ShellVariableRules.CanCarry(variable.Name)
+    public static bool IsWellFormed(ShellVariable variable) => ShellVariableRules.CanCarry(variable.Name) && variable.StoredValue is null
         && GetTexts(variable).All(text => text is not null && !text.Contains('\0', StringComparison.Ordinal))
         && variable.Name switch
         {
@@ -47,7 +51,7 @@ public static class ShellStates
             _ => true,
         };
 
-    /// <summary>Returns the variable's values that are stored without encryption.</summary>
+    /// <summary>Returns the variable's values, unless they are secret.</summary>
     public static IEnumerable<string> GetPlainValues(ShellVariable variable) =>
         !variable.Items.IsDefault ? variable.Items : variable.Value is { } value ? [value] : [];
 

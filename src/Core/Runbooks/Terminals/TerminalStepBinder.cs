@@ -93,8 +93,12 @@ public static class TerminalStepBinder
             return null;
         var assignments = string.Concat(values.Keys.Select(key => $"{key[prefix.Length..]}={{{{{key}}}}}\n"));
         var script = command.Argv[0].Replace("{{", "{ {", StringComparison.Ordinal);
-        return ArgumentInjectionValidator.ValidateValues(ShellRestoreScript.InsertAfterShebang(script, assignments), values)
-            ?.Replace(prefix, "$", StringComparison.Ordinal);
+        if (ArgumentInjectionValidator.ValidateValues(ShellRestoreScript.InsertAfterShebang(script, assignments), values) is not { } problem)
+            return null;
+        // The validator's message quotes the value, which must not be stored.
+        var name = values.Keys.Where(key => problem.Contains(key, StringComparison.Ordinal)).MaxBy(key => key.Length);
+        return $"the value of {(name is null ? "a variable" : "$" + name[prefix.Length..])} from an earlier step would change what the command does, "
+            + "for example by being parsed as an option or by leaving the directory in the command";
     }
 
     private static string? FindProblem(ShellVariable variable, StepCommand command) => variable.Problem

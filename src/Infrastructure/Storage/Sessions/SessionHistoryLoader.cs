@@ -9,7 +9,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>Loads the plan and events from which a session's state is rebuilt.</summary>
-internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlanCache plans)
+internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlanCache plans, Func<SessionHistory, Task<SessionHistory>> decrypt)
 {
     // Sessions run one step at a time, so output events are contiguous. Replay needs only the last chunk of each sequence to know how far
     // the output got.
@@ -41,7 +41,7 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         var events = await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectEventsSql, session.Value, upTo),
             (reader, token) => StoredEventRowMapper.ReadEventRangeAsync(reader, session, 0, upTo, token));
-        return new(tenant, plan, row, events);
+        return await decrypt(new(tenant, plan, row, events));
     }
 
     /// <summary>Returns the sequence number of the session's last event, or 0 if the session does not exist.</summary>

@@ -23,7 +23,6 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             if (ShellStateCipher.Decrypt(key.Span, variable.Name, variable.SealedValue!) is not { } value)
                 return $"${variable.Name} cannot be decrypted with this run's key";
             _secrets[(variable.Name, variable.SealedValue!)] = value;
-            // The validator's message would quote the value.
             if (TerminalStepBinder.ValidateOperands(isRollback ? step.Rollback!.Command : step.Command, [Reveal(variable)]) is not null)
                 return $"the secret value of ${variable.Name} would change what the command does, for example by being parsed as a command-line option";
             try
@@ -82,6 +81,13 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             var changes = ShellStates.GroupByVariables(_changes.Select(c => (c.Key, c.Value)));
             return changes.IsEmpty || ShellStates.IsTooLarge(changes) ? default : changes;
         }
+    }
+
+    /// <summary>Encrypts the changes for the worker's journal. After a restart, only the server can decrypt them.</summary>
+    internal ImmutableArray<ShellState> EncryptForJournal(ImmutableArray<ShellState> changes)
+    {
+        using var cipher = new ShellStorageCipher(key.Span);
+        return cipher.Encrypt(changes, step.Command);
     }
 
     public void Dispose()

@@ -137,7 +137,7 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
 
-    /// <summary>The step's changes to shell variables, saved for use by later steps. Secret values are encrypted.</summary>
+    /// <summary>The step's changes to shell variables, saved for use by later steps. All values are encrypted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> ShellChanges { get; init; }
 }

@@ -24,7 +24,7 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
     /// </summary>
     public void EmitEvent(SessionEvent sessionEvent, string? actor = null)
     {
-        var stamped = sessionEvent with
+        var stamped = ShellStateFold.HideValuesInMessages(Session, sessionEvent) with
         {
             OccurredAt = Now,
             CausedBy = actor ?? DecisionContext.ActorSubject,

@@ -24,6 +24,23 @@ internal static class ShellStateFold
         ];
     }
 
+    /// <summary>Removes carried values from an event's explanations, which policy rules can quote and which are not encrypted.</summary>
+    public static SessionEvent HideValuesInMessages(Session session, SessionEvent e)
+    {
+        if (e is not (RunEnded { Detail: not null } or PolicyDecided { Rules.IsEmpty: false })
+            || session.Plan.Steps.ElementAtOrDefault(e.Step.GetValueOrDefault() - 1)?.Terminal is not { } terminal)
+            return e;
+        return e switch
+        {
+            RunEnded ended => ended with { Detail = ShellStateFormatter.HideValues(terminal, ended.Detail!) },
+            PolicyDecided decided => decided with
+            {
+                Rules = [.. decided.Rules.Select(rule => rule with { Reason = ShellStateFormatter.HideValues(terminal, rule.Reason) })],
+            },
+            _ => e,
+        };
+    }
+
     /// <summary>Stores the changes of a finished attempt and passes them to the step's rollback.</summary>
     public static Session RecordChanges(Session session, RunEnded e)
     {

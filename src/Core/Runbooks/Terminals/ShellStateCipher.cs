@@ -1,16 +1,16 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 
-namespace Cavra.Actors.WorkerAgent.Execution.Terminals;
+namespace Cavra.Actors.Runbooks.Terminals;
 
 /// <summary>Encrypts the secrets in shell state with AES-256-GCM. Each value is bound to its variable's name.</summary>
-internal static class ShellStateCipher
+public static class ShellStateCipher
 {
     private const int NonceBytes = 12;
     private const int TagBytes = 16;
     private const int HeaderBytes = NonceBytes + TagBytes;
 
-    internal static string Encrypt(ReadOnlySpan<byte> key, string name, string value)
+    public static string Encrypt(ReadOnlySpan<byte> key, string name, string value)
     {
         var content = new byte[HeaderBytes + Encoding.UTF8.GetByteCount(value)];
         var text = content.AsSpan(HeaderBytes);
@@ -22,7 +22,7 @@ internal static class ShellStateCipher
     }
 
     /// <summary>Returns the value in a pinned array that the caller must clear, or null if the key, name or ciphertext is wrong.</summary>
-    internal static byte[]? Decrypt(ReadOnlySpan<byte> key, string name, string sealedValue)
+    public static byte[]? Decrypt(ReadOnlySpan<byte> key, string name, string sealedValue)
     {
         if (key.IsEmpty || !Base64Url.IsValid(sealedValue, out var length) || length < HeaderBytes)
             return null;
