@@ -46,8 +46,6 @@ internal static class McpSessionSummarizer
     {
         var plan = CopyProperties(
             preview, "startable", "awaits_worker", "runbook_id", "environment_profile", "problems", "warnings", "point_of_no_return");
-        if (plan.ContainsKey("awaits_worker"))
-            plan["warnings"]!.AsArray().Insert(0, JsonValue.Create("No eligible worker is connected. The run would wait in the queue until one connects."));
         plan["steps"] = new JsonArray([.. preview["steps"]!.AsArray().Select(s => SummarizePlannedStep(s!.AsObject()))]);
         return plan;
     }

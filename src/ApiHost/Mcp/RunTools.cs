@@ -25,9 +25,12 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
         [Description(ToolResultFactory.FullArgumentDescription)] bool full = true)
     {
         var response = await api.PostAsync(SessionsPath + "/preview", BuildStartRequest(runbook_id, ticket_id, inputs, environment_profile));
-        return response.IsSuccess
-            ? ToolResultFactory.FromJson(full ? response.Json : McpSessionSummarizer.SummarizePreview(response.Json))
-            : ToolResultFactory.FromErrorResponse(response);
+        if (!response.IsSuccess)
+            return ToolResultFactory.FromErrorResponse(response);
+        var preview = full ? response.Json : McpSessionSummarizer.SummarizePreview(response.Json);
+        if (preview.ContainsKey("awaits_worker"))
+            preview["warnings"]!.AsArray().Insert(0, JsonValue.Create("No eligible worker is connected. The run would wait in the queue until one connects."));
+        return ToolResultFactory.FromJson(preview);
     }
 
     [McpServerTool(Name = "start_run", Title = "Start a run", Destructive = true, Idempotent = true, OpenWorld = true)]

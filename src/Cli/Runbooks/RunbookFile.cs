@@ -2,9 +2,9 @@ using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -54,14 +54,14 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     internal static IReadOnlyList<RunbookFile> SortByDependencies(IReadOnlyList<RunbookFile> files) =>
         RunbookDependencySorter.SortByDependencies(files, f => f.GetIdForUpload(), f => f.GetUsedRunbookIds());
 
-    /// <summary>Returns warnings, in the API's format, for secrets in the file, inputs that request a secret, and ignored commands.</summary>
+    /// <summary>Returns warnings, in the API's format, for secrets in the file, inputs that request a secret, and assumptions about Markdown.</summary>
     internal IEnumerable<string> GetWarnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);
         return HardcodedSecretFinding.FindSecrets(text).Select(s => s.ToString())
             .Concat(RunbookLoader.FindSecretLikeInputs(text, Format).Select(i =>
                 string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")))
-            .Concat(MarkdownRunbookWarnings.FindIgnoredCommands(text).Select(w =>
+            .Concat(MarkdownPlanReviewer.FindWarnings(text, maxListed: 200).Select(w =>
                 string.Create(CultureInfo.InvariantCulture, $"line {w.Line}, column {w.Column}: {w.Message}")));
     }
 

@@ -138,7 +138,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     // .NET refuses to open a file that another process has locked.
     private static async Task<string> ReadLockedFileAsync(string path)
     {
-        using var cat = Process.Start(new ProcessStartInfo("cat", [path]) { RedirectStandardOutput = true })!;
+        using var cat = Process.Start(new ProcessStartInfo("cat", [path]) { RedirectStandardOutput = true, UseShellExecute = false })!;
         return await cat.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
     }
 

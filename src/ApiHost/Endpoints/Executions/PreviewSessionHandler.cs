@@ -5,6 +5,7 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Pages;
@@ -61,9 +62,12 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
             var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
                 grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
             var warnings = capabilityWarnings.AddRange(await vaultPreflight.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
+            if (request.Draft is { } draft)
+                warnings = warnings.AddRange(MarkdownPlanReviewer.FindWarnings(draft).Select(warning => warning.Message));
             if (request is { Draft: null, Command: null }
                 && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
-                warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored));
+                warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored))
+                    .AddRange(MarkdownPlanReviewer.FindWarnings(stored.Source).Select(warning => warning.Message));
             if (!reply.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid))
                 warnings = warnings.AddRange(MissingClusterDetector.GetWarnings(plan));
             var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);

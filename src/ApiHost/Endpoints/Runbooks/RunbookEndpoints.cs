@@ -2,11 +2,11 @@ using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
@@ -211,12 +211,12 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         });
     }
 
-    /// <summary>Returns warnings about secrets and ignored commands. These warnings do not make the runbook invalid.</summary>
+    /// <summary>Returns warnings about secrets and assumptions about Markdown. These warnings do not make the runbook invalid.</summary>
     private static ImmutableArray<RunbookProblem> FindWarnings(string text, string mediaType) =>
     [
         .. HardcodedSecretFinding.FindSecrets(text).Take(FileProblem.MaxPerCommit).Select(s => new RunbookProblem(s.Line, s.Column, "", s.Message)),
         .. RunbookLoader.FindSecretLikeInputs(text, RunbookLoader.GetFormatForContentType(mediaType)),
-        .. MarkdownRunbookWarnings.FindIgnoredCommands(text),
+        .. MarkdownPlanReviewer.FindWarnings(text),
     ];
 
     private static void WriteWarnings(Utf8JsonWriter json, IEnumerable<string> warnings)

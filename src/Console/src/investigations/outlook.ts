@@ -26,8 +26,9 @@ export function outlookOf(preview: Preview): Outlook {
   if (problem) return { ...common, words: problem.detail, tone: 'bad' }
   if (step?.verdict === 'deny') return { ...common, words: step.reason, tone: 'bad' }
   const does = looks ? 'Read-only' : 'May make changes'
-  if (!step?.gate || step.gate.automatic) return { ...common, words: `${does}. No approval required.`, tone: 'ok' }
-  return { ...common, words: `${does}. Requires approval: ${quorumText(step.gate.quorum)}.`, tone: 'wait' }
+  const waits = preview.awaits_worker ? ' No eligible worker is connected, so the command will wait in the queue.' : ''
+  if (!step?.gate || step.gate.automatic) return { ...common, words: `${does}. No approval required.${waits}`, tone: 'ok' }
+  return { ...common, words: `${does}. Requires approval: ${quorumText(step.gate.quorum)}.${waits}`, tone: 'wait' }
 }
 
 /** The label of the button that runs the command. It promises nothing before the preview has arrived. */

@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Policy.Pages;
 
@@ -22,12 +23,13 @@ public static partial class MarkdownCommandScanner
     /// <param name="policy">The policy that determines which commands are read-only. Defaults to the built-in policy.</param>
     public static ImmutableArray<PageFinding> Scan(string text, PolicyData? policy = null)
     {
-        var collector = new FindingCollector(policy ?? PolicyData.Default, IsRunbook(text));
-        var blocks = MarkdownPageReader.Read(text)?.Blocks ?? [];
+        var page = MarkdownPageReader.Read(text);
+        var collector = new FindingCollector(policy ?? PolicyData.Default, IsRunbook(text), page?.Fields);
+        var blocks = page?.Blocks ?? [];
         return [.. blocks.Where(b => b.Kind is not (MarkdownBlockKind.Heading or MarkdownBlockKind.Text)).Select(collector.CreateFinding)];
     }
 
-    private sealed class FindingCollector(PolicyData policy, bool isRunbook)
+    private sealed class FindingCollector(PolicyData policy, bool isRunbook, RawMap? fields)
     {
         private readonly HashSet<string> _assignedVariables = new(StringComparer.Ordinal);
         private readonly HashSet<string> _sampleOutputTokens = new(StringComparer.Ordinal);
@@ -61,18 +63,19 @@ public static partial class MarkdownCommandScanner
                 MarkdownRunbookHeuristics.GetManualOnlyReason(script) is { } manualReason
                     ? (PageFindingKind.Instruction, manualReason)
                     : (block.Code!.IsMarkedShell ? PageFindingKind.Question : ClassifyCommand(block, script).Kind,
-                        JoinNotes(block.Reason, FindAdvice(script))),
+                        JoinNotes(block.Reason, FindAdvice(block, script))),
             _ => (PageFindingKind.Text, block.Reason),
         };
 
         private (PageFindingKind Kind, string? Why) ClassifyCommand(MarkdownBlock block, string script)
         {
-            var notes = JoinNotes(DescribeConditions(block), FindAdvice(script));
+            var notes = JoinNotes(DescribeConditions(block), FindAdvice(block, script));
             // Without front matter there is no plan that would ask, so the person who runs the command must check.
             if (!isRunbook && notes is not null)
                 return (PageFindingKind.Question, notes);
             var isReadOnly = ReadOnlyStepAnalyzer.IsCommandReadOnly(
-                AdHocRunbookBuilder.ToStepCommand(MarkdownPlaceholderParser.Replace(script, name => name)), policy);
+                AdHocRunbookBuilder.ToStepCommand(isRunbook ? MarkdownValueResolver.InsertSampleValues(script)
+                    : MarkdownPlaceholderParser.Replace(script, name => name)), policy);
             return (isReadOnly ? PageFindingKind.Reads : PageFindingKind.Changes,
                 JoinNotes(block.Kind == MarkdownBlockKind.Rollback ? RollbackNote : null, notes));
         }
@@ -94,13 +97,14 @@ public static partial class MarkdownCommandScanner
                     : null);
         }
 
-        private string? FindAdvice(string script)
+        private string? FindAdvice(MarkdownBlock block, string script)
         {
+            var knownVariables = _assignedVariables.Concat(MarkdownValueResolver.GetCredentialVariables(fields, block.Code)).ToList();
             if (MarkdownRunbookHeuristics.FindLikelyPlaceholder(MarkdownPlaceholderParser.Replace(script, _ => "value")) is { } placeholder)
                 return $"{placeholder} looks like a placeholder; write <{MarkdownRunbookHeuristics.SuggestInputName(placeholder)}>";
             if (FindExampleValue(script) is { } example)
                 return $"{example} appears in sample output in this document; if it is an example value, write <{MarkdownRunbookHeuristics.SuggestInputName(example)}>";
-            if (MarkdownValueResolver.FindUnsetVariable(script, _assignedVariables) is { } unsetVariable)
+            if (MarkdownValueResolver.FindUnsetVariable(script, knownVariables) is { } unsetVariable)
                 return $"${unsetVariable} is not set in an earlier block; set it there, "
                     + $"or replace it with the placeholder <{unsetVariable.ToLowerInvariant()}> to make it an input";
             if (MarkdownRunbookHeuristics.SudoRegex().Match(script) is not { Success: true } sudo)

@@ -45,6 +45,10 @@ public static class ReadOnlyStepAnalyzer
         ProveReadOnly(command, DeclaredCredentials.None, data) is { } facts
             && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program));
 
+    /// <summary>Returns whether a standalone command seems to have no side effects. This is not a proof, so use it only for advice.</summary>
+    internal static bool AppearsReadOnly(StepCommand command, PolicyData data) =>
+        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command, isOnHosts: false, tools: data.Tools), data) is not null;
+
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         ProveStepReadOnly(step, profile, data) is not null;

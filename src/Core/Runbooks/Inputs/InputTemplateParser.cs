@@ -18,8 +18,8 @@ internal abstract record TemplatePart(int Index)
 }
 
 /// <summary>
-/// Parses <c>{{...}}</c> templates. Braces followed by anything other than a letter, such as <c>{{.Names}}</c> for other tools, are literal
-/// text. An unrecognized name is an error, because a misspelled template must not be sent to a host as text.
+/// Parses <c>{{...}}</c> templates. Go templates for other tools, such as <c>{{.Names}}</c> and <c>{{end}}</c>, are literal text.
+/// An unrecognized name is an error, because a misspelled template must not be sent to a host as text.
 /// </summary>
 internal static class InputTemplateParser
 {
@@ -59,7 +59,7 @@ internal static class InputTemplateParser
         {
             var end = text.IndexOf(CloseDelimiter, index + 2, StringComparison.Ordinal);
             var inner = end < 0 ? text[(index + 2)..] : text[(index + 2)..end];
-            if (!StartsWithLetter(inner))
+            if (!StartsWithLetter(inner) || IsGoAction(inner))
             {
                 index += 2;
                 continue;
@@ -86,6 +86,15 @@ internal static class InputTemplateParser
         var trimmed = inner.AsSpan().TrimStart(' ');
         return !trimmed.IsEmpty && (char.IsAsciiLetter(trimmed[0]) || trimmed[0] == '_');
     }
+
+    // A keyword, or a function with an argument that only a Go template would have: a field, a variable, a string or a pipeline.
+    private static bool IsGoAction(string inner) => inner.TrimEnd('-').Split(' ', 2, StringSplitOptions.RemoveEmptyEntries) switch
+    {
+        ["end" or "else" or "break" or "continue" or "println"] or ["range" or "if" or "else" or "with", _] => true,
+        [var function, ['.' or '$' or '"' or '(' or '`', ..] or ['\\', '"', ..]] =>
+            function is not ("inputs" or "values" or "steps" or "host") && function.All(char.IsAsciiLetterOrDigit),
+        _ => false,
+    };
 
     private static string? ParseValueName(string inner)
     {

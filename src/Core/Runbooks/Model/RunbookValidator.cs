@@ -190,8 +190,8 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
             foreach (var part in InputTemplateParser.Parse(texts[i]))
             {
                 if (part is TemplatePart.UnknownTemplate unknown)
-                    AddError(itemPath, $"{ShapeValidator.QuoteForMessage(unknown.Text)} is not a valid template. Use {{{{inputs.name}}}} or {{{{steps.id.name}}}}. For a Go "
-                        + "template, write {{(json .Config)}} or {{- end}}.");
+                    AddError(itemPath, $"{ShapeValidator.QuoteForMessage(unknown.Text)} is not a valid template. Use {{{{inputs.name}}}} or {{{{steps.id.name}}}}. To pass "
+                        + "the braces to another program, quote them separately in a script: '{''{ name }}'.");
                 else if (part is TemplatePart.InputReference output && StepOutputSubstitution.IsStepOutputReference(output.Name))
                     ValidateOutputReference(path, itemPath, output.Name);
                 else if (part is TemplatePart.InputReference argument && _argumentDependencies.TryGetValue(argument.Name, out var dependencies))

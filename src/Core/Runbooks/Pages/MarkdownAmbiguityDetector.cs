@@ -6,7 +6,8 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// Detects commands in a Markdown runbook that may not be meant to run as written, or whose target is unclear. The runbook cannot be saved
 /// until the author resolves each ambiguity.
 /// </summary>
-internal sealed partial class MarkdownAmbiguityDetector
+/// <param name="targets">Knows the machines that the prose has named.</param>
+internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker targets)
 {
     // The last command that opened a shell on another host, as another user or in a container. The target of later commands is then
     // unknown.
@@ -26,10 +27,13 @@ internal sealed partial class MarkdownAmbiguityDetector
             return $"the text before this code block says \"{prohibition.Value}\"; mark the block ```sh ignore if it must not run, or ```sh run to run it";
         if (block.Section.GetPath().Select(s => s.Ambiguity).FirstOrDefault(a => a is not null) is { } ambiguity)
             return ambiguity;
-        if (block.Hosts.IsEmpty && FindUnclearTarget(code, plainText) is { } target)
+        if (block.Hosts.IsEmpty && (FindUnclearTarget(code, plainText) ?? targets.FindAmbiguity(block, precedingText)) is { } target)
             return target;
+        if (AlternativeCommentRegex().Match(code.Script) is { Success: true } comment)
+            return $"the comment `{comment.Value.Trim()}` suggests alternatives, but every command in the block would run; split the block, or mark it "
+                + "```sh run";
         return block.Placeholders.FirstOrDefault(p => p.IsGuessed) is { } guess
-            ? $"`{guess.Text}` looks like a placeholder; write <{guess.Name}> to prompt for it, or mark the block ```sh run to use it literally"
+            ? $"`{guess.Text}` looks like a placeholder or an example; write <{guess.Name}> to prompt for it, or mark the block ```sh run to use it literally"
             : null;
     }
 
@@ -73,6 +77,10 @@ internal sealed partial class MarkdownAmbiguityDetector
     [GeneratedRegex(@"\b((exec|rsh|shell) into|(get|open|start) (a|an interactive) shell)\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ShellLabelRegex();
+
+    [GeneratedRegex(@"^[ \t]*(#+[ \t]*(or|alternatively|otherwise|option \w)\b.{0,40}|or[ \t]*$)",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex AlternativeCommentRegex();
 
     [GeneratedRegex(@"^(exit|logout)\s*(#|$)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex TrailingExitRegex();

@@ -80,6 +80,18 @@ public sealed record MarkdownBlock(MarkdownBlockKind Kind, int Line, MarkdownSec
     /// <summary>The name of the step that the block becomes.</summary>
     internal string Name { get; init; } = "";
 
+    /// <summary>The last paragraph before a code block.</summary>
+    internal string Introduction { get; init; } = "";
+
+    /// <summary>The first word after a code block's fence, in lower case, or an empty string.</summary>
+    internal string Language { get; init; } = "";
+
+    /// <summary>Whether the block is not a command and directly follows one, or has a language for output.</summary>
+    internal bool IsSampleOutput { get; init; }
+
+    /// <summary>Whether the author wrote <c>ignore</c> after the language.</summary>
+    internal bool IsMarkedIgnore { get; init; }
+
     /// <summary>The Markdown that the block adds to the description of the next step, if any.</summary>
     internal string? Prose { get; init; }
 
@@ -97,7 +109,11 @@ public sealed record MarkdownBlock(MarkdownBlockKind Kind, int Line, MarkdownSec
 /// <summary>A Markdown document whose blocks have been classified.</summary>
 /// <param name="Blocks">The blocks in document order. Every code block appears exactly once.</param>
 /// <param name="EntryPoints">The entry points from the front matter. If there are none, a run covers the whole document.</param>
-public sealed record MarkdownPage(ImmutableArray<MarkdownBlock> Blocks, ImmutableArray<MarkdownEntryPoint> EntryPoints);
+public sealed record MarkdownPage(ImmutableArray<MarkdownBlock> Blocks, ImmutableArray<MarkdownEntryPoint> EntryPoints)
+{
+    /// <summary>The fields under <c>runbook:</c> in the front matter, if any.</summary>
+    internal RawMap? Fields { get; init; }
+}
 
 /// <summary>A named way to start a runbook, which runs only the given sections, in the given order.</summary>
 public sealed record MarkdownEntryPoint(string Name, ImmutableArray<MarkdownSection> Sections);

@@ -3,9 +3,9 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>Decides what a block becomes, given its section and the blocks before it. Call it for each block in document order.</summary>
 /// <param name="named">The sections that entry points name, or empty if the document has no entry points.</param>
 /// <param name="isSequential">Whether the author declared that the sections are the steps of one procedure.</param>
-internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool isSequential)
+internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool isSequential, MarkdownTargetTracker targets)
 {
-    private readonly MarkdownAmbiguityDetector _ambiguities = new();
+    private readonly MarkdownAmbiguityDetector _ambiguities = new(targets);
 
     // The last shell block, to which a rollback block belongs.
     private MarkdownBlock? _lastCommand;

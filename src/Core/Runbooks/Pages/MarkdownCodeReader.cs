@@ -8,6 +8,8 @@ internal static partial class MarkdownCodeReader
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture;
 
+    private const int MaxDirectiveDepth = 4;
+
     // The section is filled in by the caller.
     private static readonly MarkdownSection NoSection = new(null, 0, "", 1);
 
@@ -43,7 +45,7 @@ internal static partial class MarkdownCodeReader
         Code = null,
     };
 
-    private static IEnumerable<MarkdownBlock> ReadEmbeddedFences(List<string> lines, int firstLine)
+    private static IEnumerable<MarkdownBlock> ReadEmbeddedFences(List<string> lines, int firstLine, int depth = 0)
     {
         for (var index = 0; index < lines.Count; index++)
         {
@@ -56,6 +58,9 @@ internal static partial class MarkdownCodeReader
             if (code.Kind != MarkdownBlockKind.Ignored)
                 yield return Reclassify(code, MarkdownBlockKind.Unclear, "this code block is inside indented text, HTML or a directive, so Markdown treats "
                     + "it as text; move it to the top level to run it, or mark it ```sh ignore");
+            var isDirective = depth < MaxDirectiveDepth && fence.Groups["info"].Value.StartsWith('{');
+            foreach (var nested in isDirective ? ReadEmbeddedFences(content, firstLine + index + 1, depth + 1) : [])
+                yield return nested;
             index += content.Count + 1;
         }
     }
@@ -67,7 +72,12 @@ internal static partial class MarkdownCodeReader
         if (words is ["{code-block}" or "{code}", _, ..])
             words = words[1..];
         var language = words.Length == 0 ? "" : LanguageRegex().Match(words[0]).Value;
-        var block = new MarkdownBlock(MarkdownBlockKind.Ignored, firstLine, NoSection, string.Join('\n', lines)) { CodeBlockLine = startLine };
+        var block = new MarkdownBlock(MarkdownBlockKind.Ignored, firstLine, NoSection, string.Join('\n', lines))
+        {
+            CodeBlockLine = startLine,
+            Language = language,
+            IsMarkedIgnore = words.Contains("ignore"),
+        };
         var isShell = ScriptLanguages.Contains(language) || TranscriptLanguages.Contains(language);
         if (!isShell && language is not ("" or "text" or "txt" or "plaintext"))
             return block with { Reason = $"it is marked {MarkdownText.Truncate(words[0], 40)}, which is not a shell language" };
@@ -88,7 +98,7 @@ internal static partial class MarkdownCodeReader
             : LooksLikeCommand(code.Transcript, command) && !OutputLabelRegex().IsMatch(label)
                 ? (MarkdownBlockKind.Ignored, "this looks like a command; mark its code block with ```sh to run it", true)
                 : (MarkdownBlockKind.Ignored, "it is not marked as a shell block", false);
-        return isShell && words.Contains("ignore")
+        return isShell && block.IsMarkedIgnore
             ? block with { Reason = "it is marked `ignore`", Code = code }
             : Reclassify(hasCommands ? command : block, kind, reason);
     }

@@ -19,6 +19,7 @@ public sealed partial class MarkdownPageReader
     private readonly MarkdownOutline _outline;
     private readonly ImmutableArray<MarkdownEntryPoint> _entryPoints;
     private readonly MarkdownBlockClassifier _classifier;
+    private readonly MarkdownTargetTracker _targets;
     private readonly List<MarkdownBlock> _blocks = [];
     private MarkdownSection _section;
 
@@ -35,7 +36,8 @@ public sealed partial class MarkdownPageReader
         var named = _entryPoints.SelectMany(e => e.Sections).Distinct().ToList();
         var isSequential = runbook is not null && new RawMapReader(runbook).GetBoolean(MarkdownRunbookParser.SequentialField);
         MarkdownSectionClassifier.ClassifyChildren(_section, named, isSequential);
-        _classifier = new(named, isSequential);
+        _targets = new(hasDefaultHosts: runbook?["hosts"] is not null);
+        _classifier = new(named, isSequential, _targets);
     }
 
     /// <summary>Reads a document with or without front matter. Returns null if it has too many blocks or is nested too deeply.</summary>
@@ -50,7 +52,7 @@ public sealed partial class MarkdownPageReader
         if (reader._outline.Sections.Count - 1 + reader._codeBlocks.Values.Sum(b => b.Count) > MarkdownRunbookParser.MaxBlocks)
             return null;
         reader.VisitBlocks(document, new(null, []));
-        return new([.. reader._blocks], reader._entryPoints);
+        return new([.. reader._blocks], reader._entryPoints) { Fields = runbook };
     }
 
     private void ReadCodeBlocks(ContainerBlock container, bool isQuoted)
@@ -97,6 +99,7 @@ public sealed partial class MarkdownPageReader
     private void AddText(Block block, Scope scope)
     {
         var source = MarkdownText.GetSource(_text, block);
+        _targets.ReadProse(source, _section);
         if (block is ParagraphBlock)
             _introduction = (GetLabel(block), FindCondition(block));
         var startsItem = block.Parent is ListItemBlock { Parent: ListBlock { IsOrdered: true, Parent: MarkdownDocument } } item && item[0] == block;
@@ -113,6 +116,8 @@ public sealed partial class MarkdownPageReader
         foreach (var code in GetCodeBlocks(source))
         {
             var block = code with { Section = _section, Name = scope.Name ?? _section.Name, Conditions = scope.Conditions };
+            var isOutput = block.Command is null && (block.Language is "console" or "output" or "log" || _blocks is [.., { Command: not null }]);
+            block = block with { Introduction = _introduction.Text, IsSampleOutput = isOutput };
             block = _classifier.ClassifyCode(block, _introduction.Text, _introduction.Condition, _blocks.Count > 0 ? _blocks[^1] : null);
             _blocks.Add(block.Kind == MarkdownBlockKind.Ignored ? block with { Prose = prose } : block);
             prose = null;
@@ -172,6 +177,7 @@ public sealed partial class MarkdownPageReader
     private void AddManualItem(ListItemBlock item, bool isBeforeCommand, Scope scope)
     {
         var (source, line) = (MarkdownText.GetSource(_text, item), MarkdownText.GetStartLine(item));
+        _targets.ReadProse(source, _section);
         var rollback = item.FirstOrDefault(b => b is CodeBlock && GetCodeBlocks(b).Any(c => c.Kind == MarkdownBlockKind.Rollback));
         if (rollback is not null)
             source = (_text[item.Span.Start..rollback.Span.Start].Trim() + "\n\n"
@@ -199,7 +205,7 @@ public sealed partial class MarkdownPageReader
             condition is null || Conditions.Contains(condition) ? this : this with { Conditions = Conditions.Add(condition) };
     }
 
-    [GeneratedRegex(@"\b(one|any|either) of (the following|these)\b|\b(two|three|several|multiple|following) (ways|options|methods|alternatives)\b|\beither:$",
+    [GeneratedRegex(@"\b(one|any|either) of (the following|these)\b|\b(two|three|several|multiple|following) (\w+ )?(ways|options|methods|alternatives|approaches|workarounds|solutions)\b|\beither:$",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ChoiceRegex();
 

@@ -7,6 +7,9 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>Finds the values in a command that the reader of a Markdown document is expected to replace.</summary>
 internal static partial class MarkdownPlaceholderParser
 {
+    // Limits the work, which is quadratic. Validation rejects a placeholder in backquotes that were not rewritten.
+    private const int MaxRewrittenLength = 16 * 1024;
+
     /// <summary>Returns the placeholders in angle brackets, such as <c>&lt;pod&gt;</c> and <c>&lt;name of the queue&gt;</c>.</summary>
     public static IEnumerable<MarkdownPlaceholder> FindBracketed(string text)
     {
@@ -16,10 +19,40 @@ internal static partial class MarkdownPlaceholderParser
     }
 
     /// <summary>Returns the bracketed placeholders, and likely placeholders such as <c>POD_NAME</c> or <c>your-bucket</c>.</summary>
-    public static ImmutableArray<MarkdownPlaceholder> FindAll(string script) =>
-    [
-        .. FindBracketed(script).Concat(GuessedRegex().Matches(script).Where(m => m.Groups["word"].Success).Select(CreateGuess)).OrderBy(p => p.Index),
-    ];
+    public static ImmutableArray<MarkdownPlaceholder> FindAll(string script)
+    {
+        var guesses = GuessedRegex().Matches(script).Where(m => m.Groups["word"].Success).Select(CreateGuess);
+        var found = new List<MarkdownPlaceholder>();
+        foreach (var next in FindBracketed(script).Concat(guesses).Concat(MarkdownExampleValueFinder.FindExamples(script)).OrderBy(p => p.Index))
+        {
+            if (found is not [.., var last] || last.Index + last.Text.Length <= next.Index)
+                found.Add(next);
+        }
+
+        return [.. found];
+    }
+
+    /// <summary>Rewrites backquotes that contain a placeholder as <c>$(...)</c>, inside which a value can be quoted safely.</summary>
+    public static string RewriteBackquotes(string script) =>
+        script.Length > MaxRewrittenLength || script.Contains("<<", StringComparison.Ordinal) ? script
+        : BackquoteRegex().Replace(script, m => m.Groups["command"] is { Success: true } command && FindBracketed(command.Value).Any()
+            && IsExpandedByShell(script, m.Index) ? $"$( {command.Value} )" : m.Value);
+
+    private static bool IsExpandedByShell(string script, int index)
+    {
+        var quote = '\0';
+        for (var i = 0; i < index; i++)
+        {
+            if (script[i] == '\\' && quote != '\'')
+                i++;
+            else if (script[i] == '#' && quote == '\0' && (i == 0 || char.IsWhiteSpace(script[i - 1])))
+                i = script.IndexOf('\n', i) is >= 0 and var end ? end : index;
+            else if (script[i] is '\'' or '"' && (quote == '\0' || quote == script[i]))
+                quote = quote == '\0' ? script[i] : '\0';
+        }
+
+        return quote != '\'';
+    }
 
     /// <summary>Returns the first placeholder that consists of a single word, or null.</summary>
     public static string? FindSingleWord(string text) => SingleWordRegex().Match(text) is { Success: true } match ? match.Value : null;
@@ -81,6 +114,10 @@ internal static partial class MarkdownPlaceholderParser
             + @"|(YOUR|your)[-_][\w-]+|(CHANGE|REPLACE)_?ME|\{[a-z]{1,20}( [a-z]{1,20}){1,10}\}|/dev/(sd|vd|nvme)X\w*|/path/to/[\w./-]*)(?![\w=:-])",
         RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
     private static partial Regex GuessedRegex();
+
+    // A backslash means something else in backquotes if it precedes a dollar sign, a quote or another backslash.
+    [GeneratedRegex(@"\\.|`(?<command>([^`\\#]|\\[^$`\\""])*)`|`[^`]*`", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    private static partial Regex BackquoteRegex();
 
     [GeneratedRegex(@"</(?<name>[\w.-]+)>", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ClosingTagRegex();

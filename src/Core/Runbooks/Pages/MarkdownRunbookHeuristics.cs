@@ -124,7 +124,9 @@ internal static partial class MarkdownRunbookHeuristics
     [GeneratedRegex(
         @"^\W{0,5}(option|alternative|method|case) ([a-z]|\d+)\b|\bskip this\b"
             + @"|^(\([^()\n]{1,40}\) )?\W*(or|alternatively|otherwise|if|only|unless|else|instead|in case|when|optional(ly)?)\b|\b(only if|if you|or run|or use|if (needed|necessary|required|applicable))\b"
-            + @"|[.!]\s+(if|otherwise|alternatively|unless|in case|optionally)\b([^.]|\.\S)*\.?$|\(if |\b(an|another) alternative\b|\byou (can|could|may) also\b",
+            + @"|[.!]\s+(if|otherwise|alternatively|unless|in case|optionally)\b([^.]|\.\S)*\.?$|\(if |\b(an|another) alternative\b|\byou (can|could|may) also\b"
+            + @"|\b(you|we) (may|might|could) (\w+ ){0,2}(want|wish|need|have|choose|prefer|try)\b|\b(another (way|option|approach)|as a last resort|depending on)\b"
+            + @"|[:,]\W{0,3}\s(or )?(if|unless|when|optionally)\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ConditionalPhraseRegex();
 

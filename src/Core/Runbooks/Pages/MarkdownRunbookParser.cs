@@ -14,6 +14,9 @@ internal static class MarkdownRunbookParser
     /// <summary>The front matter field that declares the sections to be the steps of one procedure.</summary>
     public const string SequentialField = "sequential";
 
+    /// <summary>The front matter field with which the author confirms the plan, and so turns off the warnings about assumptions.</summary>
+    public const string ReviewedField = "reviewed";
+
     private const string FrontMatterDelimiter = "---";
 
     // Limits the work, which is quadratic because steps are compared with each other. A runbook has at most 200 steps anyway.
@@ -119,14 +122,15 @@ internal static class MarkdownRunbookParser
             problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a Markdown runbook, use `id` instead."
                 : "In a Markdown runbook, steps are defined "
                 + "by headings and lists.");
-        if (runbookFields[SequentialField] is { } sequential and not RawScalar { Scalar: ScalarKind.Boolean })
-            problems.Add(sequential.Mark, SequentialField, $"Expected true or false, but found {sequential.KindDescription}.");
+        foreach (var (_, flag, value) in runbookFields.Fields
+            .Where(f => f is { Name: SequentialField or ReviewedField, Value: not RawScalar { Scalar: ScalarKind.Boolean } }))
+            problems.Add(value.Mark, flag, $"Expected true or false, but found {value.KindDescription}.");
         if (builder.Steps.Count == 0 && !problems.HasProblems)
             problems.Add(runbookFields.Mark, "steps", "The Markdown runbook has no steps. Add a code block marked sh, or a numbered list. "
                 + "`cavra runbook check` shows why blocks are ignored.");
         if (problems.HasProblems)
             return null;
-        var fields = runbookFields.Fields.Where(f => f.Name is not ("inputs" or SequentialField or MarkdownEntryPointReader.Field))
+        var fields = runbookFields.Fields.Where(f => f.Name is not ("inputs" or SequentialField or ReviewedField or MarkdownEntryPointReader.Field))
             .Select(f => f.Name == "id" ? f with { Name = "runbook_id" } : f).ToList();
         if (builder.GetInputs(runbookFields.Mark) is { } inputs)
             fields.Add(new RawField(inputs.Mark, "inputs", inputs));

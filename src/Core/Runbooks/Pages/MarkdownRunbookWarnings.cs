@@ -6,8 +6,6 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>Finds differences between what a Markdown runbook says and what its runs do.</summary>
 public static partial class MarkdownRunbookWarnings
 {
-    private const int MaxListedLines = 10;
-
     /// <summary>
     /// Returns the warnings for a stored runbook. Runs use the steps that were stored with it, which an earlier release may have read
     /// differently.
@@ -19,20 +17,7 @@ public static partial class MarkdownRunbookWarnings
         return FindDifference(stored, RunbookLoader.Load(document.Source, RunbookFormat.Markdown)) is { } difference
             ? [$"{document.RunbookId} was saved by a Cavra release that parsed Markdown differently. This run uses the saved steps. {difference} Review "
                 + "the document with `cavra runbook check`, and save it again."]
-            : [.. FindIgnoredCommands(document.Source).Select(warning => warning.Message)];
-    }
-
-    /// <summary>Returns a warning if a runbook has commands that do not run. Blocks that are marked <c>ignore</c> do not count.</summary>
-    public static IEnumerable<RunbookProblem> FindIgnoredCommands(string text)
-    {
-        if (!MarkdownRunbookParser.IsRunbook(text) || MarkdownPageReader.Read(text) is not { } page)
-            return [];
-        var lines = page.Blocks.Where(b => b is { Kind: MarkdownBlockKind.Ignored, Command: not null }).Select(b => b.Line).ToList();
-        return lines.Count == 0 ? [] :
-        [
-            new(lines[0], 1, "", $"The commands on {(lines.Count == 1 ? "line" : "lines")} {string.Join(", ", lines.Take(MaxListedLines))}"
-                + $"{(lines.Count > MaxListedLines ? " and others" : "")} are not part of the plan. `cavra runbook check` shows why."),
-        ];
+            : [];
     }
 
     private static string? FindDifference(Runbook stored, RunbookLoadResult current)

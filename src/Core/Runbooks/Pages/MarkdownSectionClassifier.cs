@@ -36,6 +36,12 @@ internal static partial class MarkdownSectionClassifier
     /// <summary>Returns whether the blocks directly under a heading are a list of unrelated commands.</summary>
     public static bool IsCommandList(MarkdownSection section) => MenuRegex().IsMatch(section.Name);
 
+    /// <summary>Returns whether a heading announces something to do, rather than background information.</summary>
+    public static bool IsInstruction(MarkdownSection section) => !IsTitle(section) && section.GetPath().All(s => s.IgnoreReason is null)
+        && !AppendixRegex().IsMatch(section.Name) && !section.Name.EndsWith('?')
+        && (NumberRegex().IsMatch(section.Name) || ActionPhaseRegex().IsMatch(section.Name) || Verbs.Contains(GetFirstWord(section))
+            || (GetFirstWord(section).EndsWith("ing", StringComparison.Ordinal) && !PhaseRegex().IsMatch(section.Name)));
+
     /// <summary>Classifies the subsections of a section, recursively.</summary>
     /// <param name="named">The sections that entry points name. Choosing an entry point is enough to reach them.</param>
     /// <param name="isSequential">Whether the author declared that the sections are the steps of one procedure.</param>
@@ -112,6 +118,10 @@ internal static partial class MarkdownSectionClassifier
 
     [GeneratedRegex(@"^((step|phase|stage|part) )?\d+(\.\d+)*[a-z]?\b[\s.):-]*", Options, 1000)]
     private static partial Regex NumberRegex();
+
+    [GeneratedRegex(@"\b(prerequisites?|preparations?|diagnosis|mitigations?|remediation|resolution|solutions?|procedure|steps|verification|actions?)\b",
+        Options, 1000)]
+    private static partial Regex ActionPhaseRegex();
 
     [GeneratedRegex(@"^(step|phase|stage) \d", Options, 1000)]
     private static partial Regex StepNumberRegex();

@@ -206,7 +206,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
         if (_values.FindUnresolvedPlaceholders([block.Script], CurrentCondition) is { Count: > 0 } missing)
             Steps.Add(_values.CreatePromptStep(block.Mark, missing, CurrentCondition));
         var id = string.Create(CultureInfo.InvariantCulture, $"block{++_idCounter}");
-        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertPlaceholders(block.Script), block.Shell);
+        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertScript(block.Script), block.Shell);
         var when = CurrentCondition;
         Steps.Add(RawNodeFactory.CreateMap(
             block.Mark,
@@ -245,17 +245,14 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             return;
         }
 
-        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertPlaceholders(block.Script), block.Shell);
+        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertScript(block.Script), block.Shell);
         var rollback = RawNodeFactory.CreateMap(block.Mark, CreateCommandFields(block.Mark, command));
         AddFieldToLastStep(lastStep, "rollback", rollback);
     }
 
     private void ReportUnsetVariable(MarkdownCommandBlock block)
     {
-        // A credential sets its variables before the script starts. The block's own credentials replace those of the runbook.
-        var credentials = (block.Fields.FirstOrDefault(f => f.Name == "credentials")?.Value ?? runbook["credentials"]) as RawList;
-        var assignments = (credentials?.Items ?? []).Select(StepFieldSchemas.ReadCredential).SelectMany(c => new[] { c?.Env, c?.PathEnv })
-            .OfType<string>().Select(name => $"{name}=\n");
+        var assignments = MarkdownValueResolver.GetCredentialVariables(runbook, block).Select(name => $"{name}=\n");
         if (_values.FindUnsetVariable(string.Concat(assignments) + block.Script) is { } unset)
             problems.Add(block.Mark, "steps",
                 $"${unset} is not set before this block. Set it in an earlier block, or write <{unset.ToLowerInvariant()}> to prompt for it.");
@@ -286,7 +283,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             mark,
             ("name", RawNodeFactory.CreateString(mark, MakeUniqueStepName(name))),
             ("id", id is null ? null : RawNodeFactory.CreateString(mark, id)),
-            ("ask", RawNodeFactory.CreateString(mark, MarkdownText.Truncate(instructions, 8000))),
+            ("ask", RawNodeFactory.CreateString(mark, MarkdownText.Truncate(MarkdownText.EscapeForeignTemplates(instructions), 8000))),
             ("answers", answers.Length == 0 ? null : RawNodeFactory.CreateList(mark, answers.Select(a => RawNodeFactory.CreateString(mark, a)))),
             ("when", when.Length == 0 ? null : RawNodeFactory.CreateString(mark, when)));
     }

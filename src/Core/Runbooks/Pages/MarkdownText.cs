@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Inputs;
 using Markdig.Syntax;
 using Markdig.Syntax.Inlines;
 
@@ -37,6 +38,11 @@ internal static partial class MarkdownText
     public static string ToPlainText(string markdown) =>
         InlineMarkupRegex().Replace(markdown, m => m.Groups["link"].Success ? m.Groups["link"].Value : "")
             .Replace("{{", "{ {", StringComparison.Ordinal).Replace('\n', ' ').Trim();
+
+    /// <summary>Splits the braces of templates for other tools, such as Jinja, which would be rejected as misspelled inputs.</summary>
+    public static string EscapeForeignTemplates(string text) => InputTemplateParser.Parse(text).OfType<TemplatePart.UnknownTemplate>()
+        .Where(t => t.Text.TrimStart('{', ' ').Split('.')[0] is not ("inputs" or "input" or "steps" or "values")).Reverse()
+        .Aggregate(text, (result, template) => result.Insert(template.Index + 1, " "));
 
     public static string GetFirstSentence(string markdown)
     {

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -15,7 +16,8 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     // Variables that every shell provides.
     private static readonly HashSet<string> BuiltInShellVariables =
         new(StringComparer.Ordinal) { "HOME", "PATH", "PWD", "OLDPWD", "USER", "LOGNAME", "LANG", "TERM", "SHELL", "IFS", "PS1", "PPID",
-            "RANDOM", "HOSTNAME", "UID" };
+            "RANDOM", "HOSTNAME", "UID", "EUID", "SECONDS", "LINENO", "PIPESTATUS", "REPLY", "OPTARG", "OPTIND", "OSTYPE", "BASH_REMATCH",
+            "BASH_SOURCE", "BASH_VERSION", "ZSH_NAME", "ZSH_VERSION" };
 
     private readonly HashSet<string> _inputs =
         [.. ((runbook["inputs"] as RawList)?.Items ?? []).OfType<RawMap>().Select(i => new RawMapReader(i).GetString("name")).OfType<string>()];
@@ -94,11 +96,27 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
             ? $"{{{{steps.{known.Step}.{name}}}}}"
             : $"{{{{inputs.{name}}}}}");
 
+    public string ConvertScript(string script) => ConvertPlaceholders(MarkdownPlaceholderParser.RewriteBackquotes(script));
+
+    /// <summary>Returns the variables that credentials set for a block. The block's own credentials replace those of the runbook.</summary>
+    public static IEnumerable<string> GetCredentialVariables(RawMap? runbook, MarkdownCommandBlock? block) =>
+        (((block?.Fields.FirstOrDefault(f => f.Name == "credentials")?.Value ?? runbook?["credentials"]) as RawList)?.Items ?? [])
+            .Select(StepFieldSchemas.ReadCredential).SelectMany(c => new[] { c?.Env, c?.PathEnv }).OfType<string>();
+
     /// <summary>Returns the names of the variables that a script may assign, with <see cref="ShellVariable.Any"/> if it can set others.</summary>
     public static IReadOnlyList<string> GetAssignedVariables(string script)
     {
         var block = ShellBlock.Analyze(new() { Argv = ["#!/bin/bash\n" + MarkdownPlaceholderParser.Replace(script, name => name)], Shell = true });
         return block.AssignsUnknownNames ? [.. block.Assigned.Keys, ShellVariable.Any] : [.. block.Assigned.Keys];
+    }
+
+    /// <summary>Returns the script with a plain word for each placeholder and inherited variable, as the planner predicts them.</summary>
+    public static string InsertSampleValues(string script)
+    {
+        script = MarkdownPlaceholderParser.Replace(script, name => name);
+        var block = ShellBlock.Analyze(new() { Argv = ["#!/bin/bash\n" + script], Shell = true });
+        var inherited = block.Expanded.Where(name => !block.Assigned.ContainsKey(name) && !ShellVariableRules.IsMachineSetting(name));
+        return script.StartsWith("#!", StringComparison.Ordinal) ? script : string.Concat(inherited.Select(name => $"{name}=value\n")) + script;
     }
 
     /// <summary>Returns the first variable that the script reads but that neither it nor an earlier block sets, or null.</summary>
@@ -122,7 +140,7 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
         VariableReferenceRegex().Matches(script).Where(m => m.Groups["name"].Success).Select(m => m.Groups["name"].Value)
             .Distinct(StringComparer.Ordinal);
 
-    private static bool IsAssignedInScript(string script, string name) => Regex.IsMatch(
+    public static bool IsAssignedInScript(string script, string name) => script.Contains(name, StringComparison.Ordinal) && Regex.IsMatch(
         script, $@"(^|[\s;(&|]){name}=|\b(read|for|export|local)\b[^\n;]*\b{name}\b", RegexOptions.Multiline | RegexOptions.NonBacktracking);
 
     // The first alternative skips single-quoted text, where the shell does not expand variables.

@@ -51,7 +51,7 @@ internal static partial class ShellLineClassifier
         line = MarkdownText.Truncate(line.Trim(), MaxLineLength);
         if (line is "" or ['#', ..])
             return ShellLineKind.Empty;
-        if (SettingRegex().IsMatch(line) || (TabSeparatedRegex().IsMatch(line) && !StartsWithKnownProgram(line)))
+        if (SettingRegex().IsMatch(line) || ResultRegex().IsMatch(line) || (TabSeparatedRegex().IsMatch(line) && !StartsWithKnownProgram(line)))
             return ShellLineKind.Output;
         if (StartsWithKnownProgram(line) || ShellSyntaxRegex().IsMatch(line))
             return ShellLineKind.Command;
@@ -62,6 +62,10 @@ internal static partial class ShellLineClassifier
 
     [GeneratedRegex(@"^[\w.-]+\s+=(\s|$)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex SettingRegex();
+
+    // Matches what kubectl prints after a change, such as `pod "web-0" deleted`.
+    [GeneratedRegex(@"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ResultRegex();
 
     [GeneratedRegex(@"^\S+\t+[^\s#-]\S*\t+[^\s#]", RegexOptions.None, 1000)]
     private static partial Regex TabSeparatedRegex();

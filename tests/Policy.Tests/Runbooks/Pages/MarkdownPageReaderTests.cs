@@ -70,6 +70,19 @@ public sealed class MarkdownPageReaderTests
     [InlineData("Get a shell in the pod:\n\n```sh\nenter-pod web\n```", "says \"Get a shell\"")]
     [InlineData("```sh\nenter-pod web\n```" + Ls + "```sh\nexit\n```", "exits a shell")]
     [InlineData("```sh\nkubectl exec -it db-1 -- env A=1 /bin/bash\n```" + Ls, "target is unclear")]
+    [InlineData("```sh\nkubectl delete pod web-0\npod \"web-0\" deleted\n```", "Line 8 looks like output")]
+    [InlineData("```sh\nkubectl delete pod my-pod\n```", "write <my_pod>")]
+    [InlineData("```sh\nkubectl logs web-7d9f8c6b5d-x2k4p\n```", "`web-7d9f8c6b5d-x2k4p` looks like")]
+    [InlineData("```sh\ncurl 'https://api.example.com/drain'\n```", "`api.example.com` looks like")]
+    [InlineData("```sh\nping 10.0.0.1\n```", "`10.0.0.1` looks like")]
+    [InlineData("```sh\ncurl -H \"Authorization: Bearer YOUR_TOKEN\" api\n```", "write <your_token>")]
+    [InlineData("```sh\naws ec2 stop-instances --instance-ids i-xxxx\n```", "`i-xxxx` looks like")]
+    [InlineData("```sh\nkubectl logs {{ $labels.pod }}\n```", "write <labels_pod>")]
+    [InlineData("```sh\nservice web reload\n# or, if that fails\nreboot\n```", "suggests alternatives")]
+    [InlineData("On the database server, run:" + Df, "says \"On the database server\"")]
+    [InlineData("SSH to the node.\n\nThen measure:" + Df, "says \"SSH to the node\"")]
+    [InlineData("(`db#`) Measure:" + Df, "says \"(db#)\"")]
+    [InlineData("````{tab-set}\n~~~~{tab-item} A\n```sh\nls\n```\n~~~~\n````", "treats it as text")]
     public void Load_UnclearBlock_IsRefusedAtTheLineThatCheckReports(string markdown, string message)
     {
         var problem = RunbookLoader.Load(CreatePage(markdown), RunbookFormat.Markdown).Problems.ShouldHaveSingleItem();
@@ -96,12 +109,35 @@ public sealed class MarkdownPageReaderTests
     [InlineData("Look." + Ls + "To undo this:" + Df, "ls; ask; df if 2=yes")]
     [InlineData("```sh\nkubectl exec -it db-1 -- psql -U admin\n```" + Ls, "ask; ls")]
     [InlineData("- Option 1: list\n  ```sh\n  ls\n  ```\n- Option 2: measure\n  ```sh\n  df\n  ```", "ask; ls if 1=yes; ask; df if 3=yes")]
-    [InlineData("(`db#`) If it is full:" + Ls + "Measure it. On Debian, skip this step." + Df, "ask; ls if 1=yes; ask; df if 3=yes")]
+    [InlineData("(`all`) If it is full:" + Ls + "Measure it. On Debian, skip this step." + Df, "ask; ls if 1=yes; ask; df if 3=yes")]
+    [InlineData("**Stale lock**: If the holder is gone, remove it:" + Ls + "Check if it is full:" + Df, "ask; ls if 1=yes; df")]
     [InlineData("Purge it. For example:" + Ls, "ask; ls if 1=yes")]
     [InlineData("Is it full?\n---\n\n### Yes" + Ls + "### Rollback" + Df, "ask; ls if 1=Yes; df if 1=Rollback")]
     [InlineData("## Full?\n### Old?\n#### Yes" + Ls + "### No" + Df, "ask; ask if 1=Old?; ls if 1=Old? && 2=Yes; df if 1=No")]
     [InlineData("## Why?\n### History\n### Design\n## How do I fix it?\n### Step 1" + Ls + "### Step 2" + Df, "ls; df")]
     public void Load_Structure_RunsWhatAReaderWould(string markdown, string plan) => Plan(markdown).ShouldBe(plan);
+
+    [Fact]
+    public void Load_DefaultHostsButTextNamesTwoMachines_IsRefused() => RunbookLoader.Load(
+            CreatePage("On the primary:" + Ls + "On the replica:" + Df, ", hosts: db-1"), RunbookFormat.Markdown)
+        .Problems.ShouldHaveSingleItem().Message.ShouldContain("different machines");
+
+    [Theory]
+    [InlineData("kubectl get pods -o go-template='{{range .items}}{{.metadata.name}}{{else}}none{{end}}'", "{{range .items}}{{.metadata.name}}{{else}}none{{end}}")]
+    [InlineData("docker inspect -f '{{json .Config}}' <name> | wc", "'{{json .Config}}' {{steps.values1.name}}")]
+    [InlineData("n=`kubectl get pod <pod> | wc -l`; echo '`<pod>`'", "n=$( kubectl get pod {{steps.values1.pod}} | wc -l ); echo '`'")]
+    public void Load_GoTemplateOrPlaceholderInBackquotes_BecomesAStep(string command, string expected) =>
+        string.Join(' ', Load(CreatePage($"If needed:\n\n```sh\n{command}\n```")).Steps[^1].Command.Argv).ShouldContain(expected);
+
+    [Fact]
+    public void Scan_VariableFromCredentialOrEarlierBlock_IsSetAndStaysReadOnly()
+    {
+        var findings = MarkdownCommandScanner.Scan(CreatePage(
+            "```sh\nns=shop\n```\n\n```sh\nkubectl -n $ns get pods\n```\n\n```sh\necho \"$API_KEY\" | wc\n```", ", credentials: [{id: cred-api, env: API_KEY}]"));
+
+        findings.Select(f => f.Why).ShouldAllBe(why => why == null);
+        findings[1].Kind.ShouldBe(PageFindingKind.Reads);
+    }
 
     [Fact]
     public void Load_Sequential_ChainsTopicsButNotTheRollback() =>
@@ -126,6 +162,7 @@ public sealed class MarkdownPageReaderTests
     [InlineData("entry_points: [Look, Empty]", "\"Empty\" has no steps")]
     [InlineData("entry_points: []", "1 to 20 entry points")]
     [InlineData("entry_points: [[Look]]", "Expected the text of a heading")]
+    [InlineData("reviewed: soon", "Expected true or false")]
     [InlineData("sequential: maybe", "Expected true or false")]
     public void Load_InvalidFrontMatter_IsRefused(string field, string message) =>
         RunbookLoader.Load(CreatePage("## Look" + Ls + "## Empty\n## Twice\n## Twice", ", " + field), RunbookFormat.Markdown).Problems
