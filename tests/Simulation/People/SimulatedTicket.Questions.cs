@@ -7,8 +7,6 @@ namespace Cavra.Actors.Simulation;
 /// <summary>Simulates answers to manual steps. Most arrive promptly, but some are late, duplicated, invalid or missing.</summary>
 internal sealed partial class SimulatedTicket
 {
-    private static readonly Actor Bot = CreateActor("bot", "operator") with { Source = SessionSource.Account };
-
     private async Task AnswerQuestionAsync(Session state, OpenQuestion question)
     {
         var (id, step) = (state.Id, question.Step.Number);

@@ -12,6 +12,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
     private static readonly Actor Olga = CreateActor("olga", "operator", "approver");
     private static readonly Actor Anna = CreateActor("anna", "approver");
     private static readonly Actor Ben = CreateActor("ben", "approver");
+    private static readonly Actor Bot = CreateActor("bot", "operator") with { Source = SessionSource.Account };
     private static readonly Actor[] Approvers = [Anna, Ben, Olga];
     private readonly string _name = $"INC-{number}";
     private readonly SeededRandom _random = run.GetRandom($"INC-{number}");
