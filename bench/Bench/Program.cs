@@ -14,7 +14,7 @@ IScenario[] peers = [new PeerComparisonScenario()];
 IScenario[] slowScenarios =
 [
     new ClusterThroughputScenario(), new SiloFailoverScenario(), new StreamFailoverScenario(), new ServerRestartScenario(),
-    new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(), new IdleUsageScenario(),
+    new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(), new IdleUsageScenario(), new KubernetesProxyScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));
