@@ -29,6 +29,7 @@ public sealed class StepPreviewTests
     [
         nameof(RunbookStep.Name), nameof(RunbookStep.Command), nameof(RunbookStep.IsPreview), nameof(RunbookStep.StepId),
         nameof(RunbookStep.Outputs), nameof(RunbookStep.IsCheck), nameof(RunbookStep.Rollout), nameof(RunbookStep.Hosts), nameof(RunbookStep.When),
+        nameof(RunbookStep.IsDryRun),
     ];
 
     private static readonly Dictionary<string, PropertyInfo> Properties = typeof(RunbookStep)

@@ -147,8 +147,9 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
             Files = CollectInputFiles(step),
             Preview = step.Preview is { EffectReference: { } found } preview
-                ? new PlannedPreview(connector.SubstituteInputs(preview.Command, values), preview.Ignore, found)
+                ? new PlannedPreview(connector.SubstituteInputs(preview.Command, values), preview.Ignore, found) { IsAuto = preview.IsAuto }
                 : null,
+            IsDryRun = step.IsDryRun,
             ActionBudget = step.ActionBudget,
             Ask = step.Ask,
             SandboxProfile = _profile.Name,

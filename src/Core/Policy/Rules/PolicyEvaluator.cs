@@ -47,9 +47,12 @@ public sealed record PolicyQuestion
     /// <summary>Whether the worker restricts the step to reading.</summary>
     public bool EnforcesReadOnly { get; init; }
 
+    /// <summary>Whether the command runs as an automatic preview, in which no program can change anything.</summary>
+    public bool IsDryRun { get; init; }
+
     /// <summary>Returns whether the command is a Kubernetes client that cannot change anything, because the worker's proxy prevents it.</summary>
     internal bool IsEnforcedRead(AnalyzedCommand command) =>
-        EnforcesReadOnly && Credentials.UsesKubeProxy && command.Program is "kubectl" or "oc" or "helm";
+        (IsDryRun || (EnforcesReadOnly && Credentials.UsesKubeProxy)) && command.Program is "kubectl" or "oc" or "helm";
 
     /// <summary>The active policy, from which an external engine learns the declared tools. The built-in evaluator ignores this.</summary>
     public PolicyData? ToolDeclarations { get; init; }
@@ -77,6 +80,7 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
         Cluster = step.Cluster,
         EnforcesReadOnly = step.EnforceReadOnly,
+        IsDryRun = step.IsDryRun,
     };
 
     /// <summary>Creates the policy question for a step's rollback, or returns null if the step has none.</summary>

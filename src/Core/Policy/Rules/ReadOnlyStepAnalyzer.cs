@@ -31,14 +31,16 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
     public static bool IsProvenReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        // An automatic preview needs no proof, because the worker prevents every change.
+        step.IsDryRun
         // Artifacts are copied off the machine, so a step that has any is never read-only.
-        step.Keep.IsDefaultOrEmpty
-        && ProveStepReadOnly(step, profile, data) is { } facts
-        && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program));
+        || (step.Keep.IsDefaultOrEmpty
+            && ProveStepReadOnly(step, profile, data) is { } facts
+            && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program)));
 
     /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
     public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
-        question.BecomeUser is null && ProveReadOnly(question, data) is not null;
+        question.IsDryRun || (question.BecomeUser is null && ProveReadOnly(question, data) is not null);
 
     /// <summary>Performs the check of <see cref="IsProvenReadOnly"/> on a standalone command that has no step or credentials.</summary>
     internal static bool IsCommandReadOnly(StepCommand command, PolicyData data) =>
@@ -51,15 +53,15 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        ProveStepReadOnly(step, profile, data) is not null;
+        step.IsDryRun || ProveStepReadOnly(step, profile, data) is not null;
 
     /// <summary>
     /// Returns whether a rollback would have nothing to revert, regardless of the user that the step runs as. Reading as root still needs
     /// approval. The command is taken as written, so a step that fails the stricter read-only proof can still start with approval.
     /// </summary>
     internal static bool IsRollbackUnnecessary(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        !IsUnprovable(step)
-            && GetFactsIfReadOnly((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data) is not null;
+        step.IsDryRun || (!IsUnprovable(step)
+            && GetFactsIfReadOnly((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data) is not null);
 
     /// <summary>Returns the analysis of the step's command if the step is proven to change nothing; otherwise null.</summary>
     private static CommandAnalysisResult? ProveStepReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>

@@ -79,6 +79,9 @@ public sealed record RunbookStep
     /// <summary>Whether this is a preview step, added during planning to show what the next step would do.</summary>
     internal bool IsPreview { get; init; }
 
+    /// <summary>Whether the step was generated for <c>preview: auto</c>.</summary>
+    internal bool IsDryRun { get; init; }
+
     /// <summary>The runbook whose steps replace this step. Always null after loading, when those steps have been included.</summary>
     internal UseStepDeclaration? Use { get; set; }
 }

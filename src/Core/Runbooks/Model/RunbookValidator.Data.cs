@@ -121,6 +121,13 @@ internal sealed partial class RunbookValidator
     {
         if (step.Preview is not { } preview)
             return;
+        if (preview.IsAuto)
+        {
+            if (FindAutoPreviewError(step) is { } error)
+                AddError(path + ".preview", error);
+            return;
+        }
+
         ValidateCommand(path + ".preview", preview.Command, StepConnectorRegistry.FindByName(step.Connector));
         ValidateSecondaryCommand(path + ".preview", step, preview.Command);
         for (var i = 0; i < preview.Ignore.Length; i++)
@@ -132,6 +139,17 @@ internal sealed partial class RunbookValidator
         else if (StepOutputSubstitution.GetReferencedOutputs(preview.Command).FirstOrDefault() is { } stepOutput)
             AddError(path + ".preview", $"{stepOutput} is an output of an earlier step. A preview can use only inputs and values.");
     }
+
+    private static string? FindAutoPreviewError(RunbookStep step) => step switch
+    {
+        { Cluster: null } => "`preview: auto` works only for a step with a Kubernetes cluster. Set `cluster`, or write a preview command.",
+        { Terminal: not null } => "`preview: auto` cannot be used in a step that shares shell variables with other steps, because the preview "
+            + "runs without them. Use inputs or values instead of shell variables.",
+        { Wave: not null } => "`preview: auto` cannot be used in a rolling update, because all previews run before the first host is updated.",
+        _ when StepOutputSubstitution.GetReferencedOutputs(step.Command).FirstOrDefault() is { } output =>
+            $"The command uses {output}, which is an output of an earlier step. With `preview: auto`, it can use only inputs and values.",
+        _ => null,
+    };
 
     /// <summary>Validates a step's outputs and registers them so that later steps can refer to them.</summary>
     private void ValidateStepOutputs(string path, RunbookStep step)

@@ -57,7 +57,8 @@ internal static class StepFieldDefinitions
             (json, s) => json.WriteBoolean("requires_rollback", s.RequiresRollback)),
         new("rollback", StepFieldSchemas.RollbackShape, (s, read) => s.Rollback = StepFieldSchemas.ReadRollback(read),
             StepFieldSchemas.WriteRollback),
-        new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read) ?? s.Preview, StepPreview.WriteNormalForm)
+        new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read, s.Command) ?? s.Preview,
+            StepPreview.WriteNormalForm)
         {
             MinFormatLevel = FormatLevel.Fourth,
             GetValues = s => s.Preview?.Command.Argv ?? [],

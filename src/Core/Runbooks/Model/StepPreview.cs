@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
@@ -22,7 +23,9 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     /// <summary>The worker capability that is required to rerun a preview and compare its result.</summary>
     public const string Capability = "previews";
 
-    internal static readonly ValueShape Shape = new ObjectShape(
+    private const string AutoValue = "auto";
+
+    private static readonly ValueShape CommandShape = new ObjectShape(
         "A command that shows what the step would change, such as a dry run. Approvers see its result. It runs again just before the step, and the "
             + "step does not run if the result has changed.",
         new FieldShape("command", StepFieldSchemas.CommandShape, true),
@@ -30,15 +33,31 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         new FieldShape("ignore", new ListShape("Regular expressions for lines to ignore when comparing results, such as lines with timestamps.",
             new TextShape("A regular expression.", 1024), 1, 16)));
 
+    internal static readonly ValueShape Shape = new UnionShape(
+        "A preview of what the step would change: auto for a step with a cluster, or a mapping with a command.",
+        new TextShape("Runs the step's command as a Kubernetes server-side dry run, and shows the difference for each object.", 100,
+            $"^{AutoValue}$", "auto, or a mapping with a command")
+        {
+            GetFormatLevel = _ => FormatLevel.Seventh,
+        },
+        CommandShape);
+
+    /// <summary>Whether the preview is a forced dry run of the step's own command.</summary>
+    public bool IsAuto { get; init; }
+
     /// <summary>A reference to the output of the preview step that first ran this preview. Set during planning.</summary>
     internal string? EffectReference { get; init; }
 
-    internal static StepPreview? ReadFromStep(RawMapReader step) =>
-        step.GetMap(Field) is { } reader ? new(StepFieldSchemas.ReadCommand(reader), reader.GetStringList("ignore")) : null;
+    internal static StepPreview? ReadFromStep(RawMapReader step, StepCommand stepCommand) =>
+        step.GetString(Field) == AutoValue ? new(stepCommand, []) { IsAuto = true }
+        : step.GetMap(Field) is { } reader ? new(StepFieldSchemas.ReadCommand(reader), reader.GetStringList("ignore"))
+        : null;
 
     internal static void WriteNormalForm(NormalFormWriter json, RunbookStep step)
     {
-        if (step.Preview is { } preview)
+        if (step.Preview is { IsAuto: true })
+            json.WriteString(Field, AutoValue);
+        else if (step.Preview is { } preview)
             json.WriteObject(Field, preview, static (json, preview) =>
             {
                 StepFieldSchemas.WriteCommand(json, preview.Command);
@@ -49,8 +68,14 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     }
 
     /// <summary>Returns the formatted preview command of a planned step, followed by its ignore patterns.</summary>
-    internal static ImmutableArray<string> DescribePreview(PlannedStep step, Func<StepCommand, string> format) =>
-        step.Preview is { } preview ? [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)] : [];
+    internal static ImmutableArray<string> DescribePreview(PlannedStep step, Func<StepCommand, string> format) => step switch
+    {
+        // These texts are part of the step's digest.
+        { IsDryRun: true } => ["this step is a server-side dry run and cannot change anything"],
+        { Preview.IsAuto: true } => ["auto (server-side dry run)"],
+        { Preview: { } preview } => [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)],
+        _ => [],
+    };
 
     /// <summary>Formats a preview command for the step digest. Stored plans and older workers depend on this exact text.</summary>
     internal static string FormatForDigest(StepCommand command) => command.Shell
@@ -112,7 +137,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     {
         var (step, preview) = (steps[0], steps[0].Preview!);
         // Fields that are not listed keep their defaults. StepPreviewTests fails until a new field is classified.
-        return new RunbookStep
+        var previewStep = new RunbookStep
         {
             Name = PlannedPreview.StepNamePrefix
                 + (steps.Length == 1 ? step.Name : step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)]),
@@ -149,5 +174,6 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             SourcePath = step.SourcePath,
             Use = step.Use,
         };
+        return preview.IsAuto ? previewStep with { IsDryRun = true, Credentials = [], Writable = [], Network = [], Targets = [] } : previewStep;
     }
 }
