@@ -71,7 +71,7 @@ internal sealed class LoginCertificateProvider(
         CertificateRequest CreateRequest(PlannedHost host, PlannedHost login) =>
             new(run, host.Name, login.Name, call.Nonce, _keyPair.PublicKey, CertifiedCall.Step);
         var certificateList = new StringBuilder();
-        foreach (var host in call.Hosts.Where(host => host.Certificate))
+        foreach (var host in call.LoginHosts.Where(host => host.Certificate))
         {
             var lines = await requestCertificates(CreateRequest(host, host), cancellationToken);
             certificateList.AppendJoin("", SshClientConfigBuilder.GetCertificateFileNames(host.Name).Zip(lines, (name, line) => $"{name} {line}\n"));
@@ -82,7 +82,7 @@ internal sealed class LoginCertificateProvider(
         var jumpHostNames = launch.Routes.SelectMany(route => route.Hops[..^1]).Where(login => login.NeedsCertificate).Select(login => login.Host);
         foreach (var name in jumpHostNames.Distinct(StringComparer.Ordinal))
         {
-            var (host, jumpHost) = call.Hosts.SelectMany(host => host.ConnectionChain.Select(login => (host, login)))
+            var (host, jumpHost) = call.LoginHosts.SelectMany(host => host.ConnectionChain.Select(login => (host, login)))
                 .First(pair => pair.login.Name == name);
             jumpCertificates[name] = await requestCertificates(CreateRequest(host, jumpHost), cancellationToken);
         }

@@ -21,6 +21,7 @@ internal sealed class MultiHostOutputReader : IDisposable
     private readonly byte[] _lineBuffer = GC.AllocateUninitializedArray<byte>(MaxEventLineBytes, pinned: true);
     private readonly byte[] _textBuffer = GC.AllocateUninitializedArray<byte>(MaxEventLineBytes, pinned: true);
 
+    private readonly HashSet<string> _neededHosts = new(StringComparer.Ordinal);
     private ConnectorCall? _call;
 
     internal MultiHostOutputReader(StepExecution step, ImmutableArray<PlannedHost> hosts, StepOutputPump pump)
@@ -35,6 +36,13 @@ internal sealed class MultiHostOutputReader : IDisposable
     }
 
     internal ImmutableArray<PlannedHost> Hosts { get; }
+
+    /// <inheritdoc cref="ConnectorCall.DelegateHosts"/>
+    internal ImmutableArray<PlannedHost> DelegateHosts { get; init; } = [];
+
+    /// <summary>The step's other hosts that the process asked to reach. Empty if it has already started to work on a host.</summary>
+    internal ImmutableArray<PlannedHost> NeededHosts =>
+        HasHostEvents ? [] : [.. _step.Planned!.Hosts.Where(h => _neededHosts.Contains(h.Name) && !_hosts.ContainsKey(h.Name))];
 
     /// <summary>Whether the process reported an event for any host.</summary>
     internal bool HasHostEvents => _hosts.Values.Any(h => h.HasEvents);
@@ -187,6 +195,8 @@ internal sealed class MultiHostOutputReader : IDisposable
                     host = _hosts.GetValueOrDefault(ReadRedactedString(reader));
                 else if (field == "text" && reader.TokenType == JsonTokenType.String)
                     textLength = reader.CopyString(_textBuffer);
+                else if (field == "needs" && _neededHosts.Count < _step.Planned!.Hosts.Length)
+                    _neededHosts.Add(ReadRedactedString(reader));
                 else if (field == "omitted")
                     host?.Omitted.Append(ReadRedactedString(reader));
                 else if (field == "truncated" && host is not null)

@@ -47,15 +47,6 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         step.Kube is not null ? RunWithClusterAsync(AddCarriedSecrets(step, host), recordStart, ensureLease, pump, cancellationToken)
             : RunCoreAsync(AddCarriedSecrets(step, host), host, null, recordStart, ensureLease, pump, cancellationToken);
 
-    /// <summary>Runs the command for several hosts in one process that reports a result per host.</summary>
-    internal async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
-        StepExecution step, ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
-        CancellationToken cancellationToken)
-    {
-        using var lines = new MultiHostOutputReader(step, hosts, pump);
-        return lines.GetHostResults(await RunCoreAsync(step, null, lines, recordStart, ensureLease, pump, cancellationToken));
-    }
-
     private async Task<StepExecutionResult> RunCoreAsync(
         StepExecution step, PlannedHost? host, MultiHostOutputReader? lines, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
         CancellationToken cancellationToken)
@@ -117,6 +108,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         {
             Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
             Hosts = lines?.Hosts ?? [],
+            DelegateHosts = lines?.DelegateHosts ?? [],
             Waves = lines is null ? [] : RolloutRunner.CreateSchedule(step, isMultiHostProcess: true).GetWaves(),
             PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
                 : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],

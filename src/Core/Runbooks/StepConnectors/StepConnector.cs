@@ -117,6 +117,12 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
     /// <summary>The hosts that one process handles, for a connector that supports several hosts per process.</summary>
     public ImmutableArray<PlannedHost> Hosts { get; init; } = [];
 
+    /// <summary>The step's hosts in other batches that an earlier start of the process asked to reach.</summary>
+    public ImmutableArray<PlannedHost> DelegateHosts { get; init; } = [];
+
+    /// <summary>The hosts for which the process needs logins.</summary>
+    public IEnumerable<PlannedHost> LoginHosts => Hosts.Concat(DelegateHosts);
+
     /// <summary>The host names of each process of this attempt, in order, including <see cref="Hosts"/>. Empty if there is no batch.</summary>
     public ImmutableArray<ImmutableArray<string>> Waves { get; init; } = [];
 
@@ -231,7 +237,8 @@ public sealed record ConnectorLaunch
     /// <remarks>
     /// Each object has <c>host</c> and any of: <c>text</c> (a message to display), <c>busy</c> (a task is running), <c>ran</c> (a task
     /// ran), or <c>end</c> (<c>ok</c>, <c>failed</c>, <c>unreachable</c>, <c>stopped</c> or <c>waiting</c>) with <c>detail</c>. The rest of
-    /// a long text arrives as <c>omitted</c>, followed by <c>truncated</c>.
+    /// a long text arrives as <c>omitted</c>, followed by <c>truncated</c>. A process that reports only <c>needs</c> (the name of a host in
+    /// another batch) is started once more, with those hosts in <see cref="ConnectorCall.DelegateHosts"/>.
     /// </remarks>
     public bool ReportsPerHostStatus { get; init; }
 

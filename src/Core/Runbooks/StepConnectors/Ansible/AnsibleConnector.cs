@@ -40,8 +40,8 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>The embedded helper scripts that run with Ansible in the sandbox.</summary>
     private static readonly string[] HelperFiles =
     [
-        "start", "ssh", "cavra.py", "cavra_checks.py", "cavra_diff.py", "cavra_inventory.py", "cavra_progress.py", "cavra_requirements.py",
-        "cavra_setup.py", "cavra_vault.py", "cavra_waves.py",
+        "start", "ssh", "cavra.py", "cavra_checks.py", "cavra_delegates.py", "cavra_diff.py", "cavra_inventory.py", "cavra_progress.py",
+        "cavra_requirements.py", "cavra_setup.py", "cavra_vault.py", "cavra_waves.py",
     ];
 
     /// <inheritdoc/>
@@ -212,7 +212,7 @@ public sealed class AnsibleConnector : StepConnector
                 new("inventory.yml", AnsibleInventoryWriter.BuildInventoryYaml(call.Step.Hosts, knownHosts)),
                 new("others", string.Concat(access.BlockedNames.Select(name => $" {name} "))),
                 new("other-waves", string.Concat(access.UnreachableStepHostNames.Select(name => $" {name} "))),
-                .. CreateRunFiles(call, playbook),
+                .. CreateRunFiles(call, playbook, access),
                 .. SshClientConfigBuilder.BuildMultiHostFiles(
                     call.Step.Hosts, routes, persistConnections: call.Hosts.Length <= MaxPersistentConnections),
                 .. variables.Index().Where(v => v.Item.Text[0] != '@').Select(v => new ConnectorFile(v.Item.Name, hostVariables.Count == 0
@@ -231,7 +231,7 @@ public sealed class AnsibleConnector : StepConnector
     }
 
     /// <summary>Returns the files that tell the helper scripts which part of the step this process runs. Each has one entry per line.</summary>
-    private static ConnectorFile[] CreateRunFiles(ConnectorCall call, PlaybookCommandLine playbook)
+    private static ConnectorFile[] CreateRunFiles(ConnectorCall call, PlaybookCommandLine playbook, PlaybookNetworkAccess access)
     {
         var waves = call.Waves.IsEmpty ? [[.. call.Hosts.Select(h => h.Name)]] : call.Waves;
         var rollback = call.Step.Rollback is { } planned ? PlaybookCommandLine.Parse(planned.Command.Argv, out _) : null;
@@ -240,6 +240,7 @@ public sealed class AnsibleConnector : StepConnector
             CreateListFile("hosts", call.Step.Hosts.Select(h => h.Name)),
             CreateListFile("limit", call.Hosts.Select(h => h.Name)),
             CreateListFile("waves", waves.Select(wave => string.Join(' ', wave))),
+            CreateListFile("requestable", access.RequestableHosts.Select(h => $"{h.Name} {h.Address}")),
             CreateListFile("inventories", playbook.Inventories),
             CreateListFile("rollback", rollback is null ? [] : rollback.Options.Concat(rollback.Playbooks)),
         ];

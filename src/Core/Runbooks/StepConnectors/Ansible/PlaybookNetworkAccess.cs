@@ -40,20 +40,24 @@ internal sealed class PlaybookNetworkAccess(ConnectorCall call)
     public IEnumerable<string> UnreachableStepHostNames => call.Step.Hosts.SelectMany(host => new[] { host.Name, host.Address })
         .Except(_reachable.SelectMany(host => new[] { host.Name, host.Address }), StringComparer.Ordinal);
 
+    /// <summary>The step's hosts that the process cannot reach, but can ask for before its first task.</summary>
+    public IEnumerable<PlannedHost> RequestableHosts =>
+        call.DelegateHosts.IsEmpty ? call.Step.Hosts.ExceptBy(_reachable.Select(host => host.Name), host => host.Name, StringComparer.Ordinal) : [];
+
     private IEnumerable<PlannedHost> JumpHosts => call.Step.Hosts.SelectMany(host => host.ConnectionChain.Skip(1));
 
     /// <summary>
     /// Returns the hosts of the current batch, plus the other hosts of the step, to which tasks can be delegated. In a large step, those
-    /// are only the hosts on the batch's jump path or directly behind a host on that path.
+    /// are only the hosts that the process asked for, and the hosts on their or the batch's jump path or directly behind a host on it.
     /// </summary>
     private static ImmutableArray<PlannedHost> FindReachableHosts(ConnectorCall call)
     {
-        var pathHosts = call.Hosts.SelectMany(host => host.ConnectionChain).Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
-        // Exclude certificate hosts, because certificates are issued only for the current batch.
+        var pathHosts = call.LoginHosts.SelectMany(host => host.ConnectionChain).Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
+        // Exclude certificate hosts, because certificates are issued only for the current batch and the hosts that it asked for.
         var others = call.Step.Hosts.Where(host => !host.Certificate).Where(host => call.Step.Hosts.Length <= MaxHostsReachableFromEveryWave
             ? host.ConnectionChain.All(hop => !hop.Certificate || pathHosts.Contains(hop.Name))
             : pathHosts.Contains(host.Name) || pathHosts.Contains(host.Jump?.Name ?? ""));
-        return [.. call.Hosts.Concat(others).DistinctBy(host => host.Name, StringComparer.Ordinal)];
+        return [.. call.LoginHosts.Concat(others).DistinctBy(host => host.Name, StringComparer.Ordinal)];
     }
 
     /// <summary>

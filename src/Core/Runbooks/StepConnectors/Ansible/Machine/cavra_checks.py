@@ -14,6 +14,7 @@ from ansible.playbook.block import Block
 from ansible.plugins.loader import action_loader
 from ansible.utils.display import Display
 
+from cavra_delegates import request_delegate_hosts
 from cavra_requirements import warn_about_missing_requirements
 from cavra_waves import get_action, is_template, read_lines, waves
 
@@ -56,6 +57,7 @@ def check_command(executor: Any) -> None:
     if waves.is_split:
         waves.has_only_local_plays = is_complete and all(waves.is_local_play(executor, play) for play in plays)
         waves.check_plays(executor, selected)
+    request_delegate_hosts(executor, [(play, [*tasks, *list_tasks([*play.handlers, *play.compile_roles_handlers()])]) for play, tasks in selected])
 
 
 def check_rollback(executor: Any) -> None:

@@ -99,6 +99,12 @@ class Waves:
     def has_hosts(self, executor: Any, play: Any) -> bool:
         return not is_template(play.hosts) and bool(self._select_hosts(executor._inventory, play))
 
+    def find_wave_hosts(self, executor: Any, play: Any) -> list[Any]:
+        """Returns the hosts for which this process runs a play. If the play's hosts are not known yet, returns all hosts of the wave."""
+        if is_template(play.hosts):
+            return [executor._inventory.get_host(name) for name in self.current_hosts]
+        return [host for host in self._select_hosts(executor._inventory, play) if host.name in self._current or self.is_local(host)]
+
     def is_local_play(self, executor: Any, play: Any) -> bool:
         hosts = [] if is_template(play.hosts) else self._select_hosts(executor._inventory, play)
         return bool(hosts) and all(map(self.is_local, hosts))
