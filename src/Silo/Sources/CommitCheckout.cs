@@ -28,6 +28,9 @@ internal sealed class CommitCheckout(GitClone clone, string directory)
     /// <summary>The number of entries that have been listed so far.</summary>
     public int EntryCount => _entries.Count;
 
+    /// <summary>The total size of the files that have been checked out.</summary>
+    public long CheckedOutBytes { get; private set; }
+
     /// <summary>Returns the entry at a path, or null if there is none. Does not follow links or enter submodules.</summary>
     public async Task<GitEntry?> FindEntryAsync(string path, CancellationToken cancellationToken)
     {
@@ -41,7 +44,8 @@ internal sealed class CommitCheckout(GitClone clone, string directory)
     }
 
     /// <summary>Checks out a file, link or directory. Submodules become empty directories, and LFS files remain pointers.</summary>
-    public async Task CheckOutAsync(string path, CancellationToken cancellationToken)
+    /// <param name="availableBytes">The disk space that the files may use.</param>
+    public async Task CheckOutAsync(string path, long availableBytes, CancellationToken cancellationToken)
     {
         if (IsCheckedOut(path)) return;
         var pathspec = path.Length == 0 ? "." : path;
@@ -52,7 +56,16 @@ internal sealed class CommitCheckout(GitClone clone, string directory)
         var treeId = path.Length == 0 ? clone.CommitId + "^{tree}"
             : _entries.GetValueOrDefault(path) is { Kind: GitEntryKind.Directory } tree ? tree.ObjectId : null;
         if (fileCount > 0)
-            await clone.RunWithContentAsync([$"--work-tree={directory}", "checkout", "-q", clone.CommitId, "--", pathspec], treeId, cancellationToken);
+        {
+            // A small repository can expand to any size, because Git stores identical files once.
+            var size = SumFileSizes(await clone.RunWithContentAsync(["ls-tree", "-rlz", clone.CommitId, "--", pathspec], treeId, cancellationToken));
+            if (size > availableBytes)
+                throw new SourceException(
+                    "repository_too_large", $"The files to check out exceed the {CommitWorkTree.MaxBytes >> 30} GiB limit. Specify a smaller folder.");
+            CheckedOutBytes += size;
+            await clone.RunWithContentAsync([$"--work-tree={directory}", "checkout", "-q", clone.CommitId, "--", pathspec], null, cancellationToken);
+        }
+
         _checkedOutPaths.Add(path);
     }
 
@@ -86,6 +99,10 @@ internal sealed class CommitCheckout(GitClone clone, string directory)
 
         return tracked;
     }
+
+    private static long SumFileSizes(string listing) => listing.Split('\0').Sum(line =>
+        line.Split('\t')[0].Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, "blob", _, var text]
+        && long.TryParse(text, CultureInfo.InvariantCulture, out var size) ? size : 0);
 
     private bool IsCheckedOut(string path) =>
         _checkedOutPaths.Contains(path) || (path.Length > 0 && IsCheckedOut(RepositoryPath.GetParent(path)));

@@ -26,6 +26,9 @@ internal sealed record ResolvedPath(ResolvedPathKind Kind, string Path);
 /// </summary>
 internal sealed class CommitWorkTree(GitClone clone, string root, SubmoduleFetcher submodules, LfsDownloader lfs)
 {
+    /// <summary>The maximum total size of the checked-out files, and separately of the clones of submodules.</summary>
+    public const long MaxBytes = 4L << 30;
+
     private const int MaxLinksPerPath = 40;
     private const int MaxEntries = 100_000;
 
@@ -103,7 +106,7 @@ internal sealed class CommitWorkTree(GitClone clone, string root, SubmoduleFetch
     {
         await UseCheckoutAsync(path, async (checkout, relative) =>
         {
-            await checkout.CheckOutAsync(relative, cancellationToken);
+            await checkout.CheckOutAsync(relative, MaxBytes - _checkouts.Values.Sum(other => other.CheckedOutBytes), cancellationToken);
             return true;
         });
         if (_checkouts.Values.Sum(checkout => checkout.EntryCount) > MaxEntries)

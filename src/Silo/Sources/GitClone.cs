@@ -137,7 +137,13 @@ internal sealed class GitClone(GitProcessRunner git, GitRemoteAccess access, str
     private async Task InitializeAsync(bool isPartial, CancellationToken cancellationToken)
     {
         _isIndexLoaded = false;
-        if (Directory.Exists(directory)) Directory.Delete(directory, recursive: true);
+        if (Directory.Exists(directory))
+        {
+            // Delete the marker first, so that a crash cannot leave an incomplete clone that looks valid.
+            File.Delete(UrlMarkerFile);
+            Directory.Delete(directory, recursive: true);
+        }
+
         var objectFormat = CommitId.Length == Sha256IdLength ? "sha256" : "sha1";
         await git.RunGitAsync(null, ["init", "-q", "--bare", "--template=", $"--object-format={objectFormat}", directory], cancellationToken);
         await RunOfflineAsync(["config", "remote.origin.url", access.Address.Url], cancellationToken);

@@ -78,6 +78,8 @@ internal sealed class LfsClient(HttpClient http, GitRemoteAccess access)
 
         if (file.Position != pointer.Size || Convert.ToHexStringLower(hash.GetHashAndReset()) != pointer.ObjectId)
             throw new SourceException(ErrorCode, $"The content from {link.Url.Authority} does not match the hash in the commit.");
+        // Later syncs trust the cached file, so its content must survive a power loss.
+        file.Flush(flushToDisk: true);
     }
 
     private async Task<HttpResponseMessage> SendAsync(LfsLink link, string? body, CancellationToken cancellationToken)

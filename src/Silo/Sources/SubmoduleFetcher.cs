@@ -31,6 +31,9 @@ internal sealed class SubmoduleFetcher(GitProcessRunner git, GitRemoteAccessProv
         while (!_usedClones.Add(name)) name += "+";
         if (_usedClones.Count > MaxSubmodules)
             throw new SourceException("repository_too_large", $"Cannot fetch more than {MaxSubmodules} submodules. Specify a smaller folder.");
+        if (_usedClones.Sum(GetCloneBytes) > CommitWorkTree.MaxBytes)
+            throw new SourceException(
+                "repository_too_large", $"The submodules exceed the {CommitWorkTree.MaxBytes >> 30} GiB limit. Specify a smaller folder.");
         var access = await accessProvider.GetAccessAsync(address, cancellationToken);
         (access, _) = await GitRefResolver.ListRefsAsync(git, access, ["HEAD"], cancellationToken);
         var clone = new GitClone(git, access, Path.Combine(cacheDirectory, name), new(commitId, commitId));
@@ -38,6 +41,10 @@ internal sealed class SubmoduleFetcher(GitProcessRunner git, GitRemoteAccessProv
             ? clone
             : throw new SourceException("ref_missing", $"{commitId} is not a commit.");
     }
+
+    private long GetCloneBytes(string name) => new DirectoryInfo(Path.Combine(cacheDirectory, name)) is { Exists: true } clone
+        ? clone.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length)
+        : 0;
 
     /// <summary>Deletes the clones that this commit did not need.</summary>
     public void DeleteUnusedClones()
