@@ -17,6 +17,7 @@ internal static class RunbookCommands
         RunbookCheckCommand.Create(context),
         RunbookDraftCommand.Create(context),
         CreateApplyCommand(context),
+        RunbookLockCommand.Create(context),
         RunbookRefreshCommand.Create(context),
         RunbookLifecycleCommands.CreateRetireCommand(context),
         RunbookLifecycleCommands.CreateRestoreCommand(context),
@@ -90,7 +91,8 @@ internal static class RunbookCommands
 
             foreach (var document in documents)
             {
-                RunbookRefreshCommand.PrintSaveResult(call, await RunbookFile.UploadAsync(call.Api, document, call.CancellationToken));
+                var saved = await RunbookFile.UploadAsync(call.Api, document, new(context, call.Printer), call.CancellationToken);
+                RunbookRefreshCommand.PrintSaveResult(call, saved);
                 await RunbookPolicySummaryPrinter.PrintPolicySummaryAsync(call, document);
             }
 

@@ -107,12 +107,18 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
 
     private static bool HasYamlOrJsonExtension(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() is ".yaml" or ".yml" or ".json";
 
-    internal static async Task<JsonElement> UploadAsync(ApiClient api, RunbookFile file, CancellationToken cancellationToken)
+    /// <summary>Returns the paths of the steps' folders, as written in the runbook.</summary>
+    internal IReadOnlyList<string> GetFolderPaths() => RunbookLoader.ReadFolderPaths(Encoding.UTF8.GetString(Bytes), Format);
+
+    internal IReadOnlyList<string> GetPlaybookDirectories(string folderPath) =>
+        RunbookLoader.ReadPlaybookDirectories(Encoding.UTF8.GetString(Bytes), Format, folderPath);
+
+    internal static async Task<JsonElement> UploadAsync(
+        ApiClient api, RunbookFile file, RunbookRequirementsInstaller requirements, CancellationToken cancellationToken)
     {
         if (file.GetIdForUpload() is not { Length: > 0 } id)
             throw await file.CreateMissingIdErrorAsync(api, cancellationToken);
-        var folderQuery = await RunbookFolderUploader.UploadFoldersAsync(
-            api, RunbookLoader.ReadFolderPaths(Encoding.UTF8.GetString(file.Bytes), file.Format), file.Folder, cancellationToken);
+        var folderQuery = await RunbookFolderUploader.UploadFoldersAsync(api, file, requirements, cancellationToken);
         return await api.SendAsync(
             HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{folderQuery}", file.ToHttpContent(), cancellationToken);
     }

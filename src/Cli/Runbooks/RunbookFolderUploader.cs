@@ -12,16 +12,14 @@ namespace Cavra.Actors.Cli.Runbooks;
 internal static class RunbookFolderUploader
 {
     /// <summary>Packs and uploads each directory.</summary>
-    /// <param name="paths">The directory paths as written in the runbook.</param>
-    /// <param name="baseDirectory">The directory that contains the runbook file.</param>
     /// <returns>The query string that attaches the archives to the request that saves the runbook.</returns>
     internal static async Task<string> UploadFoldersAsync(
-        ApiClient api, IReadOnlyList<string> paths, string baseDirectory, CancellationToken cancellationToken)
+        ApiClient api, RunbookFile file, RunbookRequirementsInstaller requirements, CancellationToken cancellationToken)
     {
         var query = new StringBuilder();
-        foreach (var path in paths)
+        foreach (var path in file.GetFolderPaths())
         {
-            using var archive = PackFolder(path, baseDirectory);
+            using var archive = await PackFolderAsync(file, path, requirements, cancellationToken);
             await UploadArchiveAsync(api, archive, cancellationToken);
             query.Append(query.Length == 0 ? '?' : '&').Append("folder=").Append(Uri.EscapeDataString($"{path}:{archive.Sha256}"));
         }
@@ -56,11 +54,15 @@ internal static class RunbookFolderUploader
         return answer.GetItems("missing_parts").Select(digest => digest.ToString()).ToHashSet(StringComparer.Ordinal);
     }
 
-    private static FolderArchive PackFolder(string path, string baseDirectory)
+    private static async Task<FolderArchive> PackFolderAsync(
+        RunbookFile file, string path, RunbookRequirementsInstaller requirements, CancellationToken cancellationToken)
     {
         try
         {
-            return FolderArchive.Create(Path.GetFullPath(path, baseDirectory), Path.GetTempPath(), InputFile.MaxFolderBytes, InputFile.MaxBytes);
+            var folder = Path.GetFullPath(path, file.Folder);
+            using var installed = await requirements.InstallAsync(file, path, cancellationToken);
+            installed?.VerifyLockFile(folder, isRequired: false);
+            return FolderArchive.Create(folder, Path.GetTempPath(), InputFile.MaxFolderBytes, InputFile.MaxBytes, installed?.OutputDirectory);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

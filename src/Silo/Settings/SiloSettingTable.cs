@@ -76,6 +76,8 @@ public static class SiloSettingTable
         "Public URL of Cavra, used in links. Default: the API's own URL.");
     public static readonly Setting AllowedPrivateTargets = new("CONNECTORS:ALLOW_PRIVATE", "", "a comma-separated list of host:port entries",
         "Loopback, link-local and private addresses that connectors are allowed to connect to.");
+    public static readonly Setting GalaxyAllowedHosts = new("GALAXY:ALLOWED_HOSTS", "", "a comma-separated list of host or host:port entries",
+        "Servers from which Git sync can download the roles and collections in a playbook's requirements.yml. Default: nothing is downloaded.");
     public static readonly Setting<TimeSpan> NotificationTimeout = Setting.DefineDuration("CONNECTORS:TIMEOUT", "10s", "100ms", "2m",
         "Timeout for each attempt to send a notification.");
     public static readonly Setting<int> NotificationAttempts = Setting.DefineInteger(

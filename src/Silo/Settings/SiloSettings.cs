@@ -44,6 +44,9 @@ public sealed record SiloSettings
 
     public NotificationSettings Notifications { get; init; } = new();
 
+    /// <summary>The comma-separated servers from which Git sync can download Ansible roles and collections, or null.</summary>
+    public string? GalaxyAllowedHosts { get; init; }
+
     /// <summary>The sources from which hosts are imported on a schedule.</summary>
     public ImmutableArray<Hosts.HostSource> HostSources { get; init; } = [];
 
@@ -88,6 +91,7 @@ public sealed record SiloSettings
             Opa = ReadOpa(configuration),
             Notifications = NotificationSettings.FromConfiguration(configuration, Environment.GetEnvironmentVariable),
             HostSources = Hosts.HostSource.LoadFromFile(SiloSettingTable.HostSources, SiloSettingTable.HostSources.GetText(configuration)),
+            GalaxyAllowedHosts = SiloSettingTable.GalaxyAllowedHosts.GetText(configuration),
             OnCallFilePath = SiloSettingTable.OnCallSchedulesFile.GetText(configuration),
             Assurance = new(SiloSettingTable.LiveRetries.GetValue(configuration)),
             Retention = Silo.Retention.RetentionSettings.FromConfiguration(configuration),

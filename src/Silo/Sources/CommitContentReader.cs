@@ -2,6 +2,7 @@ using System.Text.Unicode;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Galaxy;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -14,7 +15,8 @@ namespace Cavra.Actors.Silo.Sources;
 /// <summary>Reads the runbooks and their related files from a commit.</summary>
 /// <param name="source">Specifies which paths to read.</param>
 /// <param name="exportDirectory">A temporary directory for the copies of step folders.</param>
-internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource source, RepositoryCommit commit, string exportDirectory)
+internal sealed class CommitContentReader(
+    CommitWorkTree tree, RunbookSource source, RepositoryCommit commit, string exportDirectory, GalaxyOptions galaxy)
 {
     private const int MaxSkippedFilesReported = 20;
     private const long MaxTotalRunbookBytes = 16 << 20;
@@ -27,7 +29,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
     private readonly HashSet<string> _runbookRealPaths = new(StringComparer.Ordinal);
     private readonly List<FileProblem> _problems = [];
     private readonly List<RunbookCandidate> _otherFiles = [];
-    private readonly Dictionary<string, string> _digestsByFolder = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Folder, string PlaybookDirectories), string> _digestsByFolder = [];
     private readonly List<FolderArchive> _archives = [];
     private long _totalRunbookBytes;
     private long _totalArchiveBytes;
@@ -63,7 +65,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
         if (_totalArchiveBytes > MaxTotalArchiveBytes)
             _problems.Add(new(source.Path, 1, 1, $"The total size of the runbooks' folders exceeds the limit of {MaxTotalArchiveBytes} bytes."));
         var skippedFiles = _otherFiles.Where(f => f.Format == RunbookFormat.Yaml && f.Path != source.Inventory && f.Path != source.Policy)
-            .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed))).Select(f => f.Path);
+            .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed.Folder))).Select(f => f.Path);
         return new(commit, [.. _runbooks])
         {
             Archives = [.. _archives],
@@ -161,8 +163,11 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
                 var (kind, folder) = await tree.ResolvePathAsync(Path.GetRelativePath(tree.GetFullPath(""), fullPath), cancellationToken);
                 if (kind == ResolvedPathKind.SkippedSubmodule) throw StepFolderExporter.CreateSkippedSubmoduleException(folder);
                 if (kind != ResolvedPathKind.Directory) throw new IOException("the path is not a directory in the repository.");
-                if (!_digestsByFolder.ContainsKey(folder)) _digestsByFolder[folder] = await PackFolderAsync(folder, cancellationToken);
-                hashes[folderPath] = _digestsByFolder[folder];
+                // The playbooks determine which requirements files are installed.
+                var playbooks = galaxy.AllowedHosts.Count == 0 ? [] : RunbookLoader.ReadPlaybookDirectories(text, format, folderPath);
+                var key = (folder, string.Concat(playbooks.Select(directory => directory + "\n")));
+                if (!_digestsByFolder.ContainsKey(key)) _digestsByFolder[key] = await PackFolderAsync(folder, playbooks, cancellationToken);
+                hashes[folderPath] = _digestsByFolder[key];
             }
             catch (IOException e)
             {
@@ -173,7 +178,7 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
         return hashes.ToImmutable();
     }
 
-    private async Task<string> PackFolderAsync(string folder, CancellationToken cancellationToken)
+    private async Task<string> PackFolderAsync(string folder, IReadOnlyList<string> playbookDirectories, CancellationToken cancellationToken)
     {
         if (Directory.Exists(exportDirectory)) Directory.Delete(exportDirectory, recursive: true);
         foreach (var name in await new StepFolderExporter(tree, folder, exportDirectory).ExportAsync(cancellationToken))
@@ -183,7 +188,13 @@ internal sealed class CommitContentReader(CommitWorkTree tree, RunbookSource sou
                 ScanFileForSecrets(RepositoryPath.Join(folder, name), await File.ReadAllBytesAsync(file.FullName, cancellationToken));
         }
 
-        var archive = FolderArchive.Create(exportDirectory, Path.GetDirectoryName(exportDirectory)!, InputFile.MaxFolderBytes, InputFile.MaxBytes);
+        var scratch = Path.GetDirectoryName(exportDirectory)!;
+        using var installed = InstalledRequirements.FindFiles(exportDirectory, playbookDirectories) is [_, ..] files
+            ? await InstalledRequirements.InstallAsync(exportDirectory, files, scratch, galaxy, cancellationToken)
+            : null;
+        // Previews from a signed commit run without approval, so the signer must have pinned everything that they can run.
+        installed?.VerifyLockFile(exportDirectory, isRequired: source.Signers is not null);
+        var archive = FolderArchive.Create(exportDirectory, scratch, InputFile.MaxFolderBytes, InputFile.MaxBytes, installed?.OutputDirectory);
         _archives.Add(archive);
         _totalArchiveBytes += archive.Size;
         return archive.Sha256;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Installation.Galaxy;
 using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
@@ -40,8 +41,9 @@ internal sealed class GitSourceRepository(
         var submodules = new SubmoduleFetcher(git, accessProvider, Path.Combine(home, "submodules"));
         var lfs = new LfsDownloader(http, git, accessProvider, Path.Combine(home, "lfs"));
         var scratch = Path.Combine(home, "work");
+        var galaxy = GalaxyOptions.Parse(settings.GalaxyAllowedHosts, Environment.GetEnvironmentVariable) with { ConnectAsync = _guard.ConnectAsync };
         var reader = new CommitContentReader(
-            new(clone, Path.Combine(scratch, "tree"), submodules, lfs), source, commit, Path.Combine(scratch, "export"));
+            new(clone, Path.Combine(scratch, "tree"), submodules, lfs), source, commit, Path.Combine(scratch, "export"), galaxy);
         try
         {
             DeleteDirectoryIfExists(scratch);

@@ -155,9 +155,9 @@ public sealed partial class RunbookSourceTests
         await _git.RunGitAsync("checkout", "--", path);
     }
 
-    private static async Task AssertSyncedFolderAsync(TestTenant tenant, string expectedFolder)
+    private static async Task AssertSyncedFolderAsync(TestTenant tenant, string expectedFolder, string? additions = null)
     {
-        using var archive = FolderArchive.Create(expectedFolder, Path.GetTempPath(), maxBytes: 32 << 20, maxPartBytes: 10 << 20);
+        using var archive = FolderArchive.Create(expectedFolder, Path.GetTempPath(), maxBytes: 32 << 20, maxPartBytes: 10 << 20, additions);
         (await tenant.Viewer.GetAsync("/api/v1/runbooks/rb-web")).Text.ShouldContain(archive.Sha256);
     }
 }

@@ -347,7 +347,11 @@ public sealed class RunbookSourceFixture : IAsyncLifetime
     {
         _git = await GitServer.StartAsync();
         Environment.SetEnvironmentVariable("GIT_SSL_CAINFO", _git.CertificatePath);
-        _host = await TestApiServer.StartAsync(new() { ["CONNECTORS:ALLOW_PRIVATE"] = _git.AllowedTargets });
+        _host = await TestApiServer.StartAsync(new()
+        {
+            ["CONNECTORS:ALLOW_PRIVATE"] = _git.AllowedTargets,
+            ["GALAXY:ALLOWED_HOSTS"] = new Uri(_git.Url).Authority,
+        });
     }
 
     public async ValueTask DisposeAsync()

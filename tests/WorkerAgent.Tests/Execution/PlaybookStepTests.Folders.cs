@@ -7,6 +7,21 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 public sealed partial class PlaybookStepTests
 {
     [SshHostsFact]
+    public async Task Playbook_InstalledRequirements_AreFoundDespiteConfiguredSearchPaths()
+    {
+        var folder = CreateFolder(("ansible.cfg", "[defaults]\nroles_path = ./own ; local roles\n"), ("own/base/tasks/main.yml", "- debug: {msg: own}"));
+        var installed = CreateFolder(("requirements/roles/web/tasks/main.yml", "- debug: {msg: from a role}"),
+            ("requirements/collections/ansible_collections/example/tools/roles/db/tasks/main.yml", "- debug: {msg: from a collection}"));
+
+        var (result, observer) = await RunPlaybookAsync(
+            "[{hosts: web-1, gather_facts: false, roles: [base, web, example.tools.db]}]", ["site.yml"], folder: folder,
+            configureStep: step => HostStepFactory.AddFolder(step, folder, installed));
+
+        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        observer.GetText("stdout").ShouldContain("from a collection");
+    }
+
+    [SshHostsFact]
     public async Task SshStep_WithFolder_RunsInACopyOnTheHost()
     {
         var step = HostStepFactory.CreateSshStep(

@@ -144,7 +144,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
     }
 
     [SshHostsTheory]
-    [InlineData("- hosts: [", "site.yml", "site.yml:2:1: did not find expected node content")]
+    [InlineData("- hosts: [", "site.yml", "site.yml:2:1: (YAML parsing failed: .*)?did not find expected node content")]
     [InlineData("- hosts: all\n  tasks: [{nosuch: {}}]", "site.yml", "site.yml:2:11: couldn't resolve module/action 'nosuch'")]
     [InlineData("- hosts: all", "other.yml", "other.yml")]
     [InlineData("- hosts: db\n  tasks: [{ping: }]", "site.yml", "no play in site.yml matches web-1: its groups are web, site_fra")]
@@ -154,7 +154,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         var (end, _) = await RunPlaybookAsync(play, [fileName]);
 
         (end.Outcome, end.Detail)
-            .ShouldSatisfyAllConditions(e => e.Outcome.ShouldBe(StepOutcome.NotRun), e => e.Detail!.ShouldContain(expectedError));
+            .ShouldSatisfyAllConditions(e => e.Outcome.ShouldBe(StepOutcome.NotRun), e => e.Detail!.ShouldMatch(expectedError));
     }
 
     [SshHostsFact]

@@ -135,6 +135,12 @@ public static partial class RunbookLoader
     public static IReadOnlyList<string> ReadFolderPaths(string text, RunbookFormat format = RunbookFormat.Yaml) =>
         ParseTree(text, format, new RunbookProblemCollector()) is RawMap map ? StepFolder.GetUnstoredPaths(RunbookBinder.BindRunbook(map)) : [];
 
+    /// <summary>Returns the directories within a folder that contain the playbooks of a document's steps.</summary>
+    public static IReadOnlyList<string> ReadPlaybookDirectories(string text, RunbookFormat format, string folderPath) =>
+        ParseTree(text, format, new RunbookProblemCollector()) is RawMap map
+            ? AnsibleConnector.FindPlaybookDirectories(RunbookBinder.BindRunbook(map), folderPath)
+            : [];
+
     /// <summary>
     /// Returns a warning for each input whose name suggests a secret, because inputs must not contain secrets. Best effort if the document
     /// is invalid.

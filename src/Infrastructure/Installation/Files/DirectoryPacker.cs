@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using System.Security.Cryptography;
 
 namespace Cavra.Actors.Installation.Files;
 
@@ -45,6 +46,23 @@ public static class DirectoryPacker
             throw CreateTooLargeException(folder, maxBytes);
     }
 
+    /// <summary>Returns a SHA-256 digest of what an archive of the directory would contain, without the given top-level files.</summary>
+    internal static string ComputeContentDigest(string folder, string[] ignoredFiles)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var entry in EnumerateEntries(folder))
+        {
+            var name = Path.GetRelativePath(folder, entry.FullName);
+            if (ignoredFiles.Contains(name)) continue;
+            var isExecutable = entry.LinkTarget is null && entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute);
+            using var content = entry is FileInfo { LinkTarget: null, Length: > 0 } file ? file.OpenRead() : Stream.Null;
+            hash.AppendData(Encoding.UTF8.GetBytes($"{name}\0{entry.LinkTarget}\0{isExecutable}\0"));
+            hash.AppendData(SHA256.HashData(content));
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
     private static IOException CreateTooLargeException(string folder, long maxBytes) =>
         new($"{folder} is larger than {maxBytes / (1024 * 1024)} MiB. Specify a smaller directory.");
 
@@ -68,7 +86,7 @@ public static class DirectoryPacker
         if (entry.LinkTarget is { } target)
         {
             var resolvedTarget = Path.GetFullPath(target, Path.GetDirectoryName(entry.FullName)!);
-            if (Path.IsPathRooted(target) || !resolvedTarget.StartsWith(root + Path.DirectorySeparatorChar, StringComparison.Ordinal))
+            if (Path.IsPathRooted(target) || !(resolvedTarget + "/").StartsWith(root + "/", StringComparison.Ordinal))
                 throw new IOException(
                     $"{name} is a symbolic link to {target}, which is outside the directory and would be missing on other machines.");
             tarEntry.LinkName = target;

@@ -98,6 +98,16 @@ public sealed class AnsibleConnector : StepConnector
             ? new(FormatLevel.Seventh, "--inventory")
             : default;
 
+    /// <summary>Returns the directories of the playbooks that run in a folder. The folder itself is an empty string.</summary>
+    internal static IReadOnlyList<string> FindPlaybookDirectories(Runbook runbook, string folderPath) =>
+    [
+        .. runbook.EnumerateAllSteps().Select(s => s.Step)
+            .Where(step => step.Folder?.Path == folderPath && StepConnectorRegistry.FindByName(step.Connector) is AnsibleConnector)
+            .SelectMany(step => PlaybookCommandLine.Parse(step.Command.Argv, out _)?.Playbooks ?? [""])
+            .Select(playbook => string.Join('/', playbook.Split('/')[..^1].Where(part => part is not ("" or "." or ".."))))
+            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
+    ];
+
     /// <summary>
     /// Warns approvers that the step's certificates allow any command. With other connectors, a certificate allows only the approved
     /// script.

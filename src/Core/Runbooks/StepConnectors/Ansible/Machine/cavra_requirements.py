@@ -27,8 +27,8 @@ def warn_about_missing_requirements(playbooks: Iterable[str]) -> None:
         missing = list(find_missing(file, role_paths))
         if missing:
             names = ", ".join(missing[:MAX_LISTED_NAMES]) + (", ..." if len(missing) > MAX_LISTED_NAMES else "")
-            Display().warning(f"{WARNING_PREFIX}{names} (from {file}). Install them into the step's folder with ansible-galaxy, "
-                              "and apply the runbook again.")
+            Display().warning(f"{WARNING_PREFIX}{names} (from {file}). Allow their servers in CAVRA_GALAXY__ALLOWED_HOSTS, or install them "
+                              "into the step's folder with ansible-galaxy. Then apply the runbook again.")
 
 
 def find_missing(file: Path, role_paths: list[Path]) -> Iterator[str]:

@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+
+namespace Cavra.Actors.Installation.Galaxy;
+
+/// <summary>
+/// Runs ansible-galaxy with bubblewrap. It sees the system's programs and the step's folder, but no home directory, environment variables
+/// or network, apart from <see cref="GalaxyProxy"/>.
+/// </summary>
+internal static class GalaxySandbox
+{
+    private const string ScriptName = "install_requirements.py";
+    private const string TempBytes = "1073741824";
+    private const int MaxErrorLength = 600;
+    private static readonly TimeSpan InstallTimeout = TimeSpan.FromMinutes(5);
+
+    private static readonly string[] SystemPaths =
+    [
+        "/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache", "/etc/passwd", "/etc/ssl/certs", "/etc/pki/tls/certs",
+        "/etc/pki/ca-trust",
+    ];
+
+    /// <summary>Installs the entries of the requirements files into <c>requirements</c> in the output directory.</summary>
+    /// <exception cref="IOException">The installation failed. The message is suitable for users.</exception>
+    internal static async Task InstallAsync(
+        string folder, IEnumerable<string> files, string output, GalaxyOptions options, CancellationToken cancellationToken)
+    {
+        // The path of a Unix socket must be short, so it cannot be next to the output.
+        var control = Directory.CreateTempSubdirectory("cavra-galaxy-");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        stop.CancelAfter(InstallTimeout);
+        using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        var (proxy, proxyTask) = (new GalaxyProxy(options), Task.CompletedTask);
+        try
+        {
+            listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(control.FullName, "proxy")));
+            listener.Listen();
+            proxyTask = proxy.ServeAsync(listener, stop.Token);
+            await using (var script = File.Create(Path.Combine(control.FullName, ScriptName)))
+            await using (var resource = typeof(GalaxySandbox).Assembly.GetManifestResourceStream("galaxy/" + ScriptName)!)
+                await resource.CopyToAsync(script, stop.Token);
+            control.CreateSubdirectory("output");
+            if (await RunAsync([.. BuildArguments(folder, control.FullName, output, options), .. files], stop.Token) is { } error)
+                throw new IOException($"Cannot install the playbook's requirements. {proxy.LastProblem ?? error}");
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new IOException($"Installing the playbook's requirements timed out after {InstallTimeout.TotalMinutes:0} minutes.");
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await proxyTask;
+            control.Delete(recursive: true);
+        }
+    }
+
+    private static string[] BuildArguments(string folder, string control, string output, GalaxyOptions options)
+    {
+        var galaxy = FindProgram("ansible-galaxy", "ansible-core");
+        // Use Ansible's own interpreter. In a virtual environment, such as one from pipx, that is the only one that can import Ansible.
+        var interpreter = File.ReadLines(galaxy).First().TrimStart('#', '!').Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var prefix = Path.GetDirectoryName(Path.GetDirectoryName(galaxy))!;
+        var isEnvironment = File.Exists(Path.Combine(prefix, "pyvenv.cfg")) || Directory.Exists(Path.Combine(prefix, "conda-meta"));
+        string[] certificates = options.CaFile is not { } file ? []
+            : ["--ro-bind", file, "/run/ca.pem", "--setenv", "SSL_CERT_FILE", "/run/ca.pem", "--setenv", "GIT_SSL_CAINFO", "/run/ca.pem"];
+        return
+        [
+            "--unshare-all", "--unshare-user", "--cap-drop", "ALL", "--die-with-parent", "--new-session", "--clearenv",
+            "--proc", "/proc", "--remount-ro", "/proc", "--dev", "/dev", "--size", TempBytes, "--tmpfs", "/tmp",
+            .. SystemPaths.Concat(isEnvironment ? [prefix] : []).SelectMany(path => new[] { "--ro-bind-try", path, path }),
+            "--ro-bind", folder, "/run/folder", "--ro-bind", control, "/run/galaxy", "--bind", output, "/run/galaxy/output", .. certificates,
+            "--remount-ro", "/", "--chdir", "/run/folder", "--setenv", "HOME", "/tmp", "--setenv", "LANG", "C.UTF-8",
+            "--setenv", "PATH", $"{Path.GetDirectoryName(galaxy)}:/usr/local/bin:/usr/bin:/bin", "--setenv", "ANSIBLE_LOCAL_TEMP", "/tmp/ansible",
+            "--setenv", "ANSIBLE_NOCOLOR", "1", "--setenv", "GIT_TERMINAL_PROMPT", "0", "--setenv", "GIT_ALLOW_PROTOCOL", "https",
+            "--", .. interpreter, "/run/galaxy/" + ScriptName, galaxy,
+        ];
+    }
+
+    /// <summary>Runs bubblewrap. Returns the last line of its error output if it fails; otherwise null.</summary>
+    private static async Task<string?> RunAsync(string[] arguments, CancellationToken cancellationToken)
+    {
+        var startInfo = new ProcessStartInfo(FindProgram("bwrap", "bubblewrap"), arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        // The sandbox can read the environment of its init process, which is a copy of bubblewrap.
+        startInfo.Environment.Clear();
+        var exited = new TaskCompletionSource();
+        using var process = await StartOnOwnThreadAsync(startInfo, exited.Task);
+        try
+        {
+            process.StandardInput.Close();
+            var outputTask = process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancellationToken);
+            var error = new char[16 * MaxErrorLength];
+            var length = await process.StandardError.ReadBlockAsync(error, cancellationToken);
+            await Task.WhenAll(outputTask, process.StandardError.BaseStream.CopyToAsync(Stream.Null, cancellationToken));
+            await process.WaitForExitAsync(cancellationToken);
+            var lastLine = new string(error, 0, length).TrimEnd().Split('\n')[^1];
+            return process.ExitCode == 0 ? null
+                : lastLine.Length == 0 ? $"The sandbox exited with code {process.ExitCode}."
+                : new string([.. lastLine.Where(c => !char.IsControl(c)).Take(MaxErrorLength)]);
+        }
+        finally
+        {
+            if (!process.HasExited) process.Kill(entireProcessTree: true);
+            exited.SetResult();
+        }
+    }
+
+    // With --die-with-parent, the sandbox is killed when the thread that started it ends. A thread pool thread can end at any time.
+    private static Task<Process> StartOnOwnThreadAsync(ProcessStartInfo startInfo, Task exited)
+    {
+        var started = new TaskCompletionSource<Process>(TaskCreationOptions.RunContinuationsAsynchronously);
+        new Thread(() =>
+        {
+            try
+            {
+                started.SetResult(Process.Start(startInfo)!);
+                exited.Wait(CancellationToken.None);
+            }
+            catch (System.ComponentModel.Win32Exception error)
+            {
+                started.SetException(new IOException($"Cannot start {startInfo.FileName}: {error.Message}", error));
+            }
+        })
+        { IsBackground = true }.Start();
+        return started.Task;
+    }
+
+    private static string FindProgram(string name, string package) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Where(Path.IsPathRooted).Select(directory => Path.Combine(directory, name))
+            .FirstOrDefault(File.Exists) is { } path
+            ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path
+            : throw new IOException($"Cannot install the playbook's requirements, because {name} was not found. Install the {package} package.");
+}
