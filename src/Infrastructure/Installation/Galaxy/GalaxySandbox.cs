@@ -40,12 +40,12 @@ internal static class GalaxySandbox
             await using (var resource = typeof(GalaxySandbox).Assembly.GetManifestResourceStream("galaxy/" + ScriptName)!)
                 await resource.CopyToAsync(script, stop.Token);
             control.CreateSubdirectory("output");
-            if (await RunAsync([.. BuildArguments(folder, control.FullName, output, options), .. files], stop.Token) is { } error)
-                throw new IOException($"Cannot install the playbook's requirements. {proxy.LastProblem ?? error}");
+            if (await RunAsync([.. BuildArguments(folder, control.FullName, output, options), .. files], stop.Token) is { } message)
+                throw new IOException($"Cannot install the playbook's requirements. {proxy.LastProblem ?? message}");
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new IOException($"Installing the playbook's requirements timed out after {InstallTimeout.TotalMinutes:0} minutes.");
+            throw new IOException($"Installing the playbook's requirements timed out after {InstallTimeout.TotalMinutes:0} minutes.", error);
         }
         finally
         {
@@ -89,8 +89,7 @@ internal static class GalaxySandbox
         };
         // The sandbox can read the environment of its init process, which is a copy of bubblewrap.
         startInfo.Environment.Clear();
-        var exited = new TaskCompletionSource();
-        using var process = await StartOnOwnThreadAsync(startInfo, exited.Task);
+        using var process = await StartOnOwnThreadAsync(startInfo);
         try
         {
             process.StandardInput.Close();
@@ -107,22 +106,24 @@ internal static class GalaxySandbox
         finally
         {
             if (!process.HasExited) process.Kill(entireProcessTree: true);
-            exited.SetResult();
         }
     }
 
     // With --die-with-parent, the sandbox is killed when the thread that started it ends. A thread pool thread can end at any time.
-    private static Task<Process> StartOnOwnThreadAsync(ProcessStartInfo startInfo, Task exited)
+    private static Task<Process> StartOnOwnThreadAsync(ProcessStartInfo startInfo)
     {
         var started = new TaskCompletionSource<Process>(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(() =>
         {
             try
             {
-                started.SetResult(Process.Start(startInfo)!);
-                exited.Wait(CancellationToken.None);
+                var process = Process.Start(startInfo)!;
+                // Wait on a separate handle, because the caller disposes the one that it receives.
+                using var watched = Process.GetProcessById(process.Id);
+                started.SetResult(process);
+                watched.WaitForExit();
             }
-            catch (System.ComponentModel.Win32Exception error)
+            catch (Exception error) when (error is System.ComponentModel.Win32Exception or ArgumentException)
             {
                 started.SetException(new IOException($"Cannot start {startInfo.FileName}: {error.Message}", error));
             }
