@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Accounts;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Assurance;
@@ -19,9 +18,11 @@ using Cavra.Actors.Cli.Hooks;
 using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Kubernetes;
+using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Mcp;
 using Cavra.Actors.Cli.Notifications;
 using Cavra.Actors.Cli.OnCall;
+using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Cli.Policy;
 using Cavra.Actors.Cli.Retention;
 using Cavra.Actors.Cli.Runbooks;
@@ -36,18 +37,60 @@ using Cavra.Actors.Installation.Runtime;
 namespace Cavra.Actors.Cli;
 
 /// <summary>Builds the <c>cavra</c> command tree, parses the arguments and runs the selected command.</summary>
-internal static partial class CliApplication
+internal static class CliApplication
 {
+    private static readonly (string Name, Func<CliContext, Command> Create)[] TopLevelCommands =
+    [
+        ("login", LoginCommand.Create),
+        ("logout", ContextCommands.CreateLogoutCommand),
+        ("whoami", ContextCommands.CreateWhoAmICommand),
+        ("context", ContextCommands.Create),
+        ("run", RunCommands.Create),
+        ("investigate", InvestigateCommand.Create),
+        ("investigation", InvestigationCommands.Create),
+        ("do", DoCommand.Create),
+        ("approve", ApprovalCommands.CreateApproveCommand),
+        ("reject", ApprovalCommands.CreateRejectCommand),
+        ("approvals", context => ApprovalListCommand.Create(context, "approvals")),
+        ("approval", ApprovalCommands.Create),
+        ("worker", WorkerCommands.Create),
+        ("runbook", RunbookCommands.Create),
+        ("policy", PolicyCommands.Create),
+        ("credential", CredentialCommands.Create),
+        ("host", HostCommands.Create),
+        ("kube", KubeCommands.Create),
+        ("source", SourceCommands.Create),
+        ("schedule", ScheduleCommands.Create),
+        ("hook", HookCommands.Create),
+        ("account", AccountCommands.Create),
+        ("mcp", McpCommand.Create),
+        ("evidence", EvidenceCommands.Create),
+        ("retention", RetentionCommands.Create),
+        ("notification", NotificationCommands.Create),
+        ("break-glass", BreakGlassCommands.Create),
+        ("on-call", OnCallCommand.Create),
+        ("assurance", AssuranceCommands.Create),
+        ("saas", SaasCommands.Create),
+        ("verify", VerifyCommand.Create),
+        ("gameday", GameDayCommand.Create),
+        ("dev", DevCommands.Create),
+        ("demo", DemoCommand.Create),
+        ("console", ConsoleCommand.Create),
+        ("up", UpCommand.Create),
+        ("cluster", ClusterCommand.Create),
+        ("down", DownCommand.Create),
+        ("reset", ResetCommand.Create),
+        ("completion", CompletionCommand.Create),
+        ("version", _ => new Command("version", "Show the Cavra version") { Action = new PrintVersionAction() }),
+    ];
+
     internal static async Task<int> RunAsync(string[] args, CliContext context)
     {
-        var root = CreateRootCommand(context);
-        var result = Parse(root, args);
-        if (result.Errors.Count > 0)
+        var result = Parse(CreateRootCommand(context, args.FirstOrDefault()), args);
+        if (UsageErrorFormatter.GetErrors(result) is { Count: > 0 } errors)
         {
-            foreach (var error in result.Errors)
-                await context.Error.WriteLineAsync("cavra: " + TerminalTextEscaper.EscapeLine(FormatParseError(error.Message)));
-            foreach (var suggestion in SuggestCommands(root, result)) await context.Error.WriteLineAsync($"cavra: did you mean {suggestion}?");
-            await context.Error.WriteLineAsync($"cavra: see {GetCommandPath(result.CommandResult)} --help");
+            foreach (var error in errors) await context.Error.WriteLineAsync("cavra: " + TerminalTextEscaper.EscapeLine(error));
+            await context.Error.WriteLineAsync($"cavra: see {UsageErrorFormatter.FormatCommand(result)} --help");
             return ExitCodes.Usage;
         }
         try
@@ -80,73 +123,23 @@ internal static partial class CliApplication
     }
 
     /// <summary>Parses arguments with response files disabled, so that a value such as <c>@daily</c> is treated as plain text.</summary>
-    internal static ParseResult Parse(Command root, IReadOnlyList<string> args) => root.Parse(args, new() { ResponseFileTokenReplacer = null });
+    internal static ParseResult Parse(Command root, IReadOnlyList<string> args) =>
+        root.Parse(CommandAliases.ExpandArguments(root, args), new() { ResponseFileTokenReplacer = null });
 
-    /// <summary>Rewrites the parser's conversion errors, which mention .NET type names that mean nothing to users.</summary>
-    private static string FormatParseError(string message) =>
-        ConversionErrorRegex().Match(message) is { Success: true } match
-            ? $"invalid value '{match.Groups["value"]}' for {match.Groups["place"]}"
-                + (match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? ": expected an integer" : "")
-            : message;
-
-    [GeneratedRegex(
-        "^Cannot parse argument '(?<value>.*)' for (command|option) (?<place>'.*') as expected type '(?<type>.*)'",
-        RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
-    private static partial Regex ConversionErrorRegex();
-
-    internal static Command CreateRootCommand(CliContext context)
+    /// <param name="firstArgument">If this is the name of a top-level command, only that command is built, which speeds up startup.</param>
+    internal static Command CreateRootCommand(CliContext context, string? firstArgument = null)
     {
         // Avoid `RootCommand`, which would show the executable's file name in every usage line.
         var root = new Command("cavra", "Cavra runs operational runbooks safely, with policy checks, approvals, rollback and signed evidence.")
         {
             new HelpOption { Action = new GroupedHelpAction() },
             new VersionOption { Action = new PrintVersionAction() },
-            RunCommands.Create(context),
-            InvestigateCommand.Create(context),
-            DoCommand.Create(context),
-            ApprovalCommands.CreateApproveCommand(context),
-            ApprovalCommands.CreateRejectCommand(context),
-            ApprovalCommands.CreateListCommand(context),
-            WorkerCommands.Create(context),
-            RunbookCommands.Create(context),
-            PolicyCommands.Create(context),
-            CredentialCommands.Create(context),
-            HostCommands.Create(context),
-            KubeCommands.Create(context),
-            SourceCommands.Create(context),
-            ScheduleCommands.Create(context),
-            HookCommands.Create(context),
-            AccountCommands.Create(context),
-            McpCommand.Create(context),
-            EvidenceCommands.Create(context),
-            RetentionCommands.Create(context),
-            NotificationCommands.Create(context),
-            BreakGlassCommands.Create(context),
-            OnCallCommand.Create(context),
-            AssuranceCommands.Create(context),
-            SaasCommands.Create(context),
-            VerifyCommand.Create(context),
-            GameDayCommand.Create(context),
-            DevCommands.Create(context),
-            DemoCommand.Create(context),
-            ConsoleExportCommand.Create(context),
-            UpCommand.Create(context),
-            ClusterCommand.Create(context),
-            DownCommand.Create(context),
-            ResetCommand.Create(context),
-            CompletionCommand.Create(context),
         };
+        var selected = Array.FindAll(TopLevelCommands, command => command.Name == firstArgument);
+        foreach (var (_, create) in selected.Length > 0 ? selected : TopLevelCommands) root.Add(create(context));
+        CommandAliases.AddAll(root);
         return root;
     }
-
-    /// <summary>Suggests full commands when the user omits the command group, such as <c>cavra run why</c> for <c>cavra why</c>.</summary>
-    private static IEnumerable<string> SuggestCommands(Command root, ParseResult result) =>
-        from noun in root.Subcommands
-        where result.CommandResult.Command == root && result.UnmatchedTokens.Count > 0
-        from verb in noun.Subcommands
-        where verb.Name == result.UnmatchedTokens[0]
-        select $"cavra {noun.Name} {verb.Name}";
 
     private sealed class PrintVersionAction : SynchronousCommandLineAction
     {
@@ -155,15 +148,5 @@ internal static partial class CliApplication
             parseResult.InvocationConfiguration.Output.WriteLine(ProductVersion.FullVersion);
             return ExitCodes.Ok;
         }
-    }
-
-    private static string GetCommandPath(System.CommandLine.Parsing.CommandResult command)
-    {
-        var names = new Stack<string>();
-        for (System.CommandLine.Parsing.SymbolResult? current = command; current is not null; current = current.Parent)
-        {
-            if (current is System.CommandLine.Parsing.CommandResult commandResult) names.Push(commandResult.Command.Name);
-        }
-        return string.Join(' ', names);
     }
 }

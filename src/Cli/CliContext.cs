@@ -29,6 +29,9 @@ internal sealed record CliContext
     /// <summary>The terminal width in columns.</summary>
     internal int Width { get; init; } = 160;
 
+    /// <summary>Whether tables must fit <see cref="Width"/>. If false, the output goes to a file or pipe and nothing is omitted.</summary>
+    internal bool HasLimitedWidth { get; init; }
+
     /// <summary>The terminal height in lines.</summary>
     internal int Height { get; init; } = 50;
 
@@ -43,6 +46,9 @@ internal sealed record CliContext
     internal string CommandName => GetCommandName(GetVariable("CAVRA_HOME"), CurrentDirectory);
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Opens a URL in the user's browser. Returns false if there is no browser.</summary>
+    internal Func<string, bool> OpenBrowser { get; init; } = _ => false;
 
     /// <summary>Waits between retries.</summary>
     internal Func<TimeSpan, CancellationToken, Task> Delay { get; init; } = Task.Delay;
@@ -65,8 +71,12 @@ internal sealed record CliContext
         CanPrompt = !Console.IsInputRedirected,
         Width = TerminalSizeDetector.GetWidth(),
         Height = TerminalSizeDetector.GetHeight(),
-        GetVariable = name => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null,
+        HasLimitedWidth = TerminalSizeDetector.HasLimitedWidth,
+        GetVariable = GetProcessVariable,
+        OpenBrowser = url => BrowserLauncher.TryOpen(url, GetProcessVariable),
         CurrentDirectory = Environment.CurrentDirectory,
         CancellationToken = ShutdownSignalHandler.RegisterHandlers(),
     };
+
+    private static string? GetProcessVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -7,6 +7,9 @@ internal class CliFailureException(string message, int exitCode = ExitCodes.Fail
 
     /// <summary>The API error code, if the API rejected the request.</summary>
     internal string? Code { get; init; }
+
+    /// <summary>The API's error response, or an undefined element if there is none.</summary>
+    internal JsonElement Problem { get; init; }
 }
 
 /// <summary>Thrown when no server is configured or reachable. The request was not sent.</summary>

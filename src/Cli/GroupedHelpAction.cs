@@ -10,15 +10,17 @@ internal sealed class GroupedHelpAction : SynchronousCommandLineAction
     internal static readonly (string Heading, string[] Commands)[] Groups =
     [
         ("Core commands", ["run", "runbook", "approvals", "approve", "reject", "investigate", "do"]),
+        ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "hook", "source", "notification", "mcp"]),
         ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass"]),
         ("Audit commands", ["evidence", "retention", "assurance", "verify", "gameday"]),
         ("Local instance commands", ["up", "down", "reset", "cluster", "demo", "dev"]),
-        ("Additional commands", ["completion", "console", "saas"]),
+        ("Additional commands", ["approval", "investigation", "console", "completion", "version", "saas"]),
     ];
 
     internal static readonly string[] Examples =
     [
+        "cavra login cavra.example.com",
         "cavra runbook list",
         "cavra run start rb-host-health --ticket HOST-1 --watch",
         "cavra approve 42 --step 2",
@@ -53,9 +55,9 @@ internal sealed class GroupedHelpAction : SynchronousCommandLineAction
             WriteSection(heading, names.Select(name => FormatRow(name, GetSummary(root.Subcommands.Single(c => c.Name == name)))));
         WriteSection("Options", [FormatRow("-h, --help", "Show help for a command"), FormatRow("--version", "Show the Cavra version")]);
         WriteSection("Examples", Examples.Select(example => "$ " + example));
-        WriteSection("Learn more", ["Use `cavra <command> --help` for details, or read docs/reference/cli.md."]);
+        WriteSection("Learn more", ["Use `cavra help <command>` for details, or read docs/reference/cli.md."]);
 
-        static string FormatRow(string name, string summary) => $"{name,-14}{summary}";
+        static string FormatRow(string name, string summary) => $"{name,-15}{summary}";
 
         void WriteSection(string heading, IEnumerable<string> lines)
         {

@@ -64,6 +64,9 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>The scopes that the console requests from the identity provider.</summary>
     public string ConsoleScope { get; init; } = "";
 
+    /// <summary>The CLI's OAuth client, or null if CLI login is disabled.</summary>
+    public CliLoginSettings? CliLogin { get; init; }
+
     /// <summary>The client IDs that users' AI agents use at the identity provider. Empty if AI agents cannot sign in.</summary>
     public ImmutableArray<string> AiAgentClientIds { get; init; } = [];
 
@@ -140,6 +143,7 @@ internal sealed record ApiSettings : ServerSettings
                 ? Path.GetFullPath(secret, currentDirectory)
                 : null,
             ConsoleScope = HostSettings.ConsoleScope.GetText(configuration)!,
+            CliLogin = CliLoginSettings.FromConfiguration(configuration),
             AiAgentClientIds = [.. ReadListSetting(configuration, HostSettings.AiAgentClientIds)],
             AiAgentScope = HostSettings.AiAgentScope.GetText(configuration)!,
             PublicUrl = SiloSettingTable.PublicUrl.GetText(configuration)?.TrimEnd('/'),
@@ -161,6 +165,7 @@ internal sealed record ApiSettings : ServerSettings
     private static void ValidateAuthentication(ApiSettings settings)
     {
         var needsIssuer = settings.ConsoleClientId is not null ? HostSettings.ConsoleClientId
+            : settings.CliLogin is not null ? HostSettings.CliClientId
             : settings.AiAgentClientIds.IsEmpty ? null : HostSettings.AiAgentClientIds;
         if (
             needsIssuer is not null

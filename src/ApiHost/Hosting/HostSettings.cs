@@ -36,6 +36,16 @@ internal static class HostSettings
         "File that contains the console's client secret, if the identity provider requires one.");
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "space-separated scopes",
         "Scopes that the console requests from the identity provider.");
+    public static readonly Setting CliClientId = new("CLI:CLIENT_ID", "", "text",
+        "The CLI's client ID at the identity provider. Setting it enables `cavra login` (docs/guides/cli-login.md).");
+    public static readonly Setting CliScope = new("CLI:SCOPE", "openid offline_access", "space-separated scopes",
+        "Scopes that the CLI requests from the identity provider.");
+    public static readonly Setting CliRedirectUri = new("CLI:REDIRECT_URI", "http://127.0.0.1/callback", "an http URL on 127.0.0.1 or localhost",
+        "The CLI's redirect URI. If it has no port, the CLI uses a free one.");
+    public static readonly Setting CliPrompt = new("CLI:PROMPT", "consent", "consent, login or select_account",
+        "The OpenID Connect `prompt` parameter that the CLI sends. Some providers issue refresh tokens only with `consent`.");
+    public static readonly Setting CliPublicSecret = new("CLI:PUBLIC_SECRET", "", "text",
+        "The client secret of a Google desktop app. Anyone who can reach the server can read it, so never use a confidential client's secret.");
     public static readonly Setting AiAgentClientIds = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
         "OAuth client IDs that AI agents use to sign in on behalf of users (docs/guides/ai-agents.md).");
     public static readonly Setting AiAgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",

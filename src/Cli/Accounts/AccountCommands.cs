@@ -58,12 +58,12 @@ internal static class AccountCommands
                 accounts,
                 $"no service accounts; add one with: {CliExecutable.Name} account add NAME",
                 new JsonTableColumn("ACCOUNT", "name"),
-                new JsonTableColumn("KIND", "kind"),
+                new JsonTableColumn("KIND", "kind") { IsOptional = true },
                 new JsonTableColumn("OWNER", "owner"),
                 new JsonTableColumn("ROLES", "roles"),
                 new JsonTableColumn("RUNBOOKS", account => FormatListOrAll(account, "runbooks")),
                 new JsonTableColumn("ENVIRONMENTS", account => FormatListOrAll(account, "environments")),
-                new JsonTableColumn("STARTS", FormatStartUsage),
+                new JsonTableColumn("STARTS", FormatStartUsage) { IsOptional = true },
                 new JsonTableColumn("STATE", account => FormatAccountState(account, context.Time.GetUtcNow()))
             );
             if (call.Printer.IsJson) return ExitCodes.Ok;

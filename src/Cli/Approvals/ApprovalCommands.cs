@@ -5,7 +5,15 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Approvals;
 
-/// <summary>Implements <c>cavra approve</c>, <c>cavra reject</c> and <c>cavra approvals</c>.</summary>
+/// <summary>A decision on a step. If the approval ID or digest is set, the decision applies only to that request.</summary>
+internal sealed record ApprovalVote(long RunId, int Step, bool IsApproved)
+{
+    internal string? ApprovalId { get; init; }
+
+    internal string? Digest { get; init; }
+}
+
+/// <summary>Implements <c>cavra approve</c>, <c>cavra reject</c> and <c>cavra approval</c>.</summary>
 internal static class ApprovalCommands
 {
     internal static Command CreateApproveCommand(CliContext context) =>
@@ -14,43 +22,19 @@ internal static class ApprovalCommands
     internal static Command CreateRejectCommand(CliContext context) =>
         CreateDecisionCommand(context, "reject", "Reject a step and pause its run", approved: false);
 
-    internal static Command CreateListCommand(CliContext context)
+    internal static Command Create(CliContext context) => new("approval", "List, approve and reject approval requests")
     {
-        var state = new Option<string>("--state")
-        {
-            Description = "Approval requests to list: open (still pending), decided or all",
-            DefaultValueFactory = _ => "open",
-            HelpName = "open|decided|all",
-        };
-        state.AcceptOnlyFromAmong("open", "decided", "all");
-        var command = new Command("approvals", "List pending approvals\nThe requests that expire soonest are listed first.") { state };
-        return command.WithApiHandler(context, "approver", async call =>
-        {
-            var page = await call.Api.GetAsync($"/api/v1/approvals?state={call.GetValue(state)}&limit=200", call.CancellationToken);
-            if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
-            var questions = call.GetValue(state) == "open" ? await PendingQuestionFinder.DescribePendingQuestionsAsync(call) : [];
-            call.Printer.PrintTable(
-                page.GetItems("items"),
-                questions.Count > 0 ? "no pending approvals" : "no pending approvals or questions",
-                new JsonTableColumn("RUN", "session_id"),
-                new JsonTableColumn("STEP", ApiJsonExtensions.FormatStepRanges),
-                new JsonTableColumn("TICKET", "ticket_id"),
-                new JsonTableColumn("RUNBOOK", "runbook_id"),
-                new JsonTableColumn("BLAST RADIUS", "blast_radius"),
-                new JsonTableColumn("ENV", "environment"),
-                new JsonTableColumn("NEEDS", "quorum"),
-                new JsonTableColumn("STATE", "state"),
-                new JsonTableColumn("TIME LEFT", FormatTimeLeft),
-                new JsonTableColumn("YOU", item => item.IsTrue("eligible") ? "can approve" : item.GetText("ineligible_reason")));
-            foreach (var item in page.GetItems("items")) PrintApprovalRequest(call.Printer, item, context.Time.GetUtcNow());
-            foreach (var question in questions) call.Printer.PrintLine(question);
-            return ExitCodes.Ok;
-        });
-    }
+        ApprovalListCommand.Create(context, "list"),
+        CreateApproveCommand(context),
+        CreateRejectCommand(context),
+    };
+
+    internal static int GetFirstStep(JsonElement approval) => approval.GetItems("step_numbers").First().GetInt32();
 
     private static Command CreateDecisionCommand(CliContext context, string verb, string description, bool approved)
     {
         var id = RunCommands.CreateIdArgument();
+        (id.Arity, id.Description) = (ArgumentArity.ZeroOrOne, "Run ID or ticket. On a terminal, omit it to choose a request and review it first.");
         var step = new Option<int?>("--step", "-s") { Description = "Step number (optional if only one approval is pending)", HelpName = "N" };
         var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the decision", HelpName = "TEXT" };
         var role = new Option<string?>("--role")
@@ -71,33 +55,52 @@ internal static class ApprovalCommands
         var command = new Command(verb, description) { id, step, notes, role, approval, digest };
         return command.WithApiHandler(context, "approver", async call =>
         {
-            var session = call.GetValue(id);
-            var stepNumber = call.GetValue(step) ?? await GetSinglePendingStepAsync(call, session);
-            var response = await call.Api.PostAsync(
-                RunCommands.GetSessionPath(session, "/approve"),
-                json =>
+            var runId = call.FindRunId(id);
+            if (runId is null && (!call.IsInteractive || call.GetValue(step) is not null || (call.GetValue(approval) ?? call.GetValue(digest)) is not null))
+                throw new CliFailureException($"specify a run ID or ticket. To see pending approvals: {CliExecutable.Name} approvals", ExitCodes.Usage);
+            var vote = runId is { } run
+                ? new ApprovalVote(run, call.GetValue(step) ?? await GetSinglePendingStepAsync(call, run), approved)
                 {
-                    json.WriteNumber("step_number", stepNumber);
-                    json.WriteBoolean("approved", approved);
-                    WriteOptionalString(json, "notes", call.GetValue(notes));
-                    WriteOptionalString(json, "approver_role", call.GetValue(role));
-                    WriteOptionalString(json, "approval_id", call.GetValue(approval));
-                    WriteOptionalString(json, "digest", call.GetValue(digest));
-                },
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken
-            );
-            return call.Printer.PrintResponse(
-                response,
-                $"run {session}: step {stepNumber} {(approved ? "approved" : "rejected")}; "
-                    + $"now {StateNameFormatter.FormatSessionState(response.GetText("state"))}{FormatQuorumProgress(response, stepNumber)}");
+                    ApprovalId = call.GetValue(approval),
+                    Digest = call.GetValue(digest),
+                }
+                : await ApprovalChooser.ChooseAsync(call, approved);
+            return vote is null ? ExitCodes.Ok : await SendVoteAsync(call, vote, call.GetValue(notes), call.GetValue(role));
         });
+    }
+
+    private static async Task<int> SendVoteAsync(ApiCommandContext call, ApprovalVote vote, string? comment, string? role)
+    {
+        // As in the console, a rejection needs a comment. Scripts only get a warning, because existing ones must keep working.
+        if (!vote.IsApproved && string.IsNullOrWhiteSpace(comment))
+        {
+            if (call.IsInteractive) comment = await TerminalPrompt.AskAsync(call.Context, "Reason for rejecting", call.CancellationToken);
+            else call.Printer.PrintStatus("warning: the rejection has no comment. To tell the requester why, use --comment TEXT.");
+        }
+        var response = await call.Api.PostAsync(
+            RunCommands.GetSessionPath(vote.RunId, "/approve"),
+            json =>
+            {
+                json.WriteNumber("step_number", vote.Step);
+                json.WriteBoolean("approved", vote.IsApproved);
+                WriteOptionalString(json, "notes", comment);
+                WriteOptionalString(json, "approver_role", role);
+                WriteOptionalString(json, "approval_id", vote.ApprovalId);
+                WriteOptionalString(json, "digest", vote.Digest);
+            },
+            RunStartCommand.CreateIdempotencyKey(),
+            call.CancellationToken
+        );
+        return call.Printer.PrintResponse(
+            response,
+            $"run {vote.RunId}: step {vote.Step} {(vote.IsApproved ? "approved" : "rejected")}; "
+                + $"now {StateNameFormatter.FormatSessionState(response.GetText("state"))}{FormatQuorumProgress(response, vote.Step)}");
     }
 
     private static async Task<int> GetSinglePendingStepAsync(ApiCommandContext call, long session)
     {
         var run = await call.Api.GetAsync(RunCommands.GetSessionPath(session), call.CancellationToken);
-        var pendingSteps = run.GetItems("approvals").Where(IsPending).Select(a => a.GetItems("step_numbers").First().GetInt32()).ToList();
+        var pendingSteps = run.GetItems("approvals").Where(IsPending).Select(GetFirstStep).ToList();
         return pendingSteps.Count switch
         {
             1 => pendingSteps[0],
@@ -116,51 +119,7 @@ internal static class ApprovalCommands
                 CultureInfo.InvariantCulture, $"; votes so far: {approval.GetItems("votes").Count()}, requires {approval.GetText("quorum")}")
             : "";
 
-    private static bool IsPending(JsonElement approval) => approval.GetText("state") is "pending" or "notified";
-
-    // Prints the request in full, never truncated, because this is what the approver agrees to.
-    private static void PrintApprovalRequest(CliOutputPrinter printer, JsonElement approval, DateTimeOffset now)
-    {
-        printer.PrintLine("");
-        printer.PrintLine($"run {approval.GetText("session_id")}, {approval.GetText("title")}, started by {approval.GetText("requested_by")}");
-        if (approval.GetText("origin.reason") is { Length: > 0 } reason)
-        {
-            printer.PrintLine(approval.GetText("origin.source") == "hook" ? $"  alert from {approval.GetText("origin.name")}:" : "  reason:");
-            printer.PrintIndented(reason);
-        }
-        if (approval.GetText("origin.expected_outcome") is { Length: > 0 } outcome) printer.PrintLine($"  expected outcome: {outcome}");
-        if (approval.GetText("origin.security_effect") is { Length: > 0 } effect) printer.PrintLine($"  security impact: {effect}");
-        if (approval.GetText("requester_problem") is { Length: > 0 } problem) printer.PrintLine($"  warning: {problem}");
-        foreach (var rule in approval.GetItems("rules")) printer.PrintLine($"  approval required: {rule.GetText("reason")} [{rule.GetText("id")}]");
-        // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
-        // sheets.
-        var sheets = approval.GetItems("steps").ToDictionary(s => s.GetText("step_number"));
-        foreach (var (step, command) in approval.GetItems("step_numbers").Select(ApiJsonExtensions.ToDisplayString)
-            .Zip(approval.GetItems("commands")))
-        {
-            if (!sheets.TryGetValue(step, out var sheet) && sheets.Count > 0)
-                continue;
-            var account = StepDetailsPrinter.GetBecomeUser(sheet);
-            printer.PrintLine($"  step {step} runs{(account.Length > 0 ? " as " + account : "")}:");
-            printer.PrintIndented(command.GetCommandText(""));
-            StepDetailsPrinter.PrintStepDetails(printer, sheet);
-        }
-        ApprovalFindingsPrinter.PrintFindings(printer, approval, now);
-        // Include the approval ID so that the vote applies only to the request printed above. A later attempt has a different ID.
-        printer.PrintLine(
-            $"  {CliExecutable.Name} approve {approval.GetText("session_id")} --step {approval.GetItems("step_numbers").Select(ApiJsonExtensions.ToDisplayString).FirstOrDefault()} --approval-id {approval.GetText("approval_id")}"
-        );
-    }
-
-    private static string FormatTimeLeft(JsonElement approval)
-    {
-        if (approval.GetInt64OrNull("seconds_left") is not { } seconds)
-            return "";
-        var remaining = TimeSpan.FromSeconds(seconds);
-        return remaining < TimeSpan.Zero
-            ? "over"
-            : remaining.ToString(remaining.TotalHours >= 1 ? @"h\:mm\:ss" : @"m\:ss", CultureInfo.InvariantCulture);
-    }
+    internal static bool IsPending(JsonElement approval) => approval.GetText("state") is "pending" or "notified";
 
     private static void WriteOptionalString(Utf8JsonWriter json, string name, string? value)
     {

@@ -87,7 +87,7 @@ internal static class BreakGlassCommands
                 new JsonTableColumn("CONFIRMED BY", "confirmed_by"),
                 new JsonTableColumn("UNTIL", item => item.GetLocalTimeText("expires_at")),
                 new JsonTableColumn("REVIEW DUE", item => item.GetLocalTimeText("review_due_at")),
-                new JsonTableColumn("REASON", "reason"));
+                new JsonTableColumn("REASON", "reason") { IsFreeText = true });
         });
     }
 

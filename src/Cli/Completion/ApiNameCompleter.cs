@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 
@@ -48,9 +49,7 @@ internal sealed record ApiNameCompleter(string ListPath, string NameField, param
         timeout.CancelAfter(RequestTimeout);
         try
         {
-            var target = ApiConnectionSettings.Resolve(
-                context, GetOptionValue(parsed, "--api"), GetOptionValue(parsed, "--token"), GetOptionValue(parsed, "--as"), "all_roles");
-            using var api = new ApiClient(target);
+            using var api = new ApiClient(new ConnectionResolver(context, ConnectionOptions.Read(parsed), "all_roles").Resolve());
             var page = await api.GetAsync(completer.ListPath + (completer.ListPath.EndsWith('=') ? Uri.EscapeDataString(prefix) : ""), timeout.Token);
             return page.GetItems("items").Select(item => (Word: item.GetText(completer.NameField), completer.FormatDescription(item)))
                 .DistinctBy(found => found.Word);
@@ -72,12 +71,8 @@ internal sealed record ApiNameCompleter(string ListPath, string NameField, param
     {
         if (symbol is Option) return symbol.Name.TrimStart('-');
         if (symbol.Name is not ("ID" or "A" or "B")) return symbol.Name.ToLowerInvariant();
-        return parsed.Tokens[0].Value;
+        var command = parsed.CommandResult;
+        while (command is { Parent: CommandResult { Parent: not null } parent, Command.Name: not ("approve" or "reject") }) command = parent;
+        return command.Command.Name;
     }
-
-    private static string? GetOptionValue(ParseResult parsed, string optionName) =>
-        parsed.CommandResult.Command.Options.FirstOrDefault(o => o.Name == optionName) is { } option
-            && parsed.GetResult(option) is { Tokens: [var value] }
-            ? value.Value
-            : null;
 }

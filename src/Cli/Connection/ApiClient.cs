@@ -24,13 +24,12 @@ internal sealed class ApiClient : IDisposable
     internal ApiClient(ApiConnectionSettings target, Func<TimeSpan, CancellationToken, Task>? delay = null, Action<string>? reportRetry = null)
     {
         (Target, _delay, _reportRetry) = (target, delay ?? Task.Delay, reportRetry ?? (_ => { }));
-        _http = new HttpClient(
-            new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false })
-        { Timeout = RequestTimeout };
-        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", target.Token);
+        _http = new HttpClient(new BearerTokenHandler(target)) { Timeout = RequestTimeout };
     }
 
     internal ApiConnectionSettings Target { get; }
+
+    private string UnreachableHint => Target.BaseUrl.IsLoopback ? $"\n  Is `{CliExecutable.Name} up` running?" : "";
 
     internal Task<JsonElement> GetAsync(string path, CancellationToken cancellationToken) =>
         SendForJsonAsync(HttpMethod.Get, path, null, null, cancellationToken);
@@ -81,7 +80,7 @@ internal sealed class ApiClient : IDisposable
     internal async Task<byte[]> GetBytesAsync(string path, CancellationToken cancellationToken)
     {
         var (status, body) = await SendForBytesAsync(HttpMethod.Get, path, null, null, cancellationToken);
-        return IsSuccess(status) ? body : throw ApiErrorTranslator.ToException(status, body);
+        return IsSuccess(status) ? body : throw ApiErrorTranslator.ToException(status, body, Target);
     }
 
     /// <summary>
@@ -94,14 +93,15 @@ internal sealed class ApiClient : IDisposable
             using var request = new HttpRequestMessage(HttpMethod.Get, BuildUrl(path));
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (!IsSuccess(response.StatusCode))
-                throw ApiErrorTranslator.ToException(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
+                throw ApiErrorTranslator.ToException(
+                    response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), Target);
             await using var file = openDestination();
             await response.Content.CopyToAsync(file, cancellationToken);
         }
         catch (Exception e) when (e is HttpRequestException or HttpIOException)
         {
             throw new CliFailureException(
-                $"the connection to the server at {Target.BaseUrl} failed: {e.Message} Is `{CliExecutable.Name} up` running?");
+                $"the connection to the server at {Target.BaseUrl} failed: {e.Message}{UnreachableHint}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -121,7 +121,8 @@ internal sealed class ApiClient : IDisposable
                 if (offset > 0) request.Headers.Range = new RangeHeaderValue(offset, null);
                 using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
                 if (!IsSuccess(response.StatusCode))
-                    throw ApiErrorTranslator.ToException(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
+                    throw ApiErrorTranslator.ToException(
+                    response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), Target);
                 if (response.StatusCode != HttpStatusCode.PartialContent) destination.SetLength(0);
                 await response.Content.CopyToAsync(destination, cancellationToken);
             }
@@ -176,7 +177,7 @@ internal sealed class ApiClient : IDisposable
     )
     {
         var (status, responseBody) = await SendForBytesAsync(method, path, body, header, cancellationToken);
-        if (!IsSuccess(status)) throw ApiErrorTranslator.ToException(status, responseBody);
+        if (!IsSuccess(status)) throw ApiErrorTranslator.ToException(status, responseBody, Target);
         try
         {
             using var document = JsonDocument.Parse(responseBody.Length > 0 ? responseBody : "{}"u8.ToArray());
@@ -212,7 +213,7 @@ internal sealed class ApiClient : IDisposable
         }
         catch (HttpRequestException e)
         {
-            throw new ApiUnreachableException($"cannot reach the server at {Target.BaseUrl}: {e.Message} Is `{CliExecutable.Name} up` running?");
+            throw new ApiUnreachableException($"cannot reach the server at {Target.BaseUrl}: {e.Message}{UnreachableHint}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

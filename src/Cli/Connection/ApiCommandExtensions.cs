@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Parsing;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -7,9 +10,26 @@ namespace Cavra.Actors.Cli.Connection;
 internal sealed record ApiCommandContext(
     CliContext Context, ApiClient Api, CliOutputPrinter Printer, ParseResult Parsed, CancellationToken CancellationToken)
 {
+    /// <summary>The run that each run argument or option refers to. Tickets are resolved before the handler starts.</summary>
+    internal Dictionary<Symbol, long> RunIds { get; } = [];
+
+    /// <summary>Whether the command may prompt for missing values.</summary>
+    internal bool IsInteractive => !Printer.IsJson && TerminalPrompt.IsAvailable(Context);
+
     internal T GetValue<T>(Argument<T> argument) => Parsed.GetValue(argument)!;
 
     internal T? GetValue<T>(Option<T> option) => Parsed.GetValue(option);
+
+    internal long GetValue(RunIdArgument argument) => RunIds[argument];
+
+    internal long? GetValue(RunIdOption option) => FindRunId(option);
+
+    /// <summary>Returns the run that an optional argument or option refers to, or null if it was not specified.</summary>
+    internal long? FindRunId(Symbol symbol) => RunIds.TryGetValue(symbol, out var id) ? id : null;
+
+    /// <summary>Prompts for a missing value on a terminal. In a script, fails with the given usage error.</summary>
+    internal Task<string> AskOrFailAsync(string label, string error) =>
+        IsInteractive ? TerminalPrompt.AskAsync(Context, label, CancellationToken) : throw new CliFailureException(error, ExitCodes.Usage);
 }
 
 /// <summary>Attaches a handler and the shared connection options to commands that call the API.</summary>
@@ -23,9 +43,9 @@ internal static class ApiCommandExtensions
         this Command command, CliContext context, string defaultIdentity, Func<ApiCommandContext, Task<int>> handler,
         Func<ParseResult, CliOutputPrinter, string, Task<int>>? offlineHandler = null)
     {
-        var output = CreateOutputOption();
-        command.Add(output);
-        return command.ConfigureApiHandler(context, defaultIdentity, parsed => parsed.GetValue(output) == "json", handler, offlineHandler);
+        var output = new OutputOptions();
+        output.AddToCommand(command);
+        return command.ConfigureApiHandler(context, defaultIdentity, output, handler, offlineHandler);
     }
 
     /// <summary>Adds only the output and connection options, with a handler that does nothing.</summary>
@@ -38,62 +58,42 @@ internal static class ApiCommandExtensions
     /// </summary>
     internal static Command WithRawApiHandler(
         this Command command, CliContext context, string defaultIdentity, Func<ApiCommandContext, Task<int>> handler) =>
-        command.ConfigureApiHandler(context, defaultIdentity, _ => false, handler, offlineHandler: null);
+        command.ConfigureApiHandler(context, defaultIdentity, output: null, handler, offlineHandler: null);
 
-    // Create new option instances for each command. A shared option keeps a list of its parent commands and scans the whole list whenever
-    // one is added.
     private static Command ConfigureApiHandler(
-        this Command command, CliContext context, string defaultIdentity, Func<ParseResult, bool> isJson, Func<ApiCommandContext, Task<int>> handler,
+        this Command command, CliContext context, string defaultIdentity, OutputOptions? output, Func<ApiCommandContext, Task<int>> handler,
         Func<ParseResult, CliOutputPrinter, string, Task<int>>? offlineHandler)
     {
-        var identity = new Option<string?>("--as")
-        {
-            Description =
-                "Test user to act as (local development instances only). The users are defined in dev.json: all_roles, viewer, operator, operator2, approver, "
-                    + "approver2, operator_approver, admin, admin2, auditor or other_tenant",
-            HelpName = "NAME",
-        };
-        var address = new Option<string?>("--api")
-        {
-            Description = "Server URL (default: the CAVRA_API environment variable, or the local instance started by `cavra up`)",
-            HelpName = "URL",
-        };
-        var token = new Option<string?>("--token")
-        {
-            Description = "Bearer token (default: the CAVRA_TOKEN environment variable). Prefer the variable, because other users can see "
-                + "command-line arguments in the process list.",
-            HelpName = "TOKEN",
-        };
-        command.Add(identity);
-        command.Add(address);
-        command.Add(token);
+        ConnectionOptions.AddToCommand(command, context);
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            var printer = new CliOutputPrinter(context, isJson(parsed));
+            var printer = output?.CreatePrinter(context, parsed) ?? new CliOutputPrinter(context, isJson: false);
             try
             {
-                var target = ApiConnectionSettings.Resolve(
-                    context, parsed.GetValue(address), parsed.GetValue(token), parsed.GetValue(identity), defaultIdentity);
+                var target = new ConnectionResolver(context, ConnectionOptions.Read(parsed), defaultIdentity).Resolve();
                 using var api = new ApiClient(target, context.Delay, printer.PrintStatus);
-                return await handler(new ApiCommandContext(context, api, printer, parsed, cancellationToken));
+                return await InvokeAsync(new ApiCommandContext(context, api, printer, parsed, cancellationToken), handler);
             }
             catch (ApiUnreachableException e) when (offlineHandler is not null)
             {
-                return await offlineHandler(parsed, printer, e.Message);
+                return await offlineHandler(parsed, printer, e.Message.Split('\n')[0]);
             }
         });
         return command;
     }
 
-    internal static Option<string> CreateOutputOption()
+    private static async Task<int> InvokeAsync(ApiCommandContext call, Func<ApiCommandContext, Task<int>> handler)
     {
-        var option = new Option<string>("--output", "-o")
+        await RunIdResolver.ResolveAllAsync(call);
+        if (ConsoleLinks.TryOpenRequestedPage(call)) return ExitCodes.Ok;
+        try
         {
-            Description = "Output format",
-            DefaultValueFactory = _ => "table",
-            HelpName = "json|table",
-        };
-        option.AcceptOnlyFromAmong("json", "table");
-        return option;
+            return await handler(call);
+        }
+        catch (CliFailureException e) when (e.Code == ApiError.RunbookNotFound)
+        {
+            if (await TypoSuggester.SuggestRunbookAsync(call) is not { } suggestion) throw;
+            throw new CliFailureException($"{e.Message.Split('\n')[0]}\n  Did you mean {suggestion}?", e.ExitCode) { Code = e.Code };
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Connection;
@@ -6,34 +7,20 @@ namespace Cavra.Actors.Cli.Connection;
 /// <param name="BaseUrl">The base URL, without a trailing slash.</param>
 internal sealed record ApiConnectionSettings(Uri BaseUrl, string Token)
 {
-    /// <summary>
-    /// Resolves the URL and token from <c>--api</c> and <c>--token</c>, then <c>CAVRA_API</c> and <c>CAVRA_TOKEN</c>, then the
-    /// <c>dev.json</c> of the running development instance (in a cluster, that of the first running API server). A development token is
-    /// sent only to the server that issued it.
-    /// </summary>
-    /// <exception cref="CliFailureException">No URL or no token is configured.</exception>
-    internal static ApiConnectionSettings Resolve(CliContext context, string? api, string? token, string? identity, string defaultIdentity)
-    {
-        var devFiles = FindDevFiles(context);
-        api ??= context.GetVariable("CAVRA_API");
-        var address = api ?? devFiles.FirstOrDefault()?.Api ?? throw new ApiUnreachableException(
-            $"no server is configured. Start one with `{context.CommandName} up`, or set --api URL (CAVRA_API) and --token TOKEN (CAVRA_TOKEN).");
-        if (!Uri.TryCreate(address.TrimEnd('/'), UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
-            throw new CliFailureException($"'{address}' is not a valid HTTP or HTTPS URL.", ExitCodes.Usage);
-        if (identity is null && (token ?? context.GetVariable("CAVRA_TOKEN")) is { } explicitToken)
-            return new ApiConnectionSettings(uri, explicitToken);
-        var devFile = devFiles.Find(d => Uri.TryCreate(d.Api.TrimEnd('/'), UriKind.Absolute, out var devUri) && devUri == uri)
-            ?? throw new CliFailureException(
-                $"no token for {uri}. Set --token or CAVRA_TOKEN. Development tokens are sent only to the instance that issued them.",
-                ExitCodes.Usage
-            );
-        return devFile.Tokens.TryGetValue(identity ?? defaultIdentity, out var devToken)
-            ? new ApiConnectionSettings(uri, devToken)
-            : throw new CliFailureException(
-                $"unknown development identity '{identity ?? defaultIdentity}'. Available identities: {string.Join(", ", devFile.Tokens.Keys)}.",
-                ExitCodes.Usage
-            );
-    }
+    /// <summary>The saved login that keeps the token fresh, or null if the token is fixed.</summary>
+    internal SavedLogin? Login { get; init; }
+
+    /// <summary>Where the token came from, for display.</summary>
+    internal string TokenOrigin { get; init; } = "";
+
+    /// <summary>Whether the token belongs to a test user of a local development instance.</summary>
+    internal bool IsDevelopment { get; init; }
+
+    /// <summary>Returns the token to send now. A saved login is refreshed first if its token has expired.</summary>
+    internal Task<string> GetTokenAsync(CancellationToken cancellationToken) => Login?.GetTokenAsync(cancellationToken) ?? Task.FromResult(Token);
+
+    /// <summary>Returns the URL of a console page, such as <c>/executions/42</c>.</summary>
+    internal string GetConsoleUrl(string path) => ServerUrlParser.Format(BaseUrl) + path;
 
     /// <summary>
     /// Returns the data directory: <c>CAVRA_DATA</c> if set, otherwise the nearest <c>.cavra</c> in the current directory or its parents,
@@ -54,7 +41,7 @@ internal sealed record ApiConnectionSettings(Uri BaseUrl, string Token)
     /// <summary>Returns the connection file of the running development instance, or null if no instance is running.</summary>
     internal static DevFile? FindDevFile(CliContext context) => FindDevFiles(context).FirstOrDefault();
 
-    private static List<DevFile> FindDevFiles(CliContext context)
+    internal static List<DevFile> FindDevFiles(CliContext context)
     {
         try
         {

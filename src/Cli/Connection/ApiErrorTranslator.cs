@@ -10,7 +10,10 @@ namespace Cavra.Actors.Cli.Connection;
 /// </summary>
 internal static class ApiErrorTranslator
 {
-    internal static CliFailureException ToException(HttpStatusCode status, byte[] body)
+    private const string TokenRejectionPrefix = "The token was rejected: ";
+
+    /// <param name="target">The connection that the request used, which selects the hint for an authentication error.</param>
+    internal static CliFailureException ToException(HttpStatusCode status, byte[] body, ApiConnectionSettings? target = null)
     {
         using var document = ParseJsonOrNull(body);
         var problem = document?.RootElement ?? default;
@@ -27,16 +30,28 @@ internal static class ApiErrorTranslator
         else foreach (var (diagnostic, codeSuffix) in diagnostics.Zip(codes)) text.Append("\n  ").Append(diagnostic).Append(codeSuffix);
         if (problem.GetByPath("errors") is { ValueKind: JsonValueKind.Object } errors)
         {
-            // Skip field errors that were already listed above with their line and column.
+            // Skip field errors that the detail or a line above already states.
             var messageSoFar = text.ToString();
-            foreach (var error in errors.EnumerateObject().Select(field => $"{field.Name}: {ApiJsonExtensions.ToDisplayString(field.Value)}"))
-                if (!messageSoFar.Contains(error, StringComparison.Ordinal)) text.Append("\n  ").Append(error);
+            foreach (var field in errors.EnumerateObject().Where(field => !IsAlreadyStated(messageSoFar, field)))
+                text.Append("\n  ").Append(field.Name).Append(": ").Append(ApiJsonExtensions.ToDisplayString(field.Value));
         }
-        if (GetHint(status, code, problem) is { } hint) text.Append("\n  ").Append(hint);
-        if (problem.GetText("trace_id") is { Length: > 0 } trace) text.Append("\n  trace ").Append(trace);
+        if (GetHint(status, code, problem, target is { IsDevelopment: true }) is { } hint) text.Append("\n  ").Append(hint);
+        // A trace ID helps only to find a server-side failure in the logs.
+        if ((int)status >= 500 && problem.GetText("trace_id") is { Length: > 0 } trace) text.Append("\n  trace ").Append(trace);
         return IsOutcomeUnknown(status, code)
             ? new UnknownOutcomeException(text.ToString())
-            : new CliFailureException(text.ToString()) { Code = code };
+            : new CliFailureException(text.ToString()) { Code = code, Problem = document?.RootElement.Clone() ?? default };
+    }
+
+    /// <summary>Returns why the server rejected a token, from the detail of a 401 response, or an empty string.</summary>
+    internal static string GetTokenRejectionReason(JsonElement problem) =>
+        problem.GetText("detail").Split(TokenRejectionPrefix, 2) is [_, var reason] ? reason : "";
+
+    // The detail states a field error as "inputs.path: is required" or as "The input path is required."
+    private static bool IsAlreadyStated(string message, JsonProperty field)
+    {
+        var (name, error) = (field.Name[(field.Name.IndexOf('.', StringComparison.Ordinal) + 1)..], ApiJsonExtensions.ToDisplayString(field.Value));
+        return message.Contains($"{name}: {error}", StringComparison.Ordinal) || message.Contains($"{name} {error}", StringComparison.Ordinal);
     }
 
     private static string FormatDiagnostic(JsonElement problem)
@@ -50,14 +65,15 @@ internal static class ApiErrorTranslator
         status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
         || code == ApiError.IdempotencyInProgress;
 
-    private static string? GetHint(HttpStatusCode status, string code, JsonElement problem) =>
+    private static string? GetHint(HttpStatusCode status, string code, JsonElement problem, bool isDevelopment) =>
         code switch
         {
-            _ when code == ApiError.Unauthorized =>
-                $"The token is missing, expired or from another instance. Set --token or CAVRA_TOKEN, or start `{CliExecutable.Name} up` and use --as "
-                    + "NAME.",
-            _ when code == ApiError.Forbidden =>
-                "Use a token with the required role. In development, try --as operator, approver, admin or auditor.",
+            _ when code == ApiError.Unauthorized => isDevelopment
+                ? $"The development token has expired or is from another instance. Restart `{CliExecutable.Name} up`."
+                : $"Run `{CliExecutable.Name} login`, or set CAVRA_TOKEN to a valid token for this server.",
+            _ when code == ApiError.Forbidden => isDevelopment
+                ? "To act as another test user, add --as operator, approver, admin or auditor."
+                : $"To see your roles: {CliExecutable.Name} whoami",
             _ when code == ApiError.TicketBusy => $"To see the ticket's active run: {CliExecutable.Name} run show {problem.GetText("session_id")}",
             _ when code == ApiError.RunbookNotDerivable =>
                 $"Specify a runbook: {CliExecutable.Name} run start RUNBOOK --ticket ... (see {CliExecutable.Name} runbook list)",

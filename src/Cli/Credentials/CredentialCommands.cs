@@ -84,11 +84,11 @@ internal static class CredentialCommands
                 new JsonTableColumn("CREDENTIAL", "credential_id"),
                 new JsonTableColumn("SCOPE", "scope"),
                 new JsonTableColumn("MISSING", credential => FormatMissingEnvironments(page, credential)),
-                new JsonTableColumn("CAPABILITY", "capability"),
+                new JsonTableColumn("CAPABILITY", "capability") { IsOptional = true },
                 new JsonTableColumn("SOURCE", FormatSource),
-                new JsonTableColumn("VERSION", "version"),
+                new JsonTableColumn("VERSION", "version") { IsOptional = true },
                 new JsonTableColumn("UPDATED", credential => credential.GetLocalTimeText("updated_at")),
-                new JsonTableColumn("BY", "updated_by")
+                new JsonTableColumn("BY", "updated_by") { IsOptional = true }
             );
         });
 

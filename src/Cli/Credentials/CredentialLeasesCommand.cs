@@ -9,7 +9,7 @@ internal static class CredentialLeasesCommand
 {
     internal static Command Create(CliContext context)
     {
-        var run = new Option<long?>("--run") { Description = "Filter by run", HelpName = "ID" };
+        var run = new Runs.RunIdOption("--run") { Description = "Filter by run ID or ticket", HelpName = "ID" };
         var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are still active or whose revocation has not been confirmed" };
         var command = new Command(
             "leases",
@@ -26,7 +26,7 @@ internal static class CredentialLeasesCommand
                 new JsonTableColumn("RUN", "session_id"),
                 new JsonTableColumn("STEP", lease => lease.GetText("step_number") + (lease.IsTrue("is_rollback") ? " (rollback)" : "")),
                 new JsonTableColumn("CREDENTIAL", "credential_id"),
-                new JsonTableColumn("WORKER", "worker_id"),
+                new JsonTableColumn("WORKER", "worker_id") { IsOptional = true },
                 new JsonTableColumn("STATE", "state"),
                 new JsonTableColumn("GRANTED", lease => lease.GetLocalTimeText("granted_at")),
                 new JsonTableColumn(

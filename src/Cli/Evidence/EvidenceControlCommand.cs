@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Evidence.Controls;
 using Cavra.Actors.Evidence.Verification;
@@ -35,16 +34,17 @@ internal static class EvidenceControlCommand
             Description = "Evidence file to check, created by `cavra evidence archive` or, for a single run, by `cavra evidence get`",
         };
         var environment = prototype.SupportsEnvironmentFilter ? EvidenceArchiveCommand.CreateEnvironmentOption() : null;
-        var (proof, output) = (CreateProofOption(), ApiCommandExtensions.CreateOutputOption());
+        var (proof, output) = (CreateProofOption(), new OutputOptions());
         var trust = new OfflineEvidenceVerifier(context);
-        var command = new Command(prototype.Name, prototype.Question) { file, proof, output };
+        var command = new Command(prototype.Name, prototype.Question) { file, proof };
+        output.AddToCommand(command);
         if (environment is not null) command.Add(environment);
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
         {
             var control = createControl(environment is null ? null : parsed.GetValue(environment));
-            var printer = new CliOutputPrinter(context, parsed.GetValue(output) == "json");
+            var printer = output.CreatePrinter(context, parsed);
             return ReportControlResult(
                 printer, control, trust.VerifyFile(parsed, parsed.GetValue(file)!, new(control.ProcessSession)), parsed.GetValue(proof));
         });

@@ -22,15 +22,16 @@ internal static class HostLoginAuditCommands
         var file = new Argument<string>("ARCHIVE") { Description = "Evidence file to check, created by `cavra evidence archive`" };
         var trust = new OfflineEvidenceVerifier(context);
         var (logs, zone, proof) = (CreateLogFilesArgument(), CreateTimeZoneOption(), EvidenceControlCommand.CreateProofOption());
-        var output = ApiCommandExtensions.CreateOutputOption();
-        var command = new Command("host-logins", "Check that every login to your hosts came from a Cavra run") { file, logs, zone, proof, output };
+        var output = new OutputOptions();
+        var command = new Command("host-logins", "Check that every login to your hosts came from a Cavra run") { file, logs, zone, proof };
+        output.AddToCommand(command);
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
         {
             var control = CreateControlFromLogs(context, parsed.GetValue(zone), parsed.GetValue(logs) ?? []);
             var path = parsed.GetValue(file)!;
-            return EvaluateAndReport(new CliOutputPrinter(context, parsed.GetValue(output) == "json"), control, parsed.GetValue(proof),
+            return EvaluateAndReport(output.CreatePrinter(context, parsed), control, parsed.GetValue(proof),
                 r => trust.VerifyFile(parsed, path, r));
         });
         return command;

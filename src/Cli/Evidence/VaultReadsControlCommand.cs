@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Evidence.Controls;
 
@@ -21,11 +20,12 @@ internal static class VaultReadsControlCommand
             Description = "Filter by Vault API path prefix, such as secret/data/cavra/ or database/creds/ (repeatable)",
             HelpName = "PREFIX",
         };
-        var (proof, output, trust) = (EvidenceControlCommand.CreateProofOption(), ApiCommandExtensions.CreateOutputOption(),
+        var (proof, output, trust) = (EvidenceControlCommand.CreateProofOption(), new OutputOptions(),
             new OfflineEvidenceVerifier(context));
         var command = new Command(
             "vault-reads",
-            "Check that Vault secrets were read only by Cavra runs") { file, logs, paths, proof, output };
+            "Check that Vault secrets were read only by Cavra runs") { file, logs, paths, proof };
+        output.AddToCommand(command);
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed =>
@@ -36,7 +36,7 @@ internal static class VaultReadsControlCommand
             var control = new VaultReadsControl(prefixes, consumer => AuditLogFileReader.ReadAll(context, parsed.GetValue(logs)!, consumer));
             var result = trust.VerifyFile(parsed, parsed.GetValue(file)!, new(control.ProcessSession));
             return EvidenceControlCommand.ReportControlResult(
-                new CliOutputPrinter(context, parsed.GetValue(output) == "json"), control, result, parsed.GetValue(proof));
+                output.CreatePrinter(context, parsed), control, result, parsed.GetValue(proof));
         });
         return command;
     }

@@ -48,8 +48,8 @@ internal static class HookCommands
         new JsonTableColumn("RULES", h => h.GetItems("rules").Count().ToString(CultureInfo.InvariantCulture)),
         new JsonTableColumn("PATH", "path"),
         new JsonTableColumn("WAITING", h => h.GetInt64OrNull("waiting") > 0 ? h.GetText("waiting") : ""),
-        new JsonTableColumn("UPDATED", h => h.GetLocalTimeText("updated_at")),
-        new JsonTableColumn("BY", "updated_by"));
+        new JsonTableColumn("UPDATED", h => h.GetLocalTimeText("updated_at")) { IsOptional = true },
+        new JsonTableColumn("BY", "updated_by") { IsOptional = true });
 
     private static Command CreateDeliveriesCommand(CliContext context)
     {

@@ -33,7 +33,7 @@ internal static class HookTestCommand
                 new JsonTableColumn("RUNBOOK", "runbook_id"),
                 new JsonTableColumn("PROFILE", "environment_profile"),
                 new JsonTableColumn("INPUTS", a => FormatInputs(a.GetByPath("inputs"))),
-                new JsonTableColumn("EXPECTED OUTCOME", FormatExpectedOutcome));
+                new JsonTableColumn("EXPECTED OUTCOME", FormatExpectedOutcome) { IsWrapped = true });
             foreach (var alert in result.GetItems("alerts"))
                 foreach (var rule in alert.GetItems("rules").Where(r => r.GetText("detail").Length > 0))
                     call.Printer.PrintLine($"{alert.GetText("summary")}: rule {rule.GetText("rule")} does not match: {rule.GetText("detail")}");

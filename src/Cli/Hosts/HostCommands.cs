@@ -62,8 +62,8 @@ internal static class HostCommands
                 new JsonTableColumn("HOST", "name"),
                 new JsonTableColumn("ENVIRONMENT", "environment"),
                 new JsonTableColumn("LOGIN", FormatLogin),
-                new JsonTableColumn("JUMP HOST", "jump_host"),
-                new JsonTableColumn("KEY", FormatAuthentication),
+                new JsonTableColumn("JUMP HOST", "jump_host") { IsOptional = true },
+                new JsonTableColumn("KEY", FormatAuthentication) { IsOptional = true },
                 new JsonTableColumn("LABELS", FormatLabels),
                 new JsonTableColumn("STATE", FormatState));
         });
@@ -93,11 +93,11 @@ internal static class HostCommands
             new JsonTableColumn("AT", step => step.GetLocalTimeText("at")),
             new JsonTableColumn("RUN", "session_id"),
             new JsonTableColumn("TICKET", "ticket_id"),
-            new JsonTableColumn("STEP", "step_name"),
+            new JsonTableColumn("STEP", "step_name") { IsFreeText = true },
             new JsonTableColumn("STATE", Runs.HostResultFormatter.FormatState),
             new JsonTableColumn("EXIT", "exit_code"),
-            new JsonTableColumn("BY", "requested_by"),
-            new JsonTableColumn("DETAIL", "detail"));
+            new JsonTableColumn("BY", "requested_by") { IsOptional = true },
+            new JsonTableColumn("DETAIL", "detail") { IsFreeText = true });
         if (steps.GetText("next_cursor").Length > 0) call.Printer.PrintStatus($"to see more: {CliExecutable.Name} run list --host {host.GetText("name")}");
     }
 

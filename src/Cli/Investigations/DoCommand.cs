@@ -23,7 +23,7 @@ internal sealed class DoCommand
             + "have only one open investigation.",
         HelpName = "ID",
     };
-    private readonly Option<long?> _run = new("--run")
+    private readonly RunIdOption _run = new("--run")
     {
         Description = "ID of a paused run whose hosts you want to inspect. With this option, you do not need an investigation.",
         HelpName = "ID",

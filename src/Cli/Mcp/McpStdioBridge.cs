@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
@@ -27,11 +26,7 @@ internal sealed class McpStdioBridge : IDisposable
     {
         (_context, _address) = (context, new Uri(target.BaseUrl.AbsoluteUri.TrimEnd('/') + "/mcp"));
         // This timeout applies only until the response starts. Long-running tools send a progress message within seconds.
-        _http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false })
-        {
-            Timeout = TimeSpan.FromMinutes(2),
-        };
-        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", target.Token);
+        _http = new HttpClient(new BearerTokenHandler(target)) { Timeout = TimeSpan.FromMinutes(2) };
         _http.DefaultRequestHeaders.Accept.ParseAdd("application/json, text/event-stream");
     }
 
@@ -82,6 +77,10 @@ internal sealed class McpStdioBridge : IDisposable
         catch (JsonException e)
         {
             await WriteErrorAsync(id, ParseError, e.Message, cancellationToken);
+        }
+        catch (CliFailureException e)
+        {
+            await WriteErrorAsync(id, InternalError, e.Message, cancellationToken);
         }
         catch (Exception e)
             when (e is HttpRequestException or IOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))

@@ -42,7 +42,7 @@ internal static class NotificationCommands
                 new JsonTableColumn("EVENT", "event"),
                 new JsonTableColumn("RUN", "session_id"),
                 new JsonTableColumn("STATE", "state"),
-                new JsonTableColumn("ATTEMPTS", "attempts"),
+                new JsonTableColumn("ATTEMPTS", "attempts") { IsOptional = true },
                 new JsonTableColumn("AT", item => item.GetLocalTimeText("created_at")),
                 new JsonTableColumn("ERROR", "last_error"));
         });

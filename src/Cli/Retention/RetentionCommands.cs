@@ -115,7 +115,7 @@ internal static class RetentionCommands
         });
     }
 
-    private static (Option<int?> Run, Option<string?> Ticket) CreateHoldTargetOptions() => (
+    private static (Runs.RunIdOption Run, Option<string?> Ticket) CreateHoldTargetOptions() => (
         new("--run") { Description = "Run ID", HelpName = "ID" },
         new("--ticket", "-t")
         {
@@ -124,7 +124,7 @@ internal static class RetentionCommands
             HelpName = "TICKET"
         });
 
-    private static void RequireExactlyOneTarget(int? sessionId, string? ticket)
+    private static void RequireExactlyOneTarget(long? sessionId, string? ticket)
     {
         if (sessionId is null == ticket is null) throw new CliFailureException("specify either --run or --ticket.", ExitCodes.Usage);
     }

@@ -62,8 +62,8 @@ internal static class RunbookCheckCommand
                 ["note"] = string.Join("; ", new[] { f.Needs.IsEmpty ? null : "needs " + string.Join(", ", f.Needs), f.Why }.OfType<string>()),
             }.ToJsonElement()),
             $"{file.Path}: no commands or numbered lists found",
-            new JsonTableColumn("LINE", "line"), new JsonTableColumn("TYPE", "found"), new JsonTableColumn("CONTENT", "what"),
-            new JsonTableColumn("NOTES", "note"));
+            new JsonTableColumn("LINE", "line"), new JsonTableColumn("TYPE", "found"), new JsonTableColumn("CONTENT", "what") { IsFreeText = true },
+            new JsonTableColumn("NOTES", "note") { IsWrapped = true });
         foreach (var warning in file.GetWarnings()) printer.PrintLine($"{file.Path}: warning: {warning}");
         if (!MarkdownCommandScanner.IsRunbook(text))
         {

@@ -43,13 +43,13 @@ internal static class RunbookCommands
                 runbooks,
                 call.GetValue(retired) ? "no archived runbooks" : $"no runbooks; add one with: {CliExecutable.Name} runbook apply FILE",
                 new JsonTableColumn("RUNBOOK", "runbook_id"),
-                new JsonTableColumn("VERSION", "version"),
-                new JsonTableColumn("TITLE", "title"),
-                new JsonTableColumn("OWNER", "owner"),
+                new JsonTableColumn("VERSION", "version") { IsOptional = true },
+                new JsonTableColumn("TITLE", "title") { IsFreeText = true },
+                new JsonTableColumn("OWNER", "owner") { IsOptional = true },
                 new JsonTableColumn("ENVIRONMENTS", "environments"),
-                new JsonTableColumn("STEPS", "step_count"),
-                new JsonTableColumn("UPDATED", runbook => runbook.GetLocalTimeText("updated_at")),
-                new JsonTableColumn("BY", "updated_by"));
+                new JsonTableColumn("STEPS", "step_count") { IsOptional = true },
+                new JsonTableColumn("UPDATED", runbook => runbook.GetLocalTimeText("updated_at")) { IsOptional = true },
+                new JsonTableColumn("BY", "updated_by") { IsOptional = true });
         });
     }
 

@@ -14,9 +14,17 @@ internal static class NextActionFormatter
         var id = session.GetText("session_id");
         if (RunAnswerCommand.FindStepAwaitingAnswer(session) is { } step)
             return [$"to continue: {RunAnswerCommand.FormatAnswerCommand(session, step)}   # to see the question: {CliExecutable.Name} run show {id}"];
-        var choices = session.GetItems("directives").Select(d =>
-            $"  {CliExecutable.Name} run directive {id} {d.GetText("directive"),-8} --reason TEXT   # {d.GetText("effect")}").ToList();
+        var choices = session.GetItems("directives").Select(d => (Command: FormatCommand(session, d.GetText("directive")), Effect: d.GetText("effect")))
+            .Select(choice => $"  {CliExecutable.Name} run {choice.Command} -r REASON  # {choice.Effect}").ToList();
         // Servers on earlier releases do not report which actions they accept.
         return choices.Count == 0 ? [$"to see how to continue: {CliExecutable.Name} run directive --help"] : ["to continue, run one of:", .. choices];
     }
+
+    private static string FormatCommand(JsonElement session, string directive) => directive switch
+    {
+        "resume" when RunResumeCommands.WouldResumeSkip(session) => $"skip   {session.GetText("session_id")}",
+        "resume" or "retry" or "cancel" => $"{directive,-6} {session.GetText("session_id")}",
+        // `run rollback` is a different request from the rollback directive, which also ends the run.
+        _ => $"directive {session.GetText("session_id")} {directive}",
+    };
 }

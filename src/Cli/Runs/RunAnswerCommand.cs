@@ -57,7 +57,7 @@ internal static class RunAnswerCommand
                 },
                 RunStartCommand.CreateIdempotencyKey(),
                 call.CancellationToken);
-            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call.Printer, session));
+            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
         });
     }
 

@@ -12,6 +12,7 @@ internal static class RunCommands
         RunListCommand.Create(context),
         RunShowCommand.Create(context),
         RunWatchCommand.Create(context),
+        RunLogsCommand.Create(context),
         RunOutputCommand.Create(context),
         RunFilesCommand.Create(context),
         RunWhyCommand.Create(context),
@@ -19,12 +20,18 @@ internal static class RunCommands
         RunCommentCommand.Create(context),
         RunAnswerCommand.Create(context),
         RunControlCommands.CreatePauseCommand(context),
+        RunResumeCommands.CreateResumeCommand(context),
+        RunResumeCommands.CreateRetryCommand(context),
+        RunResumeCommands.CreateSkipCommand(context),
+        RunStartCommand.CreateRerunCommand(context),
         RunControlCommands.CreateCancelCommand(context),
         RunControlCommands.CreateDirectiveCommand(context),
         RunControlCommands.CreateRollbackCommand(context),
     };
 
-    internal static Argument<long> CreateIdArgument() => new("ID") { Description = "Run ID" };
+    internal static RunIdArgument CreateIdArgument() => new("ID") { Description = "Run ID, or a ticket to select its active or latest run" };
+
+    internal static Option<bool> CreateVerboseOption(string description) => new("--verbose", "-v") { Description = description };
 
     internal static string GetSessionPath(long id, string suffix = "") => $"/api/v1/executions/{id}{suffix}";
 }

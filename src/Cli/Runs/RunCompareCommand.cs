@@ -11,8 +11,8 @@ internal static class RunCompareCommand
 
     internal static Command Create(CliContext context)
     {
-        var first = new Argument<long>("A") { Description = "ID of the first run, such as a successful one" };
-        var second = new Argument<long>("B") { Description = "ID of the second run" };
+        var first = new RunIdArgument("A") { Description = "ID or ticket of the first run, such as a successful one" };
+        var second = new RunIdArgument("B") { Description = "ID or ticket of the second run" };
         var command = new Command("compare", "Compare the inputs, runbook, steps and output of two runs")
         {
             first,
@@ -45,7 +45,8 @@ internal static class RunCompareCommand
 
         void PrintTableSection(string section, params JsonTableColumn[] columns)
         {
-            if (difference.GetItems(section).Any()) printer.PrintTable(difference.GetItems(section), "", columns);
+            if (difference.GetItems(section).Any())
+                printer.PrintTable(difference.GetItems(section), "", [columns[0], .. columns[1..].Select(c => c with { IsWrapped = true })]);
         }
 
         void PrintTextSection(string heading, string text)

@@ -18,7 +18,7 @@ internal static class RunControlCommands
             "pause",
             "Pause a run\n"
                 + "If no step is running, the run pauses immediately. Otherwise, the current step first finishes on the hosts where it has already "
-                + "started. To resume the run, use `cavra run directive ID resume --reason TEXT`.",
+                + "started. To resume the run, use `cavra run resume`.",
             [afterHost, now],
             call => json =>
             {
@@ -35,7 +35,7 @@ internal static class RunControlCommands
         var directive = new Argument<string>("DIRECTIVE")
         {
             Description = "Action to take: retry, resume, rollback or cancel. `retry` runs the failed or rejected step again, along with any steps "
-                + "that were rolled back; it does not repeat a failed rollback. `resume` continues with the next step. `rollback` rolls back the "
+                + "that were rolled back; it does not repeat a failed rollback. `resume` continues with the next step, skipping a failed or rejected one. `rollback` rolls back the "
                 + "steps that ran, even if an earlier rollback failed. `cancel` ends the run.",
         };
         directive.AcceptOnlyFromAmong("retry", "resume", "rollback", "cancel");
@@ -43,6 +43,11 @@ internal static class RunControlCommands
             json => json.WriteString("directive", call.GetValue(directive))
         );
     }
+
+    /// <summary>Creates a command that sends a fixed directive after <paramref name="check"/> has accepted the run.</summary>
+    internal static Command CreateNamedDirectiveCommand(
+        CliContext context, string name, string description, string directive, Func<ApiCommandContext, long, Task> check) =>
+        CreateControlCommand(context, name, description, [], _ => json => json.WriteString("directive", directive), "directive", check);
 
     internal static Command CreateRollbackCommand(CliContext context)
     {
@@ -58,13 +63,13 @@ internal static class RunControlCommands
     }
 
     private static Command CreateControlCommand(
-        CliContext context, string verb, string description, Symbol[] extraSymbols, Func<ApiCommandContext, Action<Utf8JsonWriter>?> getBodyWriter)
+        CliContext context, string verb, string description, Symbol[] extraSymbols, Func<ApiCommandContext, Action<Utf8JsonWriter>?> getBodyWriter,
+        string? route = null, Func<ApiCommandContext, long, Task>? check = null)
     {
         var id = RunCommands.CreateIdArgument();
-        var reason = new Option<string>("--reason", "-r")
+        var reason = new Option<string?>("--reason", "-r")
         {
-            Description = "Reason, recorded in the run's history",
-            Required = true,
+            Description = "Reason, recorded in the run's history. It is required in scripts; on a terminal, you are prompted for it.",
             HelpName = "TEXT",
         };
         var command = new Command(verb, description) { id };
@@ -76,16 +81,18 @@ internal static class RunControlCommands
         command.Add(reason);
         return command.WithApiHandler(context, "operator", async call =>
         {
+            if (check is not null) await check(call, call.GetValue(id));
+            var reasonText = call.GetValue(reason) ?? await call.AskOrFailAsync("Reason", "--reason is required.");
             var session = await call.Api.PostAsync(
-                RunCommands.GetSessionPath(call.GetValue(id), "/" + verb),
+                RunCommands.GetSessionPath(call.GetValue(id), "/" + (route ?? verb)),
                 json =>
                 {
                     getBodyWriter(call)?.Invoke(json);
-                    json.WriteString("reason", call.GetValue(reason));
+                    json.WriteString("reason", reasonText);
                 },
                 RunStartCommand.CreateIdempotencyKey(),
                 call.CancellationToken);
-            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call.Printer, session));
+            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
         });
     }
 }

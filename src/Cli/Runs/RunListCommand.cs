@@ -20,8 +20,7 @@ internal static class RunListCommand
             (new("--worker") { Description = "Filter by worker", HelpName = "ID" }, "worker_id"),
             (new("--requested-by") { Description = "Filter by the user or account that started the run", HelpName = "SUBJECT" }, "requested_by"),
             (new("--host") { Description = "Show only runs that acted on this host in the last 30 days", HelpName = "NAME" }, "host"),
-            (new("--since") { Description = "Show only runs created after this RFC 3339 timestamp, such as "
-                + "2026-11-01T08:00:00Z", HelpName = "TIME" }, "since"),
+            (new("--since") { Description = $"Show only runs created after this time: {TimeArgumentParser.AcceptedFormats}", HelpName = "TIME" }, "since"),
             (new("--cursor") { Description = "Cursor from the previous page, used to fetch the next page", HelpName = "CURSOR" }, "cursor"),
         };
         var limit = new Option<int>("--limit", "-n")
@@ -36,26 +35,40 @@ internal static class RunListCommand
         {
             var query = string.Concat(filters
                 .Where(f => call.GetValue(f.Option) is not null)
-                .Select(f => $"&{f.Field}={Uri.EscapeDataString(call.GetValue(f.Option)!)}"));
+                .Select(f => $"&{f.Field}={Uri.EscapeDataString(ToApiValue(context, f.Field, call.GetValue(f.Option)!))}"));
             // The table does not show steps, so do not request them.
             var steps = call.Printer.IsJson ? "" : "&steps=false";
             var page = await call.Api.GetAsync($"/api/v1/executions?limit={call.GetValue(limit)}{query}{steps}", call.CancellationToken);
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
-            call.Printer.PrintTable(
-                page.GetItems("items"),
-                "no runs",
-                new JsonTableColumn("ID", "session_id"),
-                new JsonTableColumn("TICKET", "ticket_id"),
-                new JsonTableColumn("RUNBOOK", "runbook_id"),
-                new JsonTableColumn("PROFILE", "environment_profile"),
-                new JsonTableColumn("STATE", run => StateNameFormatter.FormatSessionState(run.GetText("state"))),
-                new JsonTableColumn("REASON", run => run.GetText("reason") is { Length: > 0 } reason ? reason : run.GetCommandSummary("detail")),
-                new JsonTableColumn("STEP", "current_step"),
-                new JsonTableColumn("WORKER", "worker_id"),
-                new JsonTableColumn("BY", "requested_by"),
-                new JsonTableColumn("CREATED", run => run.GetLocalTimeText("created_at")));
+            PrintRuns(call.Printer, page);
             if (page.GetText("next_cursor") is { Length: > 0 } next) call.Printer.PrintStatus($"more: --cursor {next}");
             return ExitCodes.Ok;
         });
     }
+
+    private static void PrintRuns(CliOutputPrinter printer, JsonElement page)
+    {
+        var runs = page.GetItems("items");
+        JsonTableColumn[] first = [new("ID", "session_id"), new("TICKET", "ticket_id"), new("RUNBOOK", "runbook_id")];
+        var state = new JsonTableColumn("STATE", run => StateNameFormatter.FormatSessionState(run.GetText("state")));
+        var reason = new JsonTableColumn("REASON", run => run.GetText("reason") is { Length: > 0 } text ? text : run.GetCommandSummary("detail"));
+        var created = new JsonTableColumn("CREATED", run => run.GetLocalTimeText("created_at"));
+        // Scripts depend on the columns of redirected output. A terminal shows the most useful ones first.
+        printer.PrintTable(runs, "no runs", printer.MaxWidth is null
+            ? [.. first, new("PROFILE", "environment_profile"), state, reason, new("STEP", "current_step"), new("WORKER", "worker_id"),
+                new("BY", "requested_by"), created]
+            : [.. first, new("ENV", "environment") { IsOptional = true }, state, created, new("BY", "requested_by") { IsOptional = true },
+                reason with { IsOptional = true, IsFreeText = true }]);
+    }
+
+    /// <summary>Converts an age or date to a timestamp, and a state's display name to its API name.</summary>
+    private static string ToApiValue(CliContext context, string field, string value) => field switch
+    {
+        "since" when !TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out _) =>
+            throw new CliFailureException($"'{value}' is not a valid time for --since. Use {TimeArgumentParser.AcceptedFormats}.", ExitCodes.Usage),
+        "since" when !value.EndsWith('Z') && TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out var time) =>
+            time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
+        "state" => value switch { "running" => "executing", "rolling back" => "rollback", _ => value.Replace(' ', '_') },
+        _ => value,
+    };
 }

@@ -12,47 +12,49 @@ internal static class RunPreviewCommand
         var request = new SessionRequestOptions();
         var command = new Command("preview", "Preview a run's steps, policy decisions and approvals without starting it");
         request.AddToCommand(command);
+        var verbose = RunCommands.CreateVerboseOption("Show each step in full, with its command, policy rules, approvers and access");
+        command.Add(verbose);
         return command.WithApiHandler(context, "operator", async call =>
         {
             var plan = await request.SendRequestAsync(call, "/api/v1/executions/preview", null);
-            return call.Printer.PrintResponse(plan, () => PrintPlan(call.Printer, plan));
+            return call.Printer.PrintResponse(plan, () => PrintPlan(call.Printer, plan, call.GetValue(verbose)));
         });
     }
 
-    private static void PrintPlan(CliOutputPrinter printer, JsonElement plan)
+    private static void PrintPlan(CliOutputPrinter printer, JsonElement plan, bool verbose)
     {
-        printer.PrintFields(
+        PlanSummaryPrinter.PrintHeadline(printer, plan);
+        printer.PrintLine("");
+        printer.PrintWrappedFields(
             ("runbook", $"{plan.GetText("runbook_id")} version {plan.GetText("runbook_version")}"),
-            ("profile", plan.GetText("environment_profile")),
-            ("sandbox", FormatSandbox([.. plan.GetItems("steps").Where(s => !StepDetailsPrinter.IsManualStep(s))])),
-            ("approvals", plan.GetText("validation_mode")),
-            ("can start", plan.IsTrue("awaits_worker") ? "not until an eligible worker connects" : plan.GetText("startable")),
+            ("profile", $"{plan.GetText("environment_profile")}, approval mode {plan.GetText("validation_mode")}"),
+            ("hosts", PlanSummaryPrinter.FormatHosts(plan)),
+            ("sandbox", verbose ? FormatSandbox([.. plan.GetItems("steps").Where(s => !StepDetailsPrinter.IsManualStep(s))]) : ""),
             ("rollback", plan.GetText("point_of_no_return") is { Length: > 0 } lastStep ? $"not possible after step {lastStep}" : ""));
-        foreach (var problem in plan.GetItems("problems"))
-        {
-            printer.PrintLine(
-                "problem    "
-                    + (problem.ValueKind == JsonValueKind.Object
-                        ? $"{problem.GetText("code")}: {problem.GetText("detail")}"
-                        : ApiJsonExtensions.ToDisplayString(problem))
-            );
-        }
-        foreach (var warning in plan.GetItems("warnings")) printer.PrintLine("warning    " + ApiJsonExtensions.ToDisplayString(warning));
+        printer.PrintLine("");
         StepDetailsPrinter.PrintStepTable(
             printer,
             plan,
-            new JsonTableColumn("VERDICT", step => step.GetText("omitted").Length > 0 ? "skipped" : step.GetText("verdict")),
-            new JsonTableColumn("APPROVAL", FormatApprovalGate),
-            new JsonTableColumn("ROLLBACK", step => step.IsTrue("irreversible") ? "irreversible"
-                : step.GetByPath("rollback").ValueKind is JsonValueKind.Undefined or JsonValueKind.Null ? "none"
-                : "yes"));
-        foreach (var step in plan.GetItems("steps"))
+            new JsonTableColumn("APPROVAL", PlanSummaryPrinter.FormatApproval),
+            new JsonTableColumn("ROLLBACK", PlanSummaryPrinter.FormatRollback));
+        if (verbose)
         {
-            printer.PrintLine($"step {step.GetText("step_number")}: {step.GetText("reason")} [{string.Join(", ", GetRuleIds(step))}]");
-            // If the table truncated the command, print it in full, because users approve the exact command.
-            if (step.GetCommandSummary("command") != step.GetCommandText("command")) printer.PrintIndented(step.GetCommandText("command"));
-            StepDetailsPrinter.PrintStepDetails(printer, step);
+            foreach (var step in plan.GetItems("steps")) PrintStep(printer, step);
+            return;
         }
+        PlanSummaryPrinter.PrintReasons(printer, plan);
+        printer.PrintLine("");
+        printer.PrintLine("To see each step in full, add --verbose.");
+    }
+
+    private static void PrintStep(CliOutputPrinter printer, JsonElement step)
+    {
+        printer.PrintLine("");
+        printer.PrintLine($"step {step.GetText("step_number")}: {step.GetText("name")} ({step.GetText("phase")})");
+        if (step.GetCommandText("command") is { Length: > 0 } command) printer.PrintIndented(command);
+        printer.PrintWrapped($"{step.GetText("reason")} [{string.Join(", ", GetRuleIds(step))}]", "    policy   ");
+        if (step.GetByPath("gate").ValueKind == JsonValueKind.Object) printer.PrintWrapped(FormatApprovalGate(step), "    approval ");
+        StepDetailsPrinter.PrintStepDetails(printer, step);
     }
 
     /// <summary>
@@ -68,7 +70,6 @@ internal static class RunPreviewCommand
 
     private static string FormatApprovalGate(JsonElement step)
     {
-        if (step.GetByPath("gate").ValueKind != JsonValueKind.Object) return "none";
         if (step.IsTrue("gate.automatic")) return "automatic";
         var eligible = step.GetText("gate.eligible");
         return eligible.Length > 0 ? $"{step.GetText("gate.quorum")} ({eligible})" : step.GetText("gate.quorum");

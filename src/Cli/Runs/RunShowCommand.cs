@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Terminal;
@@ -11,6 +12,7 @@ namespace Cavra.Actors.Cli.Runs;
 internal static class RunShowCommand
 {
     private const int MaxOutputsShown = 50;
+    private const int MaxOutputLines = 10;
 
     // If a step has more hosts than this, the hosts without problems are counted instead of listed.
     private const int MaxHostsListed = 20;
@@ -24,68 +26,83 @@ internal static class RunShowCommand
             HelpName = "EVENT",
         };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
-        var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus };
+        var verbose = RunCommands.CreateVerboseOption("Show the policy facts, the settings of each step and the recent output of every step");
+        var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus, verbose };
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var session = await call.Api.GetAsync(
                 RunCommands.GetSessionPath(call.GetValue(id), call.GetValue(atEvent) is { } seq ? $"?at={seq}" : ""), call.CancellationToken);
             if (call.Printer.IsJson) call.Printer.PrintJson(session);
-            else PrintSession(call.Printer, session);
+            else PrintSession(call, session, call.GetValue(verbose));
             return call.GetValue(exitStatus) ? ExitCodes.FromSessionState(session.GetText("state")) : ExitCodes.Ok;
         });
     }
 
-    internal static void PrintSession(CliOutputPrinter printer, JsonElement session)
+    internal static void PrintSession(ApiCommandContext call, JsonElement session, bool verbose = false)
     {
-        PrintSummary(printer, session);
-        PrintSteps(printer, session);
+        var printer = call.Printer;
+        PrintSummary(printer, session, ConsoleLinks.GetRunUrl(call, session), verbose);
+        printer.PrintLine("");
+        PrintSteps(printer, session, verbose);
         foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
         var hasManySteps = session.GetItems("steps").Skip(StepDetailsPrinter.MaxStepsShown).Any();
         foreach (var step in session.GetItems("steps")
             .Where(s => hasManySteps ? s.GetItems("hosts").Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
             PrintHostResults(printer, step);
-        foreach (var approval in session.GetItems("approvals")) PrintApproval(printer, session, approval);
+        // Leave out approvals that the policy granted or that ended without a vote.
+        var approvals = session.GetItems("approvals").Where(a => verbose || ApprovalCommands.IsPending(a) || a.GetItems("votes").Any()).ToList();
+        if (approvals.Count > 0) printer.PrintLine("");
+        foreach (var approval in approvals) PrintApproval(printer, session, approval);
+        if (session.GetText("state") == "paused") printer.PrintLine("");
         if (!RunAnswerCommand.PrintOpenQuestion(printer, session))
             foreach (var line in NextActionFormatter.FormatNextActions(session)) printer.PrintLine(line);
-        PrintStepOutputs(printer, session);
+        PrintStepOutputs(printer, session, verbose);
     }
 
-    private static void PrintSummary(CliOutputPrinter printer, JsonElement session) =>
-        printer.PrintFields(
+    private static void PrintSummary(CliOutputPrinter printer, JsonElement session, string url, bool verbose) =>
+        printer.PrintWrappedFields(
             ("run", session.GetText("session_id")),
             ("ticket", session.GetText("ticket_id")),
             ("runbook", $"{session.GetText("runbook_id")} version {session.GetText("runbook_version")}"),
-            ("state", FormatStateWithReason(session, StateNameFormatter.FormatSessionState) + FormatStoppedBy(session)),
-            ("waiting for", IsWaitingForPerson(session) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
-            ("profile", $"{session.GetText("environment_profile")}, approvals {session.GetText("validation_mode")}"),
-            ("worker", session.GetText("worker_id")),
+            ("state", FormatSessionState(session)),
+            ("waiting for", verbose && IsWaitingForPerson(session) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
+            ("profile", $"{session.GetText("environment_profile")}, approval mode {session.GetText("validation_mode")}"),
+            ("worker", verbose ? session.GetText("worker_id") : ""),
             ("by", session.GetText("requested_by")),
-            ("groups", session.GetText("facts.groups")),
-            ("size", FormatHostCountAndBlastRadius(session.GetByPath("facts"))),
-            ("labels", FormatHostLabels(session.GetByPath("facts"))),
+            ("groups", verbose ? session.GetText("facts.groups") : ""),
+            ("size", verbose ? FormatHostCountAndBlastRadius(session.GetByPath("facts")) : ""),
+            ("labels", verbose ? FormatHostLabels(session.GetByPath("facts")) : ""),
             ("break-glass", ApprovalAuthorityFormatter.FormatBypassNotice(session.GetText("break_glass")) is null
                 ? session.GetText("break_glass")
                 : ""),
             ("approval", ApprovalAuthorityFormatter.FormatBypassNotice(session.GetText("break_glass")) ?? ""),
-            ("created", session.GetLocalTimeText("created_at")),
-            ("ended", session.GetLocalTimeText("completed_at")),
+            ("created", printer.FormatTime(session, "created_at")),
+            ("ended", printer.FormatTime(session, "completed_at")),
             ("detail", session.GetText("detail")),
-            ("stopping", FormatPendingStop(session)));
+            ("stopping", FormatPendingStop(session)),
+            ("console", url));
 
-    private static void PrintSteps(CliOutputPrinter printer, JsonElement session)
+    private static string FormatSessionState(JsonElement session) => RunAnswerCommand.FindStepAwaitingAnswer(session) is null
+        ? FormatStateWithReason(session, StateNameFormatter.FormatSessionState) + FormatStoppedBy(session)
+        : "paused, waiting for an answer";
+
+    private static string FormatDuration(JsonElement result) =>
+        result.GetInt64OrNull("execution_ms") is { } milliseconds ? ElapsedTimeFormatter.FormatMilliseconds(milliseconds) : "";
+
+    private static void PrintSteps(CliOutputPrinter printer, JsonElement session, bool verbose)
     {
         StepDetailsPrinter.PrintStepTable(
             printer,
             session,
             new JsonTableColumn("STATE", step => FormatStateWithReason(step, StateNameFormatter.FormatStepState)),
             new JsonTableColumn("EXIT", "exit_code"),
-            new JsonTableColumn("MS", "execution_ms"),
-            new JsonTableColumn("BLAST RADIUS", "blast_radius"));
-        foreach (var step in session.GetItems("steps").Where(s => s.GetText("detail").Length > 0 || s.GetItems("fields").Any()))
+            new JsonTableColumn("TIME", FormatDuration),
+            new JsonTableColumn("BLAST RADIUS", "blast_radius") { IsOptional = true });
+        foreach (var step in session.GetItems("steps").Where(s => s.GetText("detail").Length > 0 || (verbose && s.GetItems("fields").Any())))
         {
-            printer.PrintLine($"step {step.GetText("step_number")} {StateNameFormatter.FormatStepState(step.GetText("state"))}"
+            printer.PrintWrapped($"step {step.GetText("step_number")} {StateNameFormatter.FormatStepState(step.GetText("state"))}"
                 + (step.GetText("detail") is { Length: > 0 } detail ? ": " + detail : ""));
-            StepDetailsPrinter.PrintStepFields(printer, step);
+            if (verbose) StepDetailsPrinter.PrintStepFields(printer, step);
         }
 
         foreach (var step in session.GetItems("steps").Where(s => s.GetText("rollback.state") == "failed"))
@@ -93,23 +110,24 @@ internal static class RunShowCommand
                 $"step {step.GetText("step_number")} was not rolled back: its rollback {FormatRollbackFailure(step.GetByPath("rollback"))}");
     }
 
-    private static void PrintStepOutputs(CliOutputPrinter printer, JsonElement session)
+    /// <summary>Prints the last lines of the latest step and of the failed steps, or of all steps if <paramref name="verbose"/> is true.</summary>
+    private static void PrintStepOutputs(CliOutputPrinter printer, JsonElement session, bool verbose)
     {
         if (session.GetByPath("outputs") is not { ValueKind: JsonValueKind.Object } outputs) return;
-        var multiHostSteps = session.GetItems("steps").Where(s => s.GetItems("hosts").Skip(1).Any())
-            .Select(s => s.GetText("step_number")).ToHashSet();
-        var stepOutputs = outputs.EnumerateObject().ToList();
-        if (stepOutputs.Count > MaxOutputsShown)
-            printer.PrintLine($"--- showing output for the last {MaxOutputsShown} of {stepOutputs.Count} steps; for other steps: {CliExecutable.Name} run output "
-                + $"{session.GetText("session_id")} --step N");
-        foreach (var step in stepOutputs.TakeLast(MaxOutputsShown))
+        var steps = session.GetItems("steps").ToDictionary(s => s.GetText("step_number"));
+        var all = outputs.EnumerateObject().Where(o => o.Value.GetText("stdout_tail").Length + o.Value.GetText("stderr_tail").Length > 0).ToList();
+        if (all.Count == 0) return;
+        printer.PrintLine("");
+        foreach (var output in all.Where(o => verbose || o.Name == all[^1].Name || HasFailed(steps.GetValueOrDefault(o.Name))).TakeLast(MaxOutputsShown))
         {
-            PrintOutputTail(printer, step.Name, step.Value, multiHostSteps.Contains(step.Name)
-                ? $", all hosts interleaved; for one host: {CliExecutable.Name} run output {session.GetText("session_id")} --step {step.Name} --host "
-                    + "NAME"
-                : "");
+            var hasSeveralHosts = steps.GetValueOrDefault(output.Name).GetItems("hosts").Skip(1).Any();
+            PrintOutputTail(printer, output.Name, output.Value, hasSeveralHosts ? ", all hosts interleaved" : "", verbose ? int.MaxValue : MaxOutputLines);
         }
+        printer.PrintLine($"--- all output: {CliExecutable.Name} run logs {session.GetText("session_id")}");
     }
+
+    private static bool HasFailed(JsonElement step) =>
+        step.GetText("state") == "failed" || step.GetText("outcome") is "failed" or "unknown" || step.GetItems("hosts").Any(HostResultFormatter.HasFailed);
 
     private static string FormatHostCountAndBlastRadius(JsonElement facts) => facts.GetText("host_count") is not { Length: > 0 } count
         ? ""
@@ -137,7 +155,7 @@ internal static class RunShowCommand
 
     /// <summary>Formats the state of a session or step, followed by the reason if there is one.</summary>
     private static string FormatStateWithReason(JsonElement element, Func<string, string> format) =>
-        format(element.GetText("state")) + (element.GetText("reason") is { Length: > 0 } reason ? $" ({reason})" : "");
+        format(element.GetText("state")) + (element.GetText("reason") is { Length: > 0 } reason ? $" ({reason.Replace('_', ' ')})" : "");
 
     private static string FormatRollbackFailure(JsonElement rollback) => rollback.GetText("outcome") == "unknown"
         ? "was interrupted and may have run only partially"
@@ -165,22 +183,23 @@ internal static class RunShowCommand
             new JsonTableColumn(
                 "STATE", h => HostResultFormatter.FormatState(h) + (h.GetText("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
             new JsonTableColumn("EXIT", "exit_code"),
-            new JsonTableColumn("MS", "execution_ms"),
-            new JsonTableColumn("DETAIL", "detail"));
+            new JsonTableColumn("TIME", FormatDuration),
+            new JsonTableColumn("DETAIL", "detail") { IsWrapped = true });
     }
 
     private static void PrintApproval(CliOutputPrinter printer, JsonElement session, JsonElement approval)
     {
         var steps = approval.FormatStepRanges();
         var votes = string.Join("; ", approval.GetItems("votes").Select(v => FormatVote(approval.GetText("quorum"), v)));
-        printer.PrintLine(
-            $"approval {approval.GetText("approval_id")} of step {steps}: {approval.GetText("state")}, "
+        var isPending = ApprovalCommands.IsPending(approval);
+        printer.PrintWrapped(
+            $"approval {approval.GetText("approval_id")} of step {steps}: {(isPending ? "pending" : approval.GetText("state"))}, "
                 + $"requires {approval.GetText("quorum")}{(votes.Length > 0 ? "; " + votes : "")}"
         );
-        if (approval.GetText("state") is "pending" or "notified")
+        if (isPending)
             printer.PrintLine(
                 $"  approve it with: {CliExecutable.Name} approve {session.GetText("session_id")} --step {steps.Split(',', ' ')[0]}   (expires "
-                    + $"{approval.GetLocalTimeText("expires_at")})"
+                    + $"{printer.FormatTime(approval, "expires_at")})"
             );
     }
 
@@ -192,7 +211,7 @@ internal static class RunShowCommand
         return $"{vote.GetText("by")} {(vote.IsTrue("approved") ? "approved" : "rejected")}{authority}{(notes.Length > 0 ? ": " + notes : "")}";
     }
 
-    private static void PrintOutputTail(CliOutputPrinter printer, string step, JsonElement output, string headingSuffix)
+    private static void PrintOutputTail(CliOutputPrinter printer, string step, JsonElement output, string headingSuffix, int maxLines)
     {
         foreach (var (name, field) in new[] { ("stdout", "stdout_tail"), ("stderr", "stderr_tail") })
         {
@@ -200,7 +219,7 @@ internal static class RunShowCommand
             if (text.Length == 0) continue;
             printer.PrintLine(
                 $"--- step {step} {name}, last lines{(output.IsTrue("truncated") ? " (truncated at the size limit)" : "")}{headingSuffix}");
-            foreach (var line in text.Split('\n')) printer.PrintLine(line.TrimEnd('\r'));
+            foreach (var line in text.Split('\n').TakeLast(maxLines)) printer.PrintLine(line.TrimEnd('\r'));
         }
     }
 }

@@ -4,12 +4,23 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>Implements <c>cavra run start</c>, which starts a run and optionally watches it.</summary>
+/// <summary>Implements <c>cavra run start</c> and <c>cavra run rerun</c>, which start a run and optionally watch it.</summary>
 internal static class RunStartCommand
 {
-    internal static Command Create(CliContext context)
+    internal static Command Create(CliContext context) =>
+        AddStartOptions(context, new Command("start", "Start a run of a runbook"), new SessionRequestOptions());
+
+    internal static Command CreateRerunCommand(CliContext context) => AddStartOptions(
+        context,
+        new Command(
+            "rerun",
+            "Start a new run with the settings of an earlier one\n"
+                + "The new run has the same ticket, profile, approval mode and inputs, and uses the latest version of the runbook. Earlier approvals "
+                + "do not carry over."),
+        new SessionRequestOptions { EarlierRun = RunCommands.CreateIdArgument() });
+
+    private static Command AddStartOptions(CliContext context, Command command, SessionRequestOptions request)
     {
-        var request = new SessionRequestOptions();
         var key = new Option<string?>("--idempotency-key")
         {
             Description = "Unique key that makes the command safe to retry. If you repeat the command with the same key, Cavra returns the existing "
@@ -21,26 +32,29 @@ internal static class RunStartCommand
             Description = "Watch the run until it finishes. If you press Ctrl-C, the run continues in the background.",
         };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
-        var command = new Command("start", "Start a run of a runbook");
+        var web = new Option<bool>(ConsoleLinks.OptionName) { Description = "Open the new run in the console" };
         request.AddToCommand(command);
-        command.Add(key);
-        command.Add(watch);
-        command.Add(exitStatus);
+        foreach (var option in (Option[])[key, watch, exitStatus, web]) command.Add(option);
         return command.WithApiHandler(context, "operator", async call =>
         {
             var session = await StartSessionAsync(call, request, call.GetValue(key) ?? CreateIdempotencyKey());
             var id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
+            var url = ConsoleLinks.GetRunUrl(call, session);
+            if (call.GetValue(web) && !context.OpenBrowser(url)) call.Printer.PrintStatus($"no browser is available to open {url}");
             // When watching with JSON output, print only the events, one per line.
             if (call.GetValue(watch) || call.GetValue(exitStatus))
             {
                 if (!call.Printer.IsJson)
+                {
                     call.Printer.PrintLine(
                         $"run {id}: {session.GetText("runbook_id")} for {session.GetText("ticket_id")} ({session.GetText("environment_profile")}, {session.GetText("validation_mode")})"
                     );
+                    call.Printer.PrintStatus("console: " + url);
+                }
                 return await RunWatchCommand.WatchSessionAsync(call, id, call.GetValue(exitStatus));
             }
             if (call.Printer.TryPrintJson(session)) return ExitCodes.Ok;
-            RunShowCommand.PrintSession(call.Printer, session);
+            RunShowCommand.PrintSession(call, session);
             call.Printer.PrintStatus($"watch it with: {call.Context.CommandName} run watch {id}");
             return ExitCodes.Ok;
         });

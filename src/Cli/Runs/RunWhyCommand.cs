@@ -47,6 +47,6 @@ internal static class RunWhyCommand
             new JsonTableColumn("STATE", worker => StateNameFormatter.FormatWorkerState(worker.GetText("state"))),
             new JsonTableColumn("ELIGIBLE", "fits"),
             new JsonTableColumn("RULE", "rule"),
-            new JsonTableColumn("DETAIL", "detail"));
+            new JsonTableColumn("DETAIL", "detail") { IsWrapped = true });
     }
 }

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>The arguments and options shared by <c>cavra run start</c> and <c>cavra run preview</c>, and the request built from them.</summary>
+/// <summary>The arguments and options shared by <c>cavra run start</c>, <c>preview</c> and <c>rerun</c>, and the request built from them.</summary>
 internal sealed class SessionRequestOptions
 {
     private const string DevFlex = "dev-flex";
@@ -30,6 +31,7 @@ internal sealed class SessionRequestOptions
             + "The default is dev-flex. If you omit RUNBOOK, the profile is inferred from the runbook that Cavra selects.",
         HelpName = "PROFILE",
     };
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption();
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
         Description = "Approval mode: per_step (before each step), per_phase (before the pre-checks, the main steps and the "
@@ -66,11 +68,22 @@ internal sealed class SessionRequestOptions
         _mode.AcceptOnlyFromAmong("per_step", "per_phase", "critical_only", "final_only", ApproveOnceMode);
     }
 
+    /// <summary>For a rerun, the argument that names the run to copy. It replaces the runbook, profile and environment.</summary>
+    internal RunIdArgument? EarlierRun { get; init; }
+
     internal void AddToCommand(Command command)
     {
-        command.Add(_runbook);
+        command.Add(EarlierRun ?? (Argument)_runbook);
         command.Add(_ticket);
-        command.Add(_profile);
+        if (EarlierRun is null)
+        {
+            command.Add(_environment);
+            command.Add(_profile);
+        }
+        else
+        {
+            _ticket.Description = "Ticket for the new run (default: the earlier run's ticket)";
+        }
         command.Add(_mode);
         command.Add(_input);
         command.Add(_emergency);
@@ -79,60 +92,97 @@ internal sealed class SessionRequestOptions
 
     /// <summary>
     /// Sends the request. If only a ticket is specified, the server selects the runbook and infers the profile from it. If the runbook
-    /// allows several environments, <c>dev-flex</c> is used.
+    /// allows several environments, <c>dev-flex</c> is used. On a terminal, the user is prompted for missing inputs.
     /// </summary>
     /// <exception cref="CliFailureException">An input is not in <c>NAME=VALUE</c> format, or the server rejected the request.</exception>
     internal async Task<JsonElement> SendRequestAsync(ApiCommandContext call, string path, string? idempotencyKey)
     {
-        var writeBody = await CreateBodyWriterAsync(call);
-        var profile = call.GetValue(_profile) ?? (call.GetValue(_runbook) is { Length: > 0 } ? DevFlex : null);
-        try
+        var request = EarlierRun is null ? await ReadRequestAsync(call) : await CopyRequestAsync(call, call.GetValue(EarlierRun));
+        await SetInputsAsync(call, request, call.GetValue(_input) ?? []);
+        for (var hasPrompted = false; ;)
         {
-            return await call.Api.PostAsync(path, json => writeBody(json, profile), idempotencyKey, call.CancellationToken);
-        }
-        catch (CliFailureException e) when (profile is null && e.Code == ApiError.EnvironmentProfileNotDerivable)
-        {
-            return await call.Api.PostAsync(path, json => writeBody(json, DevFlex), idempotencyKey, call.CancellationToken);
+            try
+            {
+                return await call.Api.PostAsync(path, json => WriteBody(call, request, json), idempotencyKey, call.CancellationToken);
+            }
+            catch (CliFailureException e) when (request.Profile is null && e.Code == ApiError.EnvironmentProfileNotDerivable)
+            {
+                request = request with { Profile = DevFlex };
+            }
+            catch (CliFailureException e) when (call.IsInteractive && !hasPrompted && MissingInputPrompter.GetMissingInputs(e) is [_, ..] names)
+            {
+                hasPrompted = true;
+                await SetInputsAsync(call, request, await MissingInputPrompter.AskAsync(call, request.Runbook, names));
+            }
         }
     }
 
-    private async Task<Action<Utf8JsonWriter, string?>> CreateBodyWriterAsync(ApiCommandContext call)
+    private async Task<Request> ReadRequestAsync(ApiCommandContext call)
     {
-        var ticket = call.GetValue(_ticket) ?? GenerateAdHocTicketId(call);
-        var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_input) ?? []);
-        foreach (var (name, _) in inputs.Where(i => SecretInputDetector.IsSecretLikeName(i.Name)))
-            call.Printer.PrintStatus($"input '{name}': {SecretInputDetector.WarningMessage}.");
-        return (json, profile) =>
-        {
-            json.WriteString("ticket_id", ticket);
-            if (call.GetValue(_runbook) is { Length: > 0 } runbook) json.WriteString("runbook_id", runbook);
-            if (profile is not null) json.WriteString("environment_profile", profile);
-            if (call.GetValue(_mode) is ApproveOnceMode) json.WriteBoolean("approve_once", true);
-            else if (call.GetValue(_mode) is { } mode) json.WriteString("validation_mode", mode);
-            if (call.GetValue(_emergency) is { } emergency) json.WriteString("emergency", emergency);
-            foreach (var (option, field) in _justificationOptions)
-            {
-                if (call.GetValue(option) is { } text) json.WriteString(field, text);
-            }
+        var runbook = call.GetValue(_runbook) is { Length: > 0 } id ? id : null;
+        var ticket = call.GetValue(_ticket) ?? await GenerateOrAskTicketAsync(call, runbook);
+        var profile = await EnvironmentProfileSelector.SelectAsync(call, call.GetValue(_profile), call.GetValue(_environment), runbook, ticket);
+        return new(ticket, runbook, profile ?? (runbook is null ? null : DevFlex), call.GetValue(_mode), []);
+    }
 
-            if (inputs.Count == 0) return;
-            json.WriteStartObject("inputs");
-            foreach (var (name, value) in inputs)
-            {
-                json.WritePropertyName(name);
-                value.WriteTo(json);
-            }
-            json.WriteEndObject();
-        };
+    private async Task<Request> CopyRequestAsync(ApiCommandContext call, long id)
+    {
+        var earlier = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+        // A schedule can limit its runs to read-only steps, and a copy of the run would lose that limit.
+        if (earlier.GetText("origin.source") == "schedule")
+            throw new CliFailureException(
+                $"run {id} was started by a schedule. To repeat it: {CliExecutable.Name} schedule run {earlier.GetText("origin.name")}", ExitCodes.Usage);
+        var request = new Request(
+            call.GetValue(_ticket) ?? earlier.GetText("ticket_id"), earlier.GetText("runbook_id"), earlier.GetText("environment_profile"),
+            call.GetValue(_mode) ?? earlier.GetText("validation_mode"), []);
+        if (earlier.GetByPath("inputs") is { ValueKind: JsonValueKind.Object } inputs)
+        {
+            foreach (var input in inputs.EnumerateObject()) request.Inputs[input.Name] = input.Value;
+        }
+        return request;
+    }
+
+    private static async Task SetInputsAsync(ApiCommandContext call, Request request, IReadOnlyList<string> arguments)
+    {
+        foreach (var (name, value) in await InputArgumentParser.ResolveInputsAsync(call, request.Runbook, arguments))
+        {
+            if (SecretInputDetector.IsSecretLikeName(name)) call.Printer.PrintStatus($"input '{name}': {SecretInputDetector.WarningMessage}.");
+            request.Inputs[name] = value;
+        }
+    }
+
+    private void WriteBody(ApiCommandContext call, Request request, Utf8JsonWriter json)
+    {
+        json.WriteString("ticket_id", request.Ticket);
+        if (request.Runbook is not null) json.WriteString("runbook_id", request.Runbook);
+        if (request.Profile is not null) json.WriteString("environment_profile", request.Profile);
+        if (request.Mode is ApproveOnceMode) json.WriteBoolean("approve_once", true);
+        else if (request.Mode is not null) json.WriteString("validation_mode", request.Mode);
+        if (call.GetValue(_emergency) is { } emergency) json.WriteString("emergency", emergency);
+        foreach (var (option, field) in _justificationOptions)
+        {
+            if (call.GetValue(option) is { } text) json.WriteString(field, text);
+        }
+
+        if (request.Inputs.Count == 0) return;
+        json.WriteStartObject("inputs");
+        foreach (var (name, value) in request.Inputs)
+        {
+            json.WritePropertyName(name);
+            value.WriteTo(json);
+        }
+        json.WriteEndObject();
     }
 
     // Generates a ticket ID for a development run. Runs in staging or production require a real ticket.
-    private string GenerateAdHocTicketId(ApiCommandContext call)
+    private async Task<string> GenerateOrAskTicketAsync(ApiCommandContext call, string? runbook)
     {
-        if (call.GetValue(_profile) is not (null or DevFlex))
-            throw new CliFailureException($"--ticket is required for {call.GetValue(_profile)}; it is optional only for {DevFlex}.", ExitCodes.Usage);
-        if (call.GetValue(_runbook) is not { Length: > 0 })
+        if ((call.GetValue(_profile) ?? call.GetValue(_environment)) is not (null or DevFlex or "dev") and var target)
+            return await call.AskOrFailAsync("Ticket", $"--ticket is required for {target}; it is optional only in dev.");
+        if (runbook is null)
             throw new CliFailureException("specify a runbook, or use --ticket with a ticket ID that matches a runbook.", ExitCodes.Usage);
         return "ADHOC-" + Guid.NewGuid().ToString("N")[..8];
     }
+
+    private sealed record Request(string Ticket, string? Runbook, string? Profile, string? Mode, OrderedDictionary<string, JsonElement> Inputs);
 }

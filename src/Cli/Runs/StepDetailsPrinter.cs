@@ -9,6 +9,7 @@ internal static class StepDetailsPrinter
 {
     // If a run has more steps than this, tables omit the pending or successful steps that have the same state as their neighbors.
     internal const int MaxStepsShown = 100;
+    private const int MinWidthForAllColumns = 150;
 
     /// <summary>Prints a table with one row per step.</summary>
     /// <param name="plan">The plan or session that contains the steps.</param>
@@ -17,10 +18,13 @@ internal static class StepDetailsPrinter
     {
         var steps = plan.GetItems("steps").ToList();
         var shown = steps.Count <= MaxStepsShown ? steps : [.. steps.Where((step, index) => IsNotableStep(steps, step, index)).Take(MaxStepsShown)];
-        printer.PrintTable(
-            shown,
-            "no steps",
-            [new("STEP", "step_number"), new("PHASE", "phase"), new("NAME", "name"), .. extraColumns, new("COMMAND", FormatCommandSummary)]);
+        // On a terminal, a plan's commands matter more than its phases, and a run's step names matter more than its commands.
+        JsonTableColumn[] columns =
+        [
+            new("STEP", "step_number"), new("PHASE", "phase") { IsOptional = true }, new("NAME", "name") { IsFreeText = true }, .. extraColumns,
+        ];
+        var command = new JsonTableColumn("COMMAND", FormatCommandSummary) { IsFreeText = true, IsOptional = plan.GetText("session_id").Length > 0 };
+        printer.PrintTable(shown, "no steps", [.. columns.Where(c => !c.IsOptional || printer.MaxWidth is null or >= MinWidthForAllColumns), command]);
         if (shown.Count < steps.Count) printer.PrintLine($"Showing {shown.Count} of {steps.Count} steps. Use -o json to see all.");
     }
 

@@ -24,6 +24,8 @@ internal sealed class ScheduleAddCommand
         HelpName = "PROFILE",
     };
 
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption();
+
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
         Description = "Approval mode for each run, such as per_step (before each step) or per_phase (before the pre-checks, the main steps and "
@@ -63,7 +65,7 @@ internal sealed class ScheduleAddCommand
         var command = new Command(
             "add",
             "Add a schedule that starts a runbook automatically\n"
-                + "To set the run times, specify either --cron or --every.") { _name, _runbook, _ticket, _profile, _mode, _inputs, _reason };
+                + "To set the run times, specify either --cron or --every.") { _name, _runbook, _ticket, _environment, _profile, _mode, _inputs, _reason };
         _timing.AddToCommand(command);
         foreach (var option in (Option[])[_readOnly, _catchUp, _lateness, _replace]) command.Add(option);
         return command.WithApiHandler(context, "operator", AddScheduleAsync);
@@ -73,11 +75,13 @@ internal sealed class ScheduleAddCommand
     {
         var writeTiming = _timing.CreateBodyWriter(call);
         var values = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []);
+        var profile = await EnvironmentProfileSelector.SelectAsync(
+            call, call.GetValue(_profile), call.GetValue(_environment), call.GetValue(_runbook), call.GetValue(_ticket) ?? "SCHEDULE-1");
         var stored = await call.Api.PutAsync(ScheduleCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
         {
             json.WriteString("runbook_id", call.GetValue(_runbook));
             json.WriteString("ticket_id", call.GetValue(_ticket));
-            json.WriteString("environment_profile", call.GetValue(_profile));
+            json.WriteString("environment_profile", profile);
             json.WriteString("validation_mode", call.GetValue(_mode));
             json.WriteString("reason", call.GetValue(_reason));
             json.WriteString("catch_up", call.GetValue(_catchUp));

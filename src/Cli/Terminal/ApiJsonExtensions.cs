@@ -8,6 +8,7 @@ namespace Cavra.Actors.Cli.Terminal;
 /// </summary>
 internal static class ApiJsonExtensions
 {
+    internal const string LocalTimeFormat = "yyyy-MM-dd HH:mm:ss";
     private const int MaxSummaryLength = 64;
 
     /// <summary>Converts locally built JSON to an element that can be read and printed like an API response.</summary>
@@ -65,7 +66,7 @@ internal static class ApiJsonExtensions
     /// <summary>Formats the timestamp at a path in the local time zone, to the second.</summary>
     internal static string GetLocalTimeText(this JsonElement element, string path) =>
         DateTimeOffset.TryParse(element.GetText(path), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)
+            ? time.ToLocalTime().ToString(LocalTimeFormat, CultureInfo.InvariantCulture)
             : element.GetText(path);
 
     internal static string ToDisplayString(JsonElement value) => value.ValueKind switch

@@ -9,6 +9,15 @@ internal sealed record JsonTableColumn(string Heading, Func<JsonElement, string>
         : this(heading, row => row.GetText(path))
     {
     }
+
+    /// <summary>Whether the column is hidden when the terminal has no room for it. The rightmost optional column is hidden first.</summary>
+    internal bool IsOptional { get; init; }
+
+    /// <summary>Whether the cells are prose or commands, which can be cut at any character.</summary>
+    internal bool IsFreeText { get; init; }
+
+    /// <summary>Whether long cells continue on the next line. Use it for explanations in reports, not for lists.</summary>
+    internal bool IsWrapped { get; init; }
 }
 
 /// <summary>Prints command results as JSON (<c>-o json</c>), or as tables and text.</summary>
@@ -16,18 +25,39 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
 {
     private static readonly JsonWriterOptions Indented = new() { Indented = true };
 
-    /// <summary>Whether results are printed as JSON.</summary>
+    /// <summary>Whether results are printed as structured data: JSON, or YAML with <see cref="IsYaml"/>.</summary>
     internal bool IsJson { get; } = isJson;
 
+    internal bool IsYaml { get; init; }
+
+    /// <summary>Whether tables show all columns and exact times, even if they do not fit the terminal.</summary>
+    internal bool IsWide { get; init; }
+
+    /// <summary>The jq expression to apply to JSON output, or null.</summary>
+    internal string? Filter { get; init; }
+
     /// <summary>A Spectre console that writes to standard output.</summary>
-    internal IAnsiConsole Console { get; } = CreateConsole(context);
+    internal IAnsiConsole Console => field ??= CreateConsole(context);
+
+    /// <summary>The width that output must fit, or null if there is no limit.</summary>
+    internal int? MaxWidth => context.HasLimitedWidth && !IsWide ? context.Width : null;
 
     /// <summary>Prints a JSON document. Non-ASCII characters are escaped, which is safe for terminals and equivalent for parsers.</summary>
+    /// <param name="indented">False for one document in a stream of documents.</param>
     internal void PrintJson(JsonElement document, bool indented = true)
     {
+        if (IsYaml)
+        {
+            if (!indented) context.Out.WriteLine("---");
+            foreach (var line in YamlOutputFormatter.FormatLines(document)) context.Out.WriteLine(line);
+            return;
+        }
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, indented ? Indented : default)) document.WriteTo(writer);
-        context.Out.WriteLine(Encoding.UTF8.GetString(buffer.ToArray()));
+        var json = Encoding.UTF8.GetString(buffer.ToArray());
+        if (Filter is null) context.Out.WriteLine(json);
+        else if (context.IsTerminal) context.Out.Write(TerminalTextEscaper.EscapeMultiline(JqFilter.Apply(Filter, json)));
+        else context.Out.Write(JqFilter.Apply(Filter, json));
     }
 
     /// <summary>Prints a line to standard output with control characters escaped.</summary>
@@ -36,18 +66,44 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
     /// <summary>Prints a status message to standard error, separate from the command's results.</summary>
     internal void PrintStatus(string text) => context.Error.WriteLine(TerminalTextEscaper.EscapeLine(text));
 
-    /// <summary>Prints a table, or the given message to standard error if there are no rows.</summary>
+    /// <summary>Prints a line, cut to the terminal's width.</summary>
+    internal void PrintTruncated(string text) =>
+        context.Out.WriteLine(TerminalLineWrapper.Truncate(TerminalTextEscaper.EscapeLine(text), MaxWidth ?? int.MaxValue));
+
+    /// <summary>Prints prose after a label, wrapped to the terminal's width. Continuation lines are indented.</summary>
+    internal void PrintWrapped(string text, string label = "")
+    {
+        const int MaxIndent = 16;
+        var indent = new string(' ', label.Length <= MaxIndent ? label.Length : 2);
+        var (prefix, body) = label.Length <= MaxIndent ? (label, text) : ("", label + text);
+        foreach (var line in TerminalLineWrapper.WrapLine(TerminalTextEscaper.EscapeLine(body), (MaxWidth ?? int.MaxValue) - indent.Length))
+        {
+            PrintLine(prefix + line);
+            prefix = indent;
+        }
+    }
+
+    /// <summary>Formats the timestamp at a path: relative to now on a terminal, and exactly otherwise.</summary>
+    internal string FormatTime(JsonElement element, string path) => FormatTimeText(element.GetLocalTimeText(path));
+
+    /// <summary>
+    /// Prints a table, or the given message to standard error if there are no rows. On a terminal, the table fits the width, and cells
+    /// that come from <see cref="ApiJsonExtensions.GetLocalTimeText"/> become relative times.
+    /// </summary>
     internal void PrintTable(IEnumerable<JsonElement> rows, string emptyMessage, params JsonTableColumn[] columns)
     {
-        var table = new Table().Border(TableBorder.None).Collapse();
-        foreach (var column in columns)
-            table.AddColumn(new TableColumn(new Text(column.Heading, new Style(decoration: Decoration.Bold))).PadRight(2));
-        foreach (var row in rows)
-            table.AddRow(columns.Select(c => new Text(TerminalTextEscaper.EscapeLine(c.GetCellText(row)))));
-        if (table.Rows.Count == 0)
+        var items = rows.ToList();
+        if (items.Count == 0)
+        {
             PrintStatus(emptyMessage);
-        else
-            Console.Write(table);
+            return;
+        }
+        var cells = Array.ConvertAll(columns, c => items.Select(row => TerminalTextEscaper.EscapeLine(FormatTimeText(c.GetCellText(row)))).ToArray());
+        var layout = new TableLayout(columns, cells, MaxWidth);
+        var heading = TerminalTextEscaper.EscapeLine(layout.FormatHeading());
+        context.Out.WriteLine(context.IsTerminal && context.GetVariable("NO_COLOR") is null ? $"\e[1m{heading}\e[0m" : heading);
+        foreach (var line in Enumerable.Range(0, items.Count).SelectMany(layout.FormatRow)) context.Out.WriteLine(line);
+        if (layout.HidesDetails) PrintStatus("Some details do not fit. To see them, add -o wide.");
     }
 
     /// <summary>Prints a page from an API list as JSON or as a table, and returns the success exit code.</summary>
@@ -92,6 +148,15 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
         var width = fields.Max(f => f.Name.Length);
         foreach (var (name, value) in fields.Where(f => f.Value.Length > 0)) PrintLine($"{name.PadRight(width)}  {value}");
     }
+
+    /// <summary>Prints aligned name-value pairs, skipping empty values. Long values are wrapped, so do not use it for commands.</summary>
+    internal void PrintWrappedFields(params (string Name, string Value)[] fields)
+    {
+        var shown = Array.FindAll(fields, f => f.Value.Length > 0);
+        foreach (var (name, value) in shown) PrintWrapped(value, name.PadRight(shown.Max(f => f.Name.Length) + 2));
+    }
+
+    private string FormatTimeText(string text) => MaxWidth is null ? text : RelativeTimeFormatter.FormatLocalTimeText(text, context.Time.GetUtcNow());
 
     private static IAnsiConsole CreateConsole(CliContext context)
     {

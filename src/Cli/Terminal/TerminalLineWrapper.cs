@@ -18,8 +18,12 @@ internal static class TerminalLineWrapper
         yield return line;
     }
 
+    /// <summary>Cuts a line that is too wide, and marks the cut with an ellipsis.</summary>
+    internal static string Truncate(string line, int width) =>
+        GetDisplayWidth(line) <= width ? line : line[..MeasurePrefixWithinWidth(line, width - 1)].TrimEnd(' ') + "…";
+
     /// <summary>Returns the number of terminal columns that the text occupies. Wide characters occupy two.</summary>
-    internal static int GetDisplayWidth(string text) => new Segment(text).CellCount();
+    internal static int GetDisplayWidth(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? new Segment(text).CellCount() : text.Length;
 
     /// <summary>
     /// Returns the length of the longest prefix within the width. The prefix has at least one character and never splits a surrogate pair.

@@ -2,16 +2,22 @@ namespace Cavra.Actors.Cli.Terminal;
 
 internal static class TerminalSizeDetector
 {
-    // Wide enough that tables written to a file or pipe do not wrap.
+    // The width for text that is wrapped even in a file or pipe.
     private const int RedirectedWidth = 200;
+
+    /// <summary>Whether the output goes to a terminal, or <c>COLUMNS</c> sets a width for redirected output.</summary>
+    internal static bool HasLimitedWidth => !Console.IsOutputRedirected || ConfiguredWidth is not null;
+
+    private static int? ConfiguredWidth =>
+        int.TryParse(Environment.GetEnvironmentVariable("COLUMNS"), CultureInfo.InvariantCulture, out var columns) && columns > 20 ? columns : null;
 
     /// <summary>Returns the terminal width in columns, or a default if it is unknown.</summary>
     internal static int GetWidth()
     {
-        if (Console.IsOutputRedirected) return RedirectedWidth;
+        if (Console.IsOutputRedirected) return ConfiguredWidth ?? RedirectedWidth;
         try
         {
-            return Console.WindowWidth > 20 ? Console.WindowWidth : 80;
+            return Console.WindowWidth > 20 ? Console.WindowWidth : ConfiguredWidth ?? 80;
         }
         catch (IOException)
         {

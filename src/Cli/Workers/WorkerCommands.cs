@@ -53,11 +53,11 @@ internal static class WorkerCommands
                 new JsonTableColumn("STATE", worker => StateNameFormatter.FormatWorkerState(worker.GetText("state"))),
                 new JsonTableColumn("LOAD", worker => $"{GetUsedSlotCount(worker)}/{worker.GetText("max_concurrency")}"),
                 new JsonTableColumn("ENVIRONMENTS", "environments"),
-                new JsonTableColumn("CAPABILITIES", "capabilities"),
-                new JsonTableColumn("SEGMENT", "network_segment"),
+                new JsonTableColumn("CAPABILITIES", "capabilities") { IsOptional = true },
+                new JsonTableColumn("SEGMENT", "network_segment") { IsOptional = true },
                 new JsonTableColumn("HEARTBEAT", worker => worker.GetLocalTimeText("last_heartbeat_at")),
-                new JsonTableColumn("VERSION", "version"),
-                new JsonTableColumn("REASON", "reason"));
+                new JsonTableColumn("VERSION", "version") { IsOptional = true },
+                new JsonTableColumn("REASON", "reason") { IsFreeText = true });
         });
     }
 

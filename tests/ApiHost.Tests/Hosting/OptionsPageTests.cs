@@ -48,8 +48,8 @@ public sealed partial class OptionsPageTests
             To add log sinks or set the log level of a category, use the `Serilog` section of the file or `CAVRA_SERILOG__...` variables (see
             [logging](../guides/logging.md)). These settings also apply to workers. Send SIGHUP to reload them.
 
-            The CLI reads the server URL from `CAVRA_API` and the token from `CAVRA_TOKEN`. If they are not set, it uses the instance that
-            `cavra up` started in the current directory.
+            For the CLI's variables, such as `CAVRA_API`, `CAVRA_TOKEN` and `CAVRA_CONTEXT`, see
+            [Log in from the CLI](../guides/cli-login.md#how-the-cli-selects-a-server-and-token).
 
             ## Worker options
 

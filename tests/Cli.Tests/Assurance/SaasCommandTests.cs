@@ -40,7 +40,7 @@ public sealed class SaasCommandTests
     [InlineData(1, "worker_mode must be one of: dry_run, live, shadow, unknown", "saas", "worker-handoff", "t", "--worker-mode", "fast")]
     [InlineData(1, "sensitive value", "saas", "worker-handoff", "t", "--worker-owner", "ghp_0123456789abcdefghijkl")]
     [InlineData(1, "tenant_id must not be empty", "saas", "operating-automation", " ")]
-    [InlineData(2, "Required argument", "saas", "worker-handoff")]
+    [InlineData(2, "missing argument TENANT_ID", "saas", "worker-handoff")]
     [InlineData(0, "", "saas", "contract")]
     public async Task Saas_ReturnsExpectedExitCodeAndError(int exitCode, string error, params string[] args)
     {

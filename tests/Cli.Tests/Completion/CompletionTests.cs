@@ -18,7 +18,7 @@ public sealed class CompletionTests
     [InlineData("run list --state x --sta", "")]
     [InlineData("approvals --state ", "all decided open")]
     [InlineData("approvals --state=d", "--state=decided")]
-    [InlineData("approvals ", "--state --output --as --api --token --help")]
+    [InlineData("on-call check x ", "--tenant --help")]
     [InlineData("run directive 7 re", "resume retry")]
     [InlineData("completion ", "bash fish zsh")]
     [InlineData("do -- cat ", "")]

@@ -98,9 +98,9 @@ public sealed class RunManagementCommandTests
             """);
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("approvals")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("approvals", "7")).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("2:05");
+        cli.Out.ShouldContain(" 2m ");
         cli.Out.ShouldContain("self_approval");
         cli.Out.ShouldContain($"""
             run 7, Clean, started by account:triage
@@ -137,7 +137,7 @@ public sealed class RunManagementCommandTests
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/approvals", ApprovalsJson).AddResponse("GET /api/v1/executions", """{"items":[]}""");
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("approvals")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("approvals", "--verbose")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("output of earlier steps (not covered by your approval)");
         cli.Out.ShouldContain("step 1, Look: failed, exit code 3, ");
@@ -229,7 +229,7 @@ public sealed class RunManagementCommandTests
             .AddResponse("GET /api/v1/executions/7/why", """{"state":"waiting_for_approval","waiting_for":"approval a-1: 1 of sre, for step 2"}""");
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "show", "7", "--verbose")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("a person (the run does not occupy a worker slot while it waits)");
         (await cli.RunAsync("run", "why", "7")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("people: approval a-1");
@@ -248,8 +248,8 @@ public sealed class RunManagementCommandTests
             (await cli.RunAsync("run", command, "7")).ShouldBe(0, cli.Error);
             cli.Out.ShouldContain($"""
                 to continue, run one of:
-                  {CliExecutable.Name} run directive 7 retry    --reason TEXT   # run step 1 again
-                  {CliExecutable.Name} run directive 7 cancel   --reason TEXT   # end the run without rolling back
+                  {CliExecutable.Name} run retry  7 -r REASON  # run step 1 again
+                  {CliExecutable.Name} run cancel 7 -r REASON  # end the run without rolling back
 
                 """);
             cli.Out.ShouldNotContain("rollback");
@@ -357,7 +357,8 @@ public sealed class RunManagementCommandTests
         cli.Error.ShouldContain("--host NAME");
 
         (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
-        cli.Out.ShouldContain("cavra run output 7 --step 2 --host NAME");
+        cli.Out.ShouldContain("all hosts interleaved");
+        cli.Out.ShouldContain("cavra run logs 7");
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class RunStartCommandTests
     [InlineData("run", "start", "rb-x", "--ticket", "T", "--input", "novalue")]
     [InlineData("run", "start", "--ticket", "T", "--input", "a=1", "--input", "a=2")]
     [InlineData("run", "start", "rb-x", "--ticket", "T", "--input", "a:={")]
-    [InlineData("run", "show", "seven")]
+    [InlineData("run", "show", " ")]
     [InlineData("run", "list", "-o", "xml")]
     [InlineData("run", "cancel", "7")]
     [InlineData("run", "fly")]
@@ -183,7 +183,7 @@ public sealed class RunStartCommandTests
     }
 
     [Theory]
-    [InlineData("invalid value 'abc' for 'show': expected an integer", "run", "show", "abc")]
+    [InlineData("invalid value 'abc' for '--at': expected an integer", "run", "show", "7", "--at", "abc")]
     [InlineData("invalid value 'x' for '--step': expected an integer", "approve", "7", "--step", "x")]
     public async Task Parse_NonIntegerValue_PrintsReadableError(string expected, params string[] args)
     {
@@ -202,7 +202,7 @@ public sealed class RunStartCommandTests
 
         (await cli.RunAsync("why", "7")).ShouldBe(2);
 
-        cli.Error.ShouldContain("cavra: did you mean cavra run why?");
+        cli.Error.ShouldContain("Did you mean cavra run why?");
         cli.Error.ShouldContain("cavra: see cavra --help");
     }
 
@@ -217,7 +217,7 @@ public sealed class RunStartCommandTests
     }
 
     [Fact]
-    public async Task RunStart_ProblemResponse_PrintsCodeDetailTraceAndHint()
+    public async Task RunStart_ProblemResponse_PrintsCodeDetailAndHintWithoutTrace()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse(
             "POST /api/v1/executions",
@@ -229,7 +229,7 @@ public sealed class RunStartCommandTests
 
         cli.Error.ShouldContain("cavra: error: ticket_busy: INC-1 has a live \\x1b[31msession");
         cli.Error.ShouldContain("cavra run show 6");
-        cli.Error.ShouldContain("trace 4bf92f");
+        cli.Error.ShouldNotContain("4bf92f");
         cli.Out.ShouldBeEmpty();
     }
 
@@ -295,12 +295,12 @@ public sealed class RunStartCommandTests
             """);
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", "preview", "rb-x", "--ticket", "T-1", "--profile", "prod-standard")).ShouldBe(0);
+        (await cli.RunAsync("run", "preview", "rb-x", "--ticket", "T-1", "--profile", "prod-standard", "--verbose")).ShouldBe(0);
 
         cli.Out.ShouldContain("rollback_required: step 1 has no rollback");
         cli.Out.ShouldContain("2 of approver (bob, eve)");
         cli.Out.ShouldContain("psql -c 'drop table x'");
-        cli.Out.ShouldContain("step 1: needs two keys [two-key]");
+        cli.Out.ShouldContain("policy   needs two keys [two-key]");
         cli.Out.ShouldContain("prod-standard: seccomp, cgroup");
         cli.Out.ShouldContain(
             "    rollback none (irreversible)\n    where    in a sandbox on the worker\n"

@@ -144,7 +144,7 @@ public sealed class RunWatchCommandTests
 
         (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(4, cli.Error);
 
-        cli.Out.Split('\n').Count(l => l.Contains("run directive 7 retry    --reason TEXT   # run step 1 again")).ShouldBe(1);
+        cli.Out.Split('\n').Count(l => l.Contains("run retry  7 -r REASON  # run step 1 again")).ShouldBe(1);
     }
 
     /// <summary>The API rejects a directive while a question is waiting for an answer.</summary>

@@ -19,7 +19,7 @@ public sealed class StepDetailsOutputTests
             .AddResponse(route, response.Replace("STEP", StepJson, StringComparison.Ordinal));
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync(command)).ShouldBe(0, cli.Error);
+        (await cli.RunAsync([.. command, "--verbose"])).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("    note     Is it full?\n             Look twice.\n");
     }
@@ -55,7 +55,7 @@ public sealed class StepDetailsOutputTests
             .AddResponse("POST /api/v1/executions/preview", $$"""{"steps":[{{step}}]}""");
         using var cli = new CliTestHarness(api);
         string[] command = verb == "approvals" ? [verb] : ["run", verb, "rb-x", "--ticket", "T-1", "--profile", "dev-flex"];
-        (await cli.RunAsync(command)).ShouldBe(0, cli.Error);
+        (await cli.RunAsync([.. command, "--verbose"])).ShouldBe(0, cli.Error);
         return cli.Out;
     }
 }

@@ -25,6 +25,11 @@ internal sealed class CliTestHarness : IDisposable
 
     internal int Height { get; init; } = 50;
 
+    /// <summary>The terminal width, or null for output that goes to a pipe.</summary>
+    internal int? Width { get; init; }
+
+    internal Func<string, bool> OpenBrowser { get; init; } = _ => false;
+
     internal string Input { get; init; } = "";
 
     internal bool CanPrompt { get; init; }
@@ -63,7 +68,9 @@ internal sealed class CliTestHarness : IDisposable
         IsTerminal = IsTerminal,
         Height = Height,
         CanPrompt = CanPrompt,
-        Width = 250,
+        Width = Width ?? 250,
+        HasLimitedWidth = Width is not null,
+        OpenBrowser = OpenBrowser,
         GetVariable = name => _variables.GetValueOrDefault(name),
         CurrentDirectory = _folder,
         CancellationToken = StopToken,

@@ -9,7 +9,7 @@ public sealed class CliPageTests
 {
     private const string TableHeader = "| Argument or option | Description |\n|---|---|\n";
 
-    private static readonly string[] ConnectionOptions = ["--api", "--token", "--as"];
+    private static readonly string[] ConnectionOptions = ["--context", "--api", "--token", "--as"];
 
     [Fact]
     public void CliReferencePage_MatchesCommandDefinitions()
@@ -35,7 +35,9 @@ public sealed class CliPageTests
         foreach (var (heading, names) in GroupedHelpAction.Groups)
             page.Append("- ").Append(heading).Append(": ").AppendJoin(", ", names.Select(name => $"[{name}](#cavra-{name})")).Append('\n');
         page.Append("\n## Connection options\n\nCommands that connect to a server accept these options.\n\n").Append(TableHeader);
-        foreach (var option in commands["approvals"].Options.Where(IsConnectionOption)) page.Append(FormatRow(option));
+        foreach (var option in commands["approvals"].Options.Where(o => IsConnectionOption(commands["approvals"], o))) page.Append(FormatRow(option));
+        page.Append("\n## Output options\n\nCommands that print results accept these options.\n\n").Append(TableHeader);
+        foreach (var option in commands["approvals"].Options.Where(o => IsOutputOption(commands["approvals"], o))) page.Append(FormatRow(option));
         foreach (var (heading, names) in GroupedHelpAction.Groups)
         {
             page.Append("\n## ").Append(heading).Append('\n');
@@ -45,13 +47,18 @@ public sealed class CliPageTests
         GeneratedDocument.CompareOrWrite("docs/reference/cli.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
-    private static bool IsConnectionOption(Option option) => ConnectionOptions.Contains(option.Name, StringComparer.Ordinal);
+    private static bool IsConnectionOption(Command command, Option option) =>
+        ConnectionOptions.Contains(option.Name, StringComparer.Ordinal) && command.Options.Any(o => o.Name == "--api");
+
+    private static bool IsOutputOption(Command command, Option option) =>
+        option.Name is "--output" or "--json" or "--jq" && command.Options.Any(o => o.Name == "--jq");
 
     private static void AppendCommand(StringBuilder page, Command command, string path)
     {
         page.Append(path.Count(c => c == ' ') == 1 ? "\n### " : "\n#### ").Append(path).Append('\n');
         foreach (var paragraph in (command.Description ?? "").Split('\n'))
             page.Append('\n').Append(paragraph).Append(paragraph[^1] is '.' or '?' ? "\n" : ".\n");
+        if (command.Aliases.Count > 0) page.Append("\nAliases: ").AppendJoin(", ", command.Aliases.Select(alias => $"`{alias}`")).Append('\n');
         var options = command.Options.Where(o => !o.Hidden).ToList();
         if (command.Action is not null)
         {
@@ -60,10 +67,15 @@ public sealed class CliPageTests
         }
 
         var rows = command.Arguments.Select(a => FormatRow(a.Name, a.Description))
-            .Concat(options.Where(o => !IsConnectionOption(o)).Select(FormatRow))
+            .Concat(options.Where(o => !IsConnectionOption(command, o) && !IsOutputOption(command, o)).Select(FormatRow))
             .ToList();
         if (rows.Count > 0) page.Append('\n').Append(TableHeader).AppendJoin("", rows);
-        if (options.Exists(IsConnectionOption)) page.Append("\nAlso accepts the [connection options](#connection-options).\n");
+        string[] shared =
+        [
+            .. options.Exists(o => IsConnectionOption(command, o)) ? ["[connection options](#connection-options)"] : Array.Empty<string>(),
+            .. options.Exists(o => IsOutputOption(command, o)) ? ["[output options](#output-options)"] : Array.Empty<string>(),
+        ];
+        if (shared.Length > 0) page.Append("\nAlso accepts the ").AppendJoin(" and the ", shared).Append(".\n");
         foreach (var subcommand in command.Subcommands.Where(c => !c.Hidden)) AppendCommand(page, subcommand, $"{path} {subcommand.Name}");
     }
 

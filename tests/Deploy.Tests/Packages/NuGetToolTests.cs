@@ -46,7 +46,7 @@ public sealed class NuGetToolTests : IDisposable
             (await _shell.RunCommandAsync("cavra down")).Output.ShouldContain("cavra: stopped");
         }
 
-        (await _shell.RunCommandAsync("cavra run list")).Output.ShouldContain("Start one with `cavra up`");
+        (await _shell.RunCommandAsync("cavra run list")).Output.ShouldContain("start a local instance with `cavra up`");
     }
 
     /// <summary>Debian, NuGet and image registries all sort versions numerically.</summary>

@@ -46,7 +46,7 @@ public sealed class VaultSessionTests(VaultInstallationFixture fixture)
         await fixture.Vault.SealAsync();
         try
         {
-            (await RunCliAsync("run", "preview", "rb-needs-vault")).ShouldMatch("warning +This run needs Vault for cred-kv.*sealed");
+            (await RunCliAsync("run", "preview", "rb-needs-vault")).ShouldMatch("warning: This run needs Vault for cred-kv.*sealed");
             (await RunCliAsync("run", "preview", "rb-no-vault")).ShouldNotContain("needs Vault");
         }
         finally

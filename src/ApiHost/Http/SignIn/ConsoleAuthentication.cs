@@ -44,7 +44,11 @@ internal static class ConsoleAuthentication
     }
 
     /// <summary>Maps the <c>/auth</c> endpoints.</summary>
-    public static void MapConsoleSignIn(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<SignInEndpoints>().Map(routes);
+    public static void MapConsoleSignIn(this IEndpointRouteBuilder routes)
+    {
+        routes.GetOrCreateEndpoints<SignInEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<CliLoginEndpoints>().Map(routes);
+    }
 
     /// <summary>
     /// Prevents ASP.NET Core from adding its authentication middleware automatically. The API accepts only bearer tokens, and the

@@ -22,7 +22,7 @@ internal static class StartupBannerPrinter
               console    {await GetConsoleStatusAsync(devFile, cancellationToken)}
               API        {devFile.Api}   (OpenAPI: {devFile.Api}/openapi/v1.json)
               workers    {devFile.Agent}   (mTLS)
-              tokens     {(isDevelopment ? installation.Data.DevFilePath : "from your identity provider (CAVRA_JWKS); set CAVRA_TOKEN to use the CLI")}
+              tokens     {(isDevelopment ? installation.Data.DevFilePath : $"from your identity provider (CAVRA_JWKS); run {cavra} login {devFile.Api}, or set CAVRA_TOKEN")}
               logs       {devFile.Logs}
               runbooks   {runbooks}
 
@@ -34,6 +34,22 @@ internal static class StartupBannerPrinter
               {cavra} approve RUN --step N
             Ctrl-C stops everything.
             """);
+        if (FindCurrentContext(context) is { } current)
+            await context.Error.WriteLineAsync(
+                $"warning: commands use your current context, {current}. To use this instance instead, run: {cavra} context use local");
+    }
+
+    private static string? FindCurrentContext(CliContext context)
+    {
+        try
+        {
+            return context.GetVariable("CAVRA_DATA") is null ? new Login.ContextStore(context).Read().Current : null;
+        }
+        catch (Exception e) when (e is CliFailureException or IOException or UnauthorizedAccessException)
+        {
+            // An unreadable file must not stop the instance.
+            return null;
+        }
     }
 
     private static async Task<string> GetConsoleStatusAsync(DevFile devFile, CancellationToken cancellationToken)

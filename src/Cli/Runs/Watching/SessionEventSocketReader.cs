@@ -1,14 +1,13 @@
 using System.Net;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
 /// <summary>
 /// Reads events from one WebSocket connection to <c>/ws/executions/{id}</c> until it closes. <see cref="CloseCode"/> then gives the reason.
 /// </summary>
-internal sealed class SessionEventSocketReader(ApiConnectionSettings target, long sessionId, long lastEventId) : IDisposable
+internal sealed class SessionEventSocketReader(Uri server, string token, long sessionId, long lastEventId) : IDisposable
 {
     // An event has at most 32 KiB of output, or six times that if every byte must be escaped.
     private const int MaxMessageBytes = 4 << 20;
@@ -44,10 +43,10 @@ internal sealed class SessionEventSocketReader(ApiConnectionSettings target, lon
     private async Task<bool> TryConnectAsync(CancellationToken cancellationToken)
     {
         var address = new UriBuilder(
-            new Uri(target.BaseUrl.AbsoluteUri.TrimEnd('/') + string.Create(CultureInfo.InvariantCulture, $"/ws/executions/{sessionId}"))
+            new Uri(server.AbsoluteUri.TrimEnd('/') + string.Create(CultureInfo.InvariantCulture, $"/ws/executions/{sessionId}"))
         );
         address.Scheme = address.Scheme == "https" ? "wss" : "ws";
-        _socket.Options.SetRequestHeader("Authorization", "Bearer " + target.Token);
+        _socket.Options.SetRequestHeader("Authorization", "Bearer " + token);
         _socket.Options.SetRequestHeader("last_event_id", lastEventId.ToString(CultureInfo.InvariantCulture));
         _socket.Options.KeepAliveInterval = KeepAliveInterval;
         _socket.Options.KeepAliveTimeout = KeepAliveInterval;

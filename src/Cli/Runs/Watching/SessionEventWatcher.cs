@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
@@ -16,7 +17,11 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
 
     // An eligible worker normally picks up a run within a second. After this delay, show how to find out why the run is still queued.
     private static readonly TimeSpan QueuedHintDelay = TimeSpan.FromSeconds(10);
+
+    // A connection that lasted this long was accepted. The server then closes it when the token expires.
+    private static readonly TimeSpan MinAcceptedConnectionTime = TimeSpan.FromSeconds(1);
     private int _reconnectAttempts;
+    private string? _rejectedToken;
 
     internal async Task WatchAsync()
     {
@@ -51,19 +56,39 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
         while (true)
         {
             var previousEventId = run.LastEventId;
-            var closeStatus = await ReadUntilDisconnectedAsync();
-            if (closeStatus is null) return;
-            var receivedEvents = run.LastEventId > previousEventId;
-            if (receivedEvents) _reconnectAttempts = 0;
-            await HandleDisconnectAsync(closeStatus.Value.Code, closeStatus.Value.Text, receivedEvents);
+            var started = call.Context.Time.GetTimestamp();
+            if (await ConnectAndReadAsync() is not var (code, reason)) return;
+            var wasHealthy = run.LastEventId > previousEventId
+                || (code == 4401 && call.Context.Time.GetElapsedTime(started) >= MinAcceptedConnectionTime);
+            if (wasHealthy) _reconnectAttempts = 0;
+            await HandleDisconnectAsync(code, reason, wasHealthy);
             if (await TryRefreshSessionAsync() && (run.HasEnded || ShouldStopForPause())) return;
         }
     }
 
-    // Shows the events from one connection. Returns its close code and reason, or null if watching is finished.
-    private async Task<(int Code, string Text)?> ReadUntilDisconnectedAsync()
+    // Connects with a fresh token. Returns the connection's close code and reason, or null if watching is finished.
+    private async Task<(int Code, string Text)?> ConnectAndReadAsync()
     {
-        using var socket = new SessionEventSocketReader(call.Api.Target, run.Id, run.LastEventId);
+        string token;
+        try
+        {
+            token = _rejectedToken is not null && call.Api.Target.Login is { } login
+                ? await login.RenewTokenAsync(_rejectedToken, call.CancellationToken)
+                : await call.Api.Target.GetTokenAsync(call.CancellationToken);
+        }
+        catch (ApiUnreachableException e)
+        {
+            // The identity provider is unavailable. Retry as after a lost connection.
+            return (0, e.Message);
+        }
+        var closeStatus = await ReadUntilDisconnectedAsync(token);
+        _rejectedToken = closeStatus?.Code is 4401 or 401 ? token : null;
+        return closeStatus;
+    }
+
+    private async Task<(int Code, string Text)?> ReadUntilDisconnectedAsync(string token)
+    {
+        using var socket = new SessionEventSocketReader(call.Api.Target.BaseUrl, token, run.Id, run.LastEventId);
         await foreach (var envelope in socket.ReadEventsAsync(call.CancellationToken))
         {
             if (envelope.GetText("event") == "stream.gap") break;
@@ -87,28 +112,28 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
 
     private bool ShouldStopForPause() => stopWhenPaused && run.State == "paused";
 
-    private async Task HandleDisconnectAsync(int code, string reason, bool receivedEvents)
+    private async Task HandleDisconnectAsync(int code, string reason, bool wasHealthy)
     {
         switch (code)
         {
-            case 4401 or 401:
+            case 4401 or 401 when call.Api.Target.Login is null:
                 throw new CliFailureException(
-                    "unauthorized: the token is invalid or has expired. The run is not affected. Watch it again with a new token."
-                );
+                    $"unauthorized: the token is invalid or has expired. The run is not affected. Watch it again with a new token, or use `{CliExecutable.Name} "
+                        + "login`, which refreshes tokens automatically.");
             case 4404 or 404:
                 throw new CliFailureException($"not_found: run {run.Id} does not exist in your tenant.");
             case 4400 or 400 or 403:
                 throw new CliFailureException($"the server rejected the event stream request ({code} {reason}).");
         }
-        // After a slow-reader close, a gap or a graceful server shutdown, reconnect immediately. Back off if no events arrived, to avoid a
-        // tight loop.
-        if (receivedEvents) return;
+        // After a slow-reader close, a gap, an expired token or a graceful server shutdown, reconnect immediately. Otherwise, back off
+        // to avoid a tight loop.
+        if (wasHealthy) return;
         if (++_reconnectAttempts > MaxReconnectAttempts)
             throw new CliFailureException(
                 $"could not connect to {call.Api.Target.BaseUrl} for several minutes. The run is not affected. To watch it again: {CliExecutable.Name} run "
                     + $"watch {run.Id}"
             );
-        if (_reconnectAttempts == 1)
+        if (_reconnectAttempts == (code == 4401 ? 2 : 1))
             view.PrintStatus("connection lost; reconnecting (the run is not affected)");
         await call.Context.Delay(ReconnectDelays[Math.Min(_reconnectAttempts, ReconnectDelays.Length) - 1], call.CancellationToken);
     }
@@ -126,7 +151,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
             run.LoadSnapshot(session);
             return true;
         }
-        catch (CliFailureException)
+        catch (CliFailureException e) when (e is not LoginRequiredException || run.HasEnded)
         {
             return false;
         }

@@ -1,0 +1,35 @@
+using System.Net;
+using System.Net.Http.Headers;
+
+namespace Cavra.Actors.Cli.Connection;
+
+/// <summary>
+/// Adds the bearer token to each request. If the server rejects the token of a saved login, refreshes it and resends the request once.
+/// Redirects are not followed, so that the token reaches only the selected server.
+/// </summary>
+internal sealed class BearerTokenHandler(ApiConnectionSettings target)
+    : DelegatingHandler(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false })
+{
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var token = await target.GetTokenAsync(cancellationToken);
+        var response = await SendWithTokenAsync(request, token, cancellationToken);
+        if (response.StatusCode != HttpStatusCode.Unauthorized || target.Login is not { } login) return response;
+        response.Dispose();
+        // The server authenticates a request before it acts on it, so resending cannot apply it twice.
+        var retried = await SendWithTokenAsync(request, await login.RenewTokenAsync(token, cancellationToken), cancellationToken);
+        if (retried.StatusCode != HttpStatusCode.Unauthorized) return retried;
+        using (retried)
+        {
+            var error = ApiErrorTranslator.ToException(retried.StatusCode, await retried.Content.ReadAsByteArrayAsync(cancellationToken));
+            var reason = ApiErrorTranslator.GetTokenRejectionReason(error.Problem);
+            throw login.CreateExpiredError(reason.Length > 0 ? "The server rejected the token: " + reason : "");
+        }
+    }
+
+    private Task<HttpResponseMessage> SendWithTokenAsync(HttpRequestMessage request, string token, CancellationToken cancellationToken)
+    {
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        return base.SendAsync(request, cancellationToken);
+    }
+}

@@ -1,0 +1,91 @@
+using Cavra.Actors.Cli.Login;
+using Cavra.Actors.Installation.Files;
+
+namespace Cavra.Actors.Cli.Connection;
+
+/// <summary>The values of <c>--api</c>, <c>--token</c>, <c>--as</c> and <c>--context</c>.</summary>
+internal sealed record ConnectionArguments(string? Api, string? Token, string? Identity, string? ContextName);
+
+/// <summary>
+/// Selects the server and token for a command. Options take precedence over environment variables, which take precedence over the current
+/// context. Saved tokens and development tokens are sent only to the server that they were issued for.
+/// </summary>
+/// <param name="defaultIdentity">The development identity to use if <c>--as</c> is not specified.</param>
+internal sealed class ConnectionResolver(CliContext context, ConnectionArguments arguments, string defaultIdentity)
+{
+    private readonly ContextStore _store = new(context);
+
+    // Both are read on demand, so that a script that sets CAVRA_API and CAVRA_TOKEN depends on neither.
+    private SavedContextList SavedContexts => field ??= _store.Read();
+
+    private List<DevFile> DevFiles => field ??= ApiConnectionSettings.FindDevFiles(context);
+
+    /// <exception cref="CliFailureException">No server or no token is configured.</exception>
+    internal ApiConnectionSettings Resolve()
+    {
+        var (server, selected) = SelectServer();
+        if (arguments.Identity is null)
+        {
+            if (arguments.Token is { } token) return new(server, token) { TokenOrigin = "--token" };
+            // CAVRA_TOKEN belongs to the server in the environment, not to one that --context selects.
+            if (arguments.ContextName is null && context.GetVariable("CAVRA_TOKEN") is { } variable)
+                return new(server, variable) { TokenOrigin = "CAVRA_TOKEN" };
+            var isLocal = (arguments.ContextName ?? context.GetVariable("CAVRA_CONTEXT")) == ContextStore.LocalContextName;
+            if ((selected ?? (isLocal ? null : SavedContexts.FindLoginForServer(server))) is { } saved) return UseSavedLogin(saved);
+        }
+        return UseDevelopmentToken(server);
+    }
+
+    /// <summary>Returns the server, and the saved context if one selected the server.</summary>
+    internal (Uri Server, SavedContext? Context) SelectServer()
+    {
+        if (arguments.ContextName is { } name)
+        {
+            var selected = SelectContext(name);
+            if (arguments.Api is { } api && ServerUrlParser.Parse(api) != selected.Server)
+                throw new CliFailureException(
+                    $"context {name} points to {ServerUrlParser.Format(selected.Server)}, not to {api}. Specify either --context or --api.", ExitCodes.Usage);
+            return selected;
+        }
+        if ((arguments.Api ?? context.GetVariable("CAVRA_API")) is { } address) return (ServerUrlParser.Parse(address), null);
+        if (arguments.Identity is not null) return SelectContext(ContextStore.LocalContextName);
+        if (context.GetVariable("CAVRA_CONTEXT") is { } variable) return SelectContext(variable);
+        // A token or data directory without a server refers to the local instance if one is running.
+        var prefersLocal = (arguments.Token ?? context.GetVariable("CAVRA_TOKEN") ?? context.GetVariable("CAVRA_DATA")) is not null;
+        return SelectContext((prefersLocal && DevFiles.Count > 0 ? null : SavedContexts.Current) ?? ContextStore.LocalContextName);
+    }
+
+    private (Uri Server, SavedContext? Context) SelectContext(string name)
+    {
+        if (name != ContextStore.LocalContextName)
+        {
+            var saved = _store.GetRequired(SavedContexts, name);
+            return (saved.Server, saved);
+        }
+        if (DevFiles is [var local, ..]) return (ServerUrlParser.Parse(local.Api), null);
+        throw new ApiUnreachableException(arguments.Identity is null
+            ? $"no server is configured. Log in with `{context.CommandName} login SERVER`, or start a local instance with `{context.CommandName} up`."
+            : $"--as requires a local development instance, but none is running. Start one with `{context.CommandName} up`.");
+    }
+
+    private ApiConnectionSettings UseSavedLogin(SavedContext saved) => saved.Tokens is { } tokens
+        ? new(saved.Server, tokens.Bearer) { Login = new SavedLogin(context, saved, tokens), TokenOrigin = "context " + saved.Name }
+        : throw new LoginRequiredException(
+            $"you are not logged in to {ServerUrlParser.Format(saved.Server)}. Run `{SavedLogin.FormatLoginCommand(context, saved)}`.");
+
+    private ApiConnectionSettings UseDevelopmentToken(Uri server)
+    {
+        var address = ServerUrlParser.Format(server);
+        var devFile = DevFiles.Find(d => d.Tokens.Count > 0 && Uri.TryCreate(d.Api.TrimEnd('/'), UriKind.Absolute, out var uri) && uri == server)
+            ?? throw new CliFailureException(
+                arguments.Identity is null
+                    ? $"no token for {address}. Run `{context.CommandName} login {address}`, or set CAVRA_TOKEN."
+                    : $"no token for {address}: --as works only with a local development instance.",
+                ExitCodes.Usage);
+        var identity = arguments.Identity ?? defaultIdentity;
+        return devFile.Tokens.TryGetValue(identity, out var token)
+            ? new(server, token) { TokenOrigin = "local development instance", IsDevelopment = true }
+            : throw new CliFailureException(
+                $"unknown development identity '{identity}'. Available identities: {string.Join(", ", devFile.Tokens.Keys)}.", ExitCodes.Usage);
+    }
+}

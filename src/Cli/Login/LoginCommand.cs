@@ -1,0 +1,158 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Login;
+
+/// <summary>Implements <c>cavra login</c>, which obtains tokens for a server and saves them as the current context.</summary>
+internal sealed class LoginCommand(CliContext context)
+{
+    private const int MaxContextNameLength = 100;
+    private const int MaxTokenBytes = 16 << 10;
+    private static readonly string[] OverridingVariables = ["CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT"];
+    private readonly ContextStore _store = new(context);
+
+    private readonly Argument<string?> _server = new("SERVER")
+    {
+        Description = "Server URL, such as cavra.example.com (default: CAVRA_API, or the server of the current context)",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private readonly Option<string?> _name = new("--context")
+    {
+        Description = "Name of the context to create or update (default: the server's host name)",
+        HelpName = "NAME",
+    };
+    private readonly Option<bool> _device = new("--device")
+    {
+        Description = "Sign in with a one-time code on another device (the default over SSH and without a display)",
+    };
+    private readonly Option<bool> _browser = new("--browser") { Description = "Sign in with a browser on this machine" };
+    private readonly Option<bool> _withToken = new("--with-token")
+    {
+        Description = "Save a token from standard input, such as a service account token, instead of signing in",
+    };
+    private readonly Option<bool> _allowHttp = new("--allow-http") { Description = "Allow a remote server that does not use HTTPS" };
+
+    internal static Command Create(CliContext context)
+    {
+        var login = new LoginCommand(context);
+        var command = new Command(
+            "login",
+            "Log in to a Cavra server\n"
+                + "You sign in with the server's identity provider. The login is saved as the current context and is refreshed automatically.")
+        {
+            login._server, login._name, login._device, login._browser, login._withToken, login._allowHttp,
+        };
+        command.Validators.Add(result =>
+        {
+            if (new[] { login._device, login._browser, login._withToken }.Count(result.GetValue) > 1)
+                result.AddError("Specify only one of --device, --browser and --with-token.");
+        });
+        command.SetAction(login.ExecuteAsync);
+        return command;
+    }
+
+    private async Task<int> ExecuteAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var (server, name) = await SelectServerAndNameAsync(parsed, cancellationToken);
+        var saved = parsed.GetValue(_withToken)
+            ? await VerifyTokenAsync(name, server, null, new SavedTokens { Bearer = await ReadTokenAsync(cancellationToken) }, cancellationToken)
+            : await SignInAsync(parsed, name, server, cancellationToken);
+        await _store.UpdateAsync(list =>
+        {
+            list.Contexts.RemoveAll(c => c.Name == name);
+            list.Contexts.Add(saved);
+            return Task.FromResult(list.Current = name);
+        }, cancellationToken);
+        var printer = new CliOutputPrinter(context, isJson: false);
+        printer.PrintLine($"Logged in to {ServerUrlParser.Format(server)} as {saved.User} (tenant {saved.Tenant}).");
+        printer.PrintLine($"The current context is now {name}.");
+        if (saved is { Client: not null, Tokens.Refresh: null })
+            printer.PrintStatus("warning: the identity provider issued no refresh token, so you must log in again when the token expires. "
+                + "Ask an admin to check CAVRA_CLI__SCOPE.");
+        foreach (var variable in OverridingVariables.Where(v => context.GetVariable(v) is not null))
+            printer.PrintStatus($"warning: {variable} is set and takes precedence over the current context.");
+        return ExitCodes.Ok;
+    }
+
+    private async Task<(Uri Server, string Name)> SelectServerAndNameAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var list = _store.Read();
+        var name = parsed.GetValue(_name);
+        var address = parsed.GetValue(_server) ?? (list.Find(name) is null ? context.GetVariable("CAVRA_API") : null);
+        if (address is null && list.Find(name ?? context.GetVariable("CAVRA_CONTEXT") ?? list.Current) is { } existing)
+            return (existing.Server, existing.Name);
+        var server = ServerUrlParser.ParseForLogin(address ?? await TerminalPrompt.AskOrFailAsync(
+            context, "Server URL", $"specify the server, as in `{context.CommandName} login cavra.example.com`.", cancellationToken));
+        var known = list.Contexts.Where(c => c.Server == server).OrderByDescending(c => c.Name == list.Current).FirstOrDefault();
+        if (server is { Scheme: "http", IsLoopback: false } && !parsed.GetValue(_allowHttp) && known is null)
+            throw new CliFailureException(
+                $"{ServerUrlParser.Format(server)} does not use HTTPS, so your token would be sent unencrypted. Use HTTPS, or add --allow-http.",
+                ExitCodes.Usage);
+        name ??= known?.Name ?? server.Authority + server.AbsolutePath.TrimEnd('/');
+        if (name is ContextStore.LocalContextName or { Length: 0 or > MaxContextNameLength } || name[0] == '-' || ShellQuoting.Quote(name) != name)
+            throw new CliFailureException(
+                $"'{name}' cannot be used as a context name. Use --context with a name such as prod or team-a.", ExitCodes.Usage);
+        if (list.Find(name) is { } other && other.Server != server)
+            throw new CliFailureException(
+                $"context {name} already points to {ServerUrlParser.Format(other.Server)}. Choose another name with --context, or run "
+                    + $"`{context.CommandName} context delete {name}` first.",
+                ExitCodes.Usage);
+        return (server, name);
+    }
+
+    private async Task<SavedContext> SignInAsync(ParseResult parsed, string name, Uri server, CancellationToken cancellationToken)
+    {
+        var provider = await ProviderDiscovery.DiscoverAsync(context, server, cancellationToken);
+        using var client = new OAuthClient(provider.Client, context.Time);
+        var useDevice = parsed.GetValue(_device)
+            || (!parsed.GetValue(_browser) && provider.DeviceEndpoint is not null && !BrowserLauncher.IsAvailable(context.GetVariable));
+        var response = useDevice
+            ? await DeviceLoginFlow.RunAsync(context, provider, client, cancellationToken)
+            : await BrowserLoginFlow.RunAsync(context, provider, client, cancellationToken);
+        // As in the console, fall back to the ID token if the server does not accept the access token.
+        string? rejection = null;
+        foreach (var tokens in new[] { client.ReadTokens(response, useIdToken: false), client.ReadTokens(response, useIdToken: true) })
+        {
+            try
+            {
+                if (tokens is not null) return await VerifyTokenAsync(name, server, provider.Client, tokens, cancellationToken);
+            }
+            catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
+            {
+                rejection ??= e.Message;
+            }
+        }
+        throw new CliFailureException(rejection is null
+            ? "login failed: the identity provider returned no token."
+            : $"you signed in, but {rejection}\n  Ask an admin to check the server's identity provider settings.");
+    }
+
+    /// <summary>Asks the server who the token belongs to, and returns the context to save.</summary>
+    private static async Task<SavedContext> VerifyTokenAsync(
+        string name, Uri server, OAuthClientSettings? client, SavedTokens tokens, CancellationToken cancellationToken)
+    {
+        using var api = new ApiClient(new ApiConnectionSettings(server, tokens.Bearer));
+        try
+        {
+            var me = await api.GetAsync("/api/v1/me", cancellationToken);
+            return new() { Name = name, Server = server, User = me.GetText("subject"), Tenant = me.GetText("tenant"), Client = client, Tokens = tokens };
+        }
+        catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
+        {
+            var reason = ApiErrorTranslator.GetTokenRejectionReason(e.Problem);
+            throw new CliFailureException($"the server rejected the token{(reason.Length > 0 ? ": " + reason : ".")}") { Code = e.Code };
+        }
+    }
+
+    private async Task<string> ReadTokenAsync(CancellationToken cancellationToken)
+    {
+        if (context.CanPrompt)
+            throw new CliFailureException($"pipe the token to this command, as in `{context.CommandName} login SERVER --with-token < FILE`.", ExitCodes.Usage);
+        var token = Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(context, "-", MaxTokenBytes, "16 KiB", cancellationToken)).Trim();
+        return OAuthClient.IsValidBearerToken(token)
+            ? token
+            : throw new CliFailureException("standard input must contain exactly one token.", ExitCodes.Usage);
+    }
+}

@@ -1,0 +1,114 @@
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Login;
+
+/// <summary>Sends requests to an identity provider's token, device authorization and revocation endpoints.</summary>
+internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider time) : IDisposable
+{
+    private const long MaxTokenLifetimeSeconds = 366 * 86_400;
+    private readonly HttpClient _http = CreateHttpClient();
+
+    internal OAuthClientSettings Settings => settings;
+
+    public void Dispose() => _http.Dispose();
+
+    /// <summary>Creates a client that follows no redirects, because a redirect could send a token to another host.</summary>
+    internal static HttpClient CreateHttpClient() => new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false })
+    {
+        Timeout = TimeSpan.FromSeconds(20),
+        MaxResponseContentBufferSize = 1 << 20,
+    };
+
+    /// <summary>Sends a request and returns the response. The body is undefined if it is not JSON.</summary>
+    /// <param name="peer">The name of the other party in error messages, such as "the identity provider".</param>
+    internal static async Task<(int Status, JsonElement Body)> SendAsync(
+        HttpClient http, HttpRequestMessage request, string peer, CancellationToken cancellationToken)
+    {
+        var status = 0;
+        try
+        {
+            request.Headers.Accept.ParseAdd("application/json");
+            using var response = await http.SendAsync(request, cancellationToken);
+            status = (int)response.StatusCode;
+            return (status, JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken)));
+        }
+        catch (JsonException)
+        {
+            return (status, default);
+        }
+        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        {
+            var reason = e is HttpRequestException ? e.GetBaseException().Message : "The request timed out.";
+            throw new ApiUnreachableException($"cannot reach {peer} at {request.RequestUri!.GetLeftPart(UriPartial.Authority)}: {reason}");
+        }
+    }
+
+    /// <summary>Posts a form with the client's credentials.</summary>
+    internal async Task<(int Status, JsonElement Body)> PostAsync(
+        Uri endpoint, Dictionary<string, string> form, CancellationToken cancellationToken)
+    {
+        form["client_id"] = settings.ClientId;
+        if (settings.ClientSecret is { } secret) form["client_secret"] = secret;
+        using var request = new HttpRequestMessage(HttpMethod.Post, endpoint) { Content = new FormUrlEncodedContent(form) };
+        return await SendAsync(_http, request, "the identity provider", cancellationToken);
+    }
+
+    /// <summary>
+    /// Exchanges the refresh token for new tokens, or returns null if the identity provider has ended the login. The request cannot be
+    /// canceled: after the provider has used up the old refresh token, the new one must be saved.
+    /// </summary>
+    internal async Task<SavedTokens?> RefreshAsync(SavedTokens old)
+    {
+        var (status, body) = await PostAsync(
+            settings.TokenEndpoint, new() { ["grant_type"] = "refresh_token", ["refresh_token"] = old.Refresh! }, CancellationToken.None);
+        if (status == 200 && ReadTokens(body, old.IsIdToken, old.Refresh) is { } tokens) return tokens;
+        if (status is 400 or 401 && body.GetText("error") is "invalid_grant" or "invalid_client" or "unauthorized_client" or "interaction_required")
+            return null;
+        throw new ApiUnreachableException(
+            $"cannot refresh your login: the identity provider returned {FormatError(status, body)}. Try again later, or run `{CliExecutable.Name} login`.");
+    }
+
+    /// <summary>Revokes a refresh token (RFC 7009). Returns false if the identity provider did not confirm it.</summary>
+    internal async Task<bool> TryRevokeAsync(string refreshToken, CancellationToken cancellationToken)
+    {
+        if (settings.RevocationEndpoint is not { } endpoint) return false;
+        try
+        {
+            var (status, _) = await PostAsync(endpoint, new() { ["token"] = refreshToken, ["token_type_hint"] = "refresh_token" }, cancellationToken);
+            return status == 200;
+        }
+        catch (ApiUnreachableException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Reads a token response. Returns null if it lacks the requested kind of token.</summary>
+    /// <param name="oldRefreshToken">The refresh token to keep if the response has no new one.</param>
+    internal SavedTokens? ReadTokens(JsonElement response, bool useIdToken, string? oldRefreshToken = null)
+    {
+        var bearer = response.GetText(useIdToken ? "id_token" : "access_token");
+        if (!IsValidBearerToken(bearer)) return null;
+        return new SavedTokens
+        {
+            Bearer = bearer,
+            IsIdToken = useIdToken,
+            Refresh = response.GetText("refresh_token") is { Length: > 0 } refresh ? refresh : oldRefreshToken,
+            ExpiresAt = ReadSeconds(response, "expires_in", MaxTokenLifetimeSeconds) is { } lifetime ? time.GetUtcNow() + lifetime : null,
+        };
+    }
+
+    internal static bool IsValidBearerToken(string token) => token.Length is > 0 and <= 16_384 && token.All(c => c is > ' ' and <= '~');
+
+    /// <summary>Reads a positive number of seconds, which some providers send as a string.</summary>
+    internal static TimeSpan? ReadSeconds(JsonElement response, string name, long max) =>
+        long.TryParse(response.GetText(name), CultureInfo.InvariantCulture, out var seconds) && seconds > 0
+            ? TimeSpan.FromSeconds(Math.Min(seconds, max))
+            : null;
+
+    internal static string FormatError(int status, JsonElement body) =>
+        body.GetText("error") is { Length: > 0 } error ? FormatError(error, body.GetText("error_description")) : $"HTTP {status}";
+
+    internal static string FormatError(string error, string? description) =>
+        string.IsNullOrEmpty(description) ? error : $"{error} ({description.Split('\r', '\n')[0].TrimEnd('.')})";
+}

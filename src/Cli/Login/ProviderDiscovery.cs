@@ -1,0 +1,72 @@
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Login;
+
+/// <summary>The settings for logging in to one server, from the server and from its identity provider's discovery document.</summary>
+/// <param name="DeviceEndpoint">The device authorization endpoint, or null if the provider does not support the device flow.</param>
+/// <param name="RedirectUri">A loopback URL. If it has no port, the CLI uses a free one.</param>
+/// <param name="Prompt">The OpenID Connect <c>prompt</c> parameter.</param>
+internal sealed record DiscoveredProvider(
+    OAuthClientSettings Client, Uri AuthorizationEndpoint, Uri? DeviceEndpoint, string Scope, Uri RedirectUri, string Prompt);
+
+/// <summary>Finds out from a server which identity provider its users log in to.</summary>
+internal static class ProviderDiscovery
+{
+    internal static async Task<DiscoveredProvider> DiscoverAsync(CliContext context, Uri server, CancellationToken cancellationToken)
+    {
+        using var http = OAuthClient.CreateHttpClient();
+        var (status, settings) = await GetAsync(http, ServerUrlParser.Format(server) + "/auth/cli", "the server", cancellationToken);
+        if (status != 200 || settings.GetText("client_id").Length == 0) throw CreateUnavailableError(context, server, status, settings);
+        var issuer = settings.GetText("issuer");
+        var discoveryUrl = ParseProviderUrl(server, issuer, "issuer").AbsoluteUri.TrimEnd('/') + "/.well-known/openid-configuration";
+        (status, var metadata) = await GetAsync(http, discoveryUrl, "the identity provider", cancellationToken);
+        if (status != 200 || metadata.ValueKind != JsonValueKind.Object)
+            throw new CliFailureException($"{discoveryUrl} did not return an OpenID discovery document (HTTP {status}). Ask an admin to check CAVRA_ISSUER.");
+        if (metadata.GetText("issuer") != issuer)
+            throw new CliFailureException(
+                $"the identity provider calls itself '{metadata.GetText("issuer")}', but the server expects '{issuer}'. Ask an admin to check CAVRA_ISSUER.");
+        if (!Uri.TryCreate(settings.GetText("redirect_uri"), UriKind.Absolute, out var redirect)
+            || redirect is not { Scheme: "http", Host: "127.0.0.1" or "localhost" })
+            throw new CliFailureException($"the server's redirect URI '{settings.GetText("redirect_uri")}' does not point to this machine.");
+        var client = new OAuthClientSettings
+        {
+            Issuer = issuer,
+            ClientId = settings.GetText("client_id"),
+            ClientSecret = settings.GetText("client_secret") is { Length: > 0 } secret ? secret : null,
+            TokenEndpoint = GetEndpoint("token_endpoint"),
+            RevocationEndpoint = FindEndpoint("revocation_endpoint"),
+        };
+        return new DiscoveredProvider(
+            client, GetEndpoint("authorization_endpoint"), FindEndpoint("device_authorization_endpoint"), settings.GetText("scope"), redirect,
+            settings.GetText("prompt"));
+
+        Uri GetEndpoint(string name) => ParseProviderUrl(server, metadata.GetText(name), name);
+
+        Uri? FindEndpoint(string name) => metadata.GetText(name).Length > 0 ? GetEndpoint(name) : null;
+    }
+
+    /// <summary>Requires HTTPS, unless the server itself uses plain HTTP. Even then, a loopback server allows it only on loopback.</summary>
+    private static Uri ParseProviderUrl(Uri server, string text, string name) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url)
+        && (url.Scheme == "https" || (url.Scheme == "http" && server.Scheme == "http" && (url.IsLoopback || !server.IsLoopback)))
+            ? url
+            : throw new CliFailureException($"the identity provider's {name} '{text}' is not an HTTPS URL.");
+
+    private static async Task<(int Status, JsonElement Body)> GetAsync(HttpClient http, string url, string peer, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, url);
+        return await OAuthClient.SendAsync(http, request, peer, cancellationToken);
+    }
+
+    // An earlier release has no such route, and responds with its own 401 or 404 error.
+    private static CliFailureException CreateUnavailableError(CliContext context, Uri server, int status, JsonElement problem)
+    {
+        var address = ServerUrlParser.Format(server);
+        if (status is not (401 or 404) || problem.GetText("code").Length == 0)
+            return new($"{address}/auth/cli did not return login settings (HTTP {status}). Check that the URL points to a Cavra server.");
+        return new(problem.GetText("detail").Contains("development instance", StringComparison.Ordinal)
+            ? $"{address} is a development instance, which needs no login. To act as one of its test users, add --as NAME to a command."
+            : $"{address} is not set up for CLI login. Ask an admin to set CAVRA_CLI__CLIENT_ID on the server, or pipe a token to "
+                + $"`{context.CommandName} login {address} --with-token`.");
+    }
+}

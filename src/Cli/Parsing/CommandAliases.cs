@@ -1,0 +1,83 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+
+namespace Cavra.Actors.Cli.Parsing;
+
+/// <summary>Adds the names that users know from gh and kubectl to every command and option. A name that is already taken is skipped.</summary>
+internal static class CommandAliases
+{
+    private const string ReplaceOption = "--replace";
+
+    /// <summary>Aliases of <c>add</c> that imply <c>--replace</c>.</summary>
+    private static readonly string[] ReplaceAliases = ["update", "edit"];
+
+    internal static void AddAll(Command parent, string parentPath = "")
+    {
+        foreach (var command in parent.Subcommands)
+        {
+            var path = parentPath + command.Name;
+            foreach (var alias in GetCommandAliases(path, command).Where(a => !parent.Subcommands.Any(c => c.Name == a || c.Aliases.Contains(a))))
+                command.Aliases.Add(alias);
+            foreach (var option in command.Options)
+            {
+                foreach (var alias in GetOptionAliases(path, option.Name).Where(a => !command.Options.Any(o => o.Name == a || o.Aliases.Contains(a))))
+                    option.Aliases.Add(alias);
+            }
+            // As in `kubectl apply -f FILE`. The flag takes no value, so the file remains an argument.
+            if (path is "runbook apply" or "runbook validate" or "runbook check")
+                command.Add(new Option<bool>("-f") { Arity = ArgumentArity.Zero, Hidden = true, Description = "Ignored" });
+            ConsoleLinks.AddOption(command, path);
+            AddAll(command, path + " ");
+        }
+    }
+
+    /// <summary>Rewrites <c>help COMMAND</c> as <c>COMMAND --help</c>, and <c>NOUN update</c> as <c>NOUN add --replace</c>.</summary>
+    internal static IReadOnlyList<string> ExpandArguments(Command root, IReadOnlyList<string> args) => args switch
+    {
+        [] => ["--help"],
+        ["help", ..] => [.. args.Skip(1), "--help"],
+        [var noun, var verb, ..] when ReplaceAliases.Contains(verb) && !args.Contains(ReplaceOption)
+            && root.Subcommands.Where(c => c.Name == noun || c.Aliases.Contains(noun)).SelectMany(c => c.Subcommands).Any(c => c.Aliases.Contains(verb))
+            => [noun, verb, .. args.Skip(2), ReplaceOption],
+        _ => args,
+    };
+
+    private static string[] GetCommandAliases(string path, Command command) => (path, command.Name) switch
+    {
+        ("do", _) => ["exec"],
+        ("source", _) => ["repo"],
+        ("hook", _) => ["webhook"],
+        ("account", _) => ["service-account"],
+        ("verify", _) => ["selftest"],
+        ("source look", _) => ["sync"],
+        ("policy try", _) => ["simulate"],
+        ("policy check", _) => ["validate"],
+        ("evidence get", _) => ["download"],
+        ("evidence archive", _) => ["export"],
+        ("retention lift", _) => ["release"],
+        ("runbook retire", _) => ["archive"],
+        (_, "list") => ["ls"],
+        (_, "show") => ["view", "get", "describe"],
+        (_, "add") => command.Options.Any(o => o.Name == ReplaceOption) ? ["create", .. ReplaceAliases] : ["create"],
+        (_, "put") => ["set", "add", "create"],
+        (_, "remove") => ["rm", "delete"],
+        (_, "delete") => ["rm", "remove"],
+        _ => [],
+    };
+
+    private static string[] GetOptionAliases(string path, string name) => name switch
+    {
+        "--api" => ["--server"],
+        "--environment" => ["--env"],
+        "--scope" => ["--env", "--environment"],
+        "--state" => ["--status"],
+        "--requested-by" when path == "run list" => ["--user"],
+        "--notes" => ["--comment"],
+        "--mode" => ["--approval-mode"],
+        "--zone" => ["--timezone"],
+        "--quiet" => ["--blackout"],
+        "--only-reads" => ["--read-only"],
+        "--output" when path is "evidence get" or "evidence archive" => ["--file"],
+        _ => [],
+    };
+}

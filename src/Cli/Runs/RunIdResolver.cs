@@ -1,0 +1,42 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>An argument that accepts a run ID or a ticket.</summary>
+internal sealed class RunIdArgument(string name) : Argument<string>(name);
+
+/// <summary>An option that accepts a run ID or a ticket.</summary>
+internal sealed class RunIdOption(string name) : Option<string>(name);
+
+/// <summary>Converts the run IDs and tickets on a command line to run IDs.</summary>
+internal static class RunIdResolver
+{
+    internal static async Task ResolveAllAsync(ApiCommandContext call)
+    {
+        var command = call.Parsed.CommandResult.Command;
+        foreach (var argument in command.Arguments.OfType<RunIdArgument>())
+            if (call.Parsed.GetValue(argument) is { } text) call.RunIds[argument] = await ResolveAsync(call, text);
+        foreach (var option in command.Options.OfType<RunIdOption>())
+            if (call.Parsed.GetValue(option) is { } text) call.RunIds[option] = await ResolveAsync(call, text);
+    }
+
+    /// <summary>Returns the run with the given number, or the ticket's active run, or else the ticket's latest run.</summary>
+    private static async Task<long> ResolveAsync(ApiCommandContext call, string text)
+    {
+        if (long.TryParse(text, CultureInfo.InvariantCulture, out var id)) return id;
+        if (string.IsNullOrWhiteSpace(text)) throw new CliFailureException("the run ID is empty. Specify a run ID or a ticket.", ExitCodes.Usage);
+        var page = await call.Api.GetAsync($"/api/v1/executions?limit=50&steps=false&ticket_id={Uri.EscapeDataString(text)}", call.CancellationToken);
+        var runs = page.GetItems("items").ToList();
+        var active = runs.FindAll(run => run.GetText("state") is not ("completed" or "failed" or "cancelled"));
+        if (active.Count > 1)
+            throw new CliFailureException(
+                $"ticket {text} has several active runs ({string.Join(", ", active.Select(run => run.GetText("session_id")))}). Specify a run ID.",
+                ExitCodes.Usage);
+        id = active.Concat(runs).FirstOrDefault().GetInt64OrNull("session_id")
+            ?? throw new CliFailureException($"'{text}' is not a run ID or a ticket that has runs. To list runs: {CliExecutable.Name} run list");
+        if (runs.Count > 1) call.Printer.PrintStatus($"using run {id}, the {(active.Count > 0 ? "active" : "latest")} run for {text}");
+        return id;
+    }
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>
+/// Implements <c>cavra run resume</c>, <c>retry</c> and <c>skip</c>. The API's <c>resume</c> directive both resumes and skips, so the CLI
+/// checks which of the two it would do.
+/// </summary>
+internal static class RunResumeCommands
+{
+    internal static Command CreateResumeCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
+        context,
+        "resume",
+        "Resume a paused run\nThe run continues with its next step. This command does not skip a rejected step: use `cavra run retry` or "
+            + "`cavra run skip` instead.",
+        "resume",
+        CheckResumeAsync);
+
+    internal static Command CreateRetryCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
+        context,
+        "retry",
+        "Retry the failed or rejected step of a paused run\nA rejected step requests approval again. Steps that were rolled back also run again.",
+        "retry",
+        (_, _) => Task.CompletedTask);
+
+    internal static Command CreateSkipCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
+        context, "skip", "Skip the failed or rejected step of a paused run", "resume", CheckSkipAsync);
+
+    /// <summary>Returns whether the <c>resume</c> directive would leave out a step, an approval or a rollback.</summary>
+    internal static bool WouldResumeSkip(JsonElement session) =>
+        FindResumeDirective(session).GetItems("steps").Any() || session.GetText("reason") is "rejected" or "rollback_failed";
+
+    private static JsonElement FindResumeDirective(JsonElement session) =>
+        session.GetItems("directives").FirstOrDefault(d => d.GetText("directive") == "resume");
+
+    private static async Task CheckResumeAsync(ApiCommandContext call, long id)
+    {
+        var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+        if (session.GetText("state") != "paused" || !WouldResumeSkip(session)) return;
+        var resume = FindResumeDirective(session);
+        var skipped = resume.GetItems("steps").Select(ApiJsonExtensions.ToDisplayString).ToHashSet();
+        if (session.GetText("reason") == "rejected"
+            || session.GetItems("steps").Any(s => s.GetText("reason") == "rejected" && skipped.Contains(s.GetText("step_number"))))
+            throw new CliFailureException(
+                $"run {id} was not resumed, because that would skip a rejected step.\n"
+                    + $"  To request approval again: {CliExecutable.Name} run retry {id}\n  To skip the step: {CliExecutable.Name} run skip {id}");
+        call.Printer.PrintStatus($"Resuming will {resume.GetText("effect")}.");
+        if (call.IsInteractive && !await TerminalPrompt.ConfirmAsync(call.Context, "Continue?", call.CancellationToken))
+            throw new CliFailureException($"run {id} was not resumed. To run the step again: {CliExecutable.Name} run retry {id}");
+    }
+
+    private static async Task CheckSkipAsync(ApiCommandContext call, long id)
+    {
+        var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+        if (session.GetText("state") == "paused" && !WouldResumeSkip(session))
+            throw new CliFailureException(
+                string.Join("\n  ", NextActionFormatter.FormatNextActions(session).Prepend($"run {id} has no failed or rejected step to skip.")));
+    }
+}

@@ -1,0 +1,50 @@
+namespace Cavra.Actors.Cli.Terminal;
+
+/// <summary>Asks the user for values on a terminal. Prompts are written to standard error.</summary>
+internal static class TerminalPrompt
+{
+    private const int MaxAttempts = 5;
+
+    /// <summary>Returns whether a person is at the terminal. False if input or output is redirected, or if prompts are turned off.</summary>
+    internal static bool IsAvailable(CliContext context) =>
+        context is { CanPrompt: true, IsTerminal: true } && (context.GetVariable("CAVRA_NO_PROMPT") ?? context.GetVariable("CI")) is null;
+
+    /// <summary>Asks for a value, or fails with a usage error if no one can be asked.</summary>
+    internal static Task<string> AskOrFailAsync(CliContext context, string label, string error, CancellationToken cancellationToken) =>
+        IsAvailable(context) ? AskAsync(context, label, cancellationToken) : throw new CliFailureException(error, ExitCodes.Usage);
+
+    /// <summary>Asks until the answer is valid.</summary>
+    /// <param name="validate">Returns an error message for an invalid answer, or null. By default, only an empty answer is invalid.</param>
+    internal static async Task<string> AskAsync(
+        CliContext context, string label, CancellationToken cancellationToken, Func<string, string?>? validate = null)
+    {
+        validate ??= answer => answer.Length == 0 ? "A value is required. To cancel, press Ctrl-C." : null;
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            await context.Error.WriteAsync(TerminalTextEscaper.EscapeLine(label) + ": ");
+            await context.Error.FlushAsync(cancellationToken);
+            if (await ReadLineAsync(context, cancellationToken) is not { } line) break;
+            if (validate(line.Trim()) is not { } problem) return line.Trim();
+            await context.Error.WriteLineAsync(TerminalTextEscaper.EscapeLine(problem));
+        }
+        await context.Error.WriteLineAsync();
+        throw new CliFailureException("no answer was given, so nothing was changed.", ExitCodes.Usage);
+    }
+
+    /// <summary>Asks a yes-or-no question. The default is no.</summary>
+    internal static async Task<bool> ConfirmAsync(CliContext context, string question, CancellationToken cancellationToken) =>
+        (await AskAsync(context, question + " [y/N]", cancellationToken, _ => null)).ToUpperInvariant() is "Y" or "YES";
+
+    // Reading from the console blocks and ignores cancellation, so read on another thread to let Ctrl-C end the prompt.
+    private static async Task<string?> ReadLineAsync(CliContext context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Task.Run(context.In.ReadLine, cancellationToken).WaitAsync(cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}
