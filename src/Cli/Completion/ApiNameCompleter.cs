@@ -30,6 +30,7 @@ internal sealed record ApiNameCompleter(string ListPath, string NameField, param
         ["reject"] = SessionsAwaitingApproval,
         ["ticket"] = Sessions with { NameField = "ticket_id", DescriptionFields = ["runbook_id", "state"] },
         ["runbook"] = new("/api/v1/runbooks?limit=200", "runbook_id", "title"),
+        ["cluster"] = new("/api/v1/kube-clusters?limit=200", "name", "environment", "server"),
         ["host"] = new("/api/v1/hosts?limit=200&text=", "name", "environment", "address"),
         ["worker"] = new("/api/v1/workers?limit=200", "worker_id", "state", "environments"),
         ["credential"] = new("/api/v1/credentials?limit=200", "credential_id", "scope"),

@@ -77,6 +77,8 @@ const hosts = createRoute({
   validateSearch: reading({ text, label: text, environment: text, missing: text }),
   component: lazyRouteComponent(() => patiently(() => import('./hosts/HostsPage')), 'HostsPage'),
 })
+const clusters = createRoute({ getParentRoute: () => root, path: '/clusters', component: lazyRouteComponent(() => patiently(() => import('./clusters/ClustersPage')), 'ClustersPage') })
+const cluster = createRoute({ getParentRoute: () => root, path: '/clusters/$name', component: lazyRouteComponent(() => patiently(() => import('./clusters/ClusterPage')), 'ClusterPage') })
 const host = createRoute({ getParentRoute: () => root, path: '/hosts/$name', component: lazyRouteComponent(() => patiently(() => import('./hosts/HostPage')), 'HostPage') })
 const schedules = createRoute({
   getParentRoute: () => root,
@@ -148,7 +150,7 @@ export const router = createRouter({
   // Any web server shows the demo, also one that knows a single page.
   ...(isDemo ? { history: createHashHistory() } : {}),
   basepath: base,
-  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
+  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
   parseSearch,
   stringifySearch,
   defaultPreload: 'intent',

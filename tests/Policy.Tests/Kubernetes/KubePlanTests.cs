@@ -44,8 +44,7 @@ public sealed class KubePlanTests
     {
         var runbook = RunbookLoader.Load("""
             ---
-            runbook: rb-page
-            cluster: eu
+            runbook: {id: rb-page, cluster: eu}
             ---
             # Page
 

@@ -30,6 +30,7 @@ internal sealed class WebConsoleMiddleware(RequestDelegate next, ConsoleAssetSto
         "workers",
         "runbooks",
         "hosts",
+        "clusters",
         "schedules",
         "hooks",
         "sources",

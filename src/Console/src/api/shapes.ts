@@ -18,6 +18,7 @@ export type {
   HostProgress as StepHost,
   InputFile,
   InventoryHost as Host,
+  KubernetesCluster,
   Rollout,
   RunbookSummary as Runbook,
   SessionView as Session,

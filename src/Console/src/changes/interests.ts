@@ -22,6 +22,8 @@ const interests: Record<string, readonly string[]> = {
   host: ['host'],
   'host-history': ['run'],
   hosts: ['host'],
+  'kube-cluster': ['kube_cluster'],
+  'kube-clusters': ['kube_cluster'],
   median: ['run'],
   policy: ['policy'],
   'run-people': ['run', 'approval'],

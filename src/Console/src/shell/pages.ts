@@ -7,6 +7,7 @@ type Address =
   | '/approvals'
   | '/workers'
   | '/hosts'
+  | '/clusters'
   | '/schedules'
   | '/hooks'
   | '/sources'
@@ -40,6 +41,7 @@ export const menu: readonly Page[] = [
   { to: '/approvals', name: 'Approvals', icon: 'approvals', key: 'a', first: true },
   { to: '/runbooks', name: 'Runbooks', icon: 'runbooks', key: 'r', first: true },
   { to: '/hosts', name: 'Hosts', icon: 'hosts', key: 'h' },
+  { to: '/clusters', name: 'Kubernetes', icon: 'clusters', key: 'n' },
   { to: '/schedules', name: 'Schedules', icon: 'schedules', key: 'c' },
   { to: '/workers', name: 'Workers', icon: 'workers', key: 'w' },
   { to: '/audit', name: 'Audit', icon: 'audit', key: 'l', role: 'auditor' },
