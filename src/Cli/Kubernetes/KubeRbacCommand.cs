@@ -14,7 +14,7 @@ internal static class KubeRbacCommand
             HelpName = "NAME",
         };
         var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs need write access." };
-        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions for `cavra kube add --impersonate`" };
+        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions that a cluster added with --impersonate needs" };
         var users = new Option<string[]>("--user")
         {
             Description = "With --impersonate, allow impersonating only this Cavra user (repeatable; default: any user)",

@@ -53,7 +53,7 @@ internal static class KubeClusterRequestReader
 
     private static void ValidateConnection(JsonBody body, KubernetesCluster cluster, bool usesWorkerAccount, bool hasServer)
     {
-        const string RequiredMessage = "is required unless 'worker_account' is true";
+        const string RequiredMessage = "is required unless the cluster uses the worker's service account";
         if (!usesWorkerAccount && !hasServer)
             body.Fail("server", RequiredMessage);
         if (!usesWorkerAccount && cluster.Credential is null)
