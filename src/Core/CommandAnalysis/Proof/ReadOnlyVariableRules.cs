@@ -49,7 +49,7 @@ internal static class ReadOnlyVariableRules
     private static bool HasNoSpecialMeaning(string name)
     {
         var words = name.ToUpperInvariant().Split('_');
-        return Settings.Contains(name) || SecretSuffixes.Contains(words[^1])
+        return Settings.Contains(name) || SecretSuffixes.Contains(words[^1]) || words[^1] == "NAMESPACE"
             || (NeutralWords.Contains(words[0]) && words.Skip(1).All(w => NeutralWords.Contains(w) || NeutralSuffixes.Contains(w)));
     }
 

@@ -28,7 +28,8 @@ internal sealed partial class MarkdownTargetTracker(bool hasDefaultHosts)
         var calls = ShellBlock.Analyze(new() { Argv = ["#!/bin/bash\n" + script], Shell = true });
         return calls.Calls.Except(calls.Definitions, StringComparer.Ordinal).Order(StringComparer.Ordinal)
                 .FirstOrDefault(program => !PortablePrograms.Contains(program))
-            ?? MarkdownRunbookHeuristics.GetCommandLines(script).Select(line => LocalResourceRegex().Match(line.Split(" -- ")[0]))
+            ?? MarkdownRunbookHeuristics.GetCommandLines(script.Replace("|\n", "| ", StringComparison.Ordinal))
+                .Select(line => LocalResourceRegex().Match(line.Split(" -- ")[0]))
                 .FirstOrDefault(match => match.Success)?.Value;
     }
 
@@ -66,12 +67,15 @@ internal sealed partial class MarkdownTargetTracker(bool hasDefaultHosts)
     private static partial Regex LoginRegex();
 
     [GeneratedRegex(
-        @"\b(on|from) (the|a|an|each|every|all|any|one|that|this|your|both) (?<name>([\w-]+ ){0,3}?" + Machine + @")\b|^\((?<name>[\w-]{2,30})[#$]\)",
+        @"\b(on|from) (the|a|an|each|every|all|any|one|that|this|your|both) (?<name>([\w-]+ ){0,3}?" + Machine + @")\b"
+            + @"|\bon (?<name>(prod|production|staging) " + Machine + @")\b|^\((?<name>[\w-]{2,30})[#$]\)",
         Options, 1000)]
     private static partial Regex PlaceRegex();
 
+    // The last alternative matches a text filter at the start of a pipeline, where it must be reading a file.
     [GeneratedRegex(
         @"(?<![\w./-])(/(etc|var|opt|srv|proc|sys|home|root|mnt|data|usr|run(?!/cavra/))/|~/|\./)[\w./*-]*|\blocalhost\b|\b127\.0\.0\.1\b"
-            + @"|(?<=(-f|--filename|--values|--from-file|cat)[ =])[\w/-]+\.(ya?ml|json|txt|conf)\b", RegexOptions.ExplicitCapture, 1000)]
+            + @"|(?<=(-f|--filename|--values|--from-file|cat)[ =])[\w/-]+\.(ya?ml|json|txt|conf)\b"
+            + @"|^(cat|head|tail|e?grep|awk|sed|wc|sort)(?= [^|<>]*($|\|))", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex LocalResourceRegex();
 }

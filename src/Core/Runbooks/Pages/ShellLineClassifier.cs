@@ -63,8 +63,8 @@ internal static partial class ShellLineClassifier
     [GeneratedRegex(@"^[\w.-]+\s+=(\s|$)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex SettingRegex();
 
-    // Matches what kubectl prints after a change, such as `pod "web-0" deleted`.
-    [GeneratedRegex(@"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$", RegexOptions.ExplicitCapture, 1000)]
+    // Matches what kubectl prints after a change, such as `pod "web-0" deleted`, and log lines, which a shell would run as assignments.
+    [GeneratedRegex(@"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$|^([a-z]+=(""[^""]*""|\S+) )+msg=", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ResultRegex();
 
     [GeneratedRegex(@"^\S+\t+[^\s#-]\S*\t+[^\s#]", RegexOptions.None, 1000)]

@@ -34,6 +34,7 @@ public sealed class MarkdownPageReaderTests
     [InlineData("```console\nNAME  READY\nweb   0/1\n```", "sample output")]
     [InlineData("Example output:\n\n```sh\nexport KEY=1\n```", "sample output")]
     [InlineData("```bash\n{\n  \"ipv6\": true\n}\n```", "sample output")]
+    [InlineData("```sh\nlevel=error msg=\"no such zone\"\n```", "sample output")]
     [InlineData("```sh\n# TODO\n```", "no commands")]
     [InlineData("```yaml\na: 1\n```", "marked yaml")]
     [InlineData("```sh ignore\nreboot\n```", "marked `ignore`")]
@@ -80,6 +81,7 @@ public sealed class MarkdownPageReaderTests
     [InlineData("```sh\nkubectl logs {{ $labels.pod }}\n```", "write <labels_pod>")]
     [InlineData("```sh\nservice web reload\n# or, if that fails\nreboot\n```", "suggests alternatives")]
     [InlineData("On the database server, run:" + Df, "says \"On the database server\"")]
+    [InlineData("On prod server:\n\n```sh\ntail access_log\n```", "says \"On prod server\"")]
     [InlineData("SSH to the node.\n\nThen measure:" + Df, "says \"SSH to the node\"")]
     [InlineData("(`db#`) Measure:" + Df, "says \"(db#)\"")]
     [InlineData("````{tab-set}\n~~~~{tab-item} A\n```sh\nls\n```\n~~~~\n````", "treats it as text")]
@@ -133,7 +135,7 @@ public sealed class MarkdownPageReaderTests
     public void Scan_VariableFromCredentialOrEarlierBlock_IsSetAndStaysReadOnly()
     {
         var findings = MarkdownCommandScanner.Scan(CreatePage(
-            "```sh\nns=shop\n```\n\n```sh\nkubectl -n $ns get pods\n```\n\n```sh\necho \"$API_KEY\" | wc\n```", ", credentials: [{id: cred-api, env: API_KEY}]"));
+            "```sh\nCDI_NAMESPACE=shop\n```\n\n```sh\nkubectl -n $CDI_NAMESPACE get pods\n```\n\n```sh\necho \"$API_KEY\" | wc\n```", ", credentials: [{id: cred-api, env: API_KEY}]"));
 
         findings.Select(f => f.Why).ShouldAllBe(why => why == null);
         findings[1].Kind.ShouldBe(PageFindingKind.Reads);

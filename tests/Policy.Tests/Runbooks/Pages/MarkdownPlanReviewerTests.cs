@@ -9,7 +9,7 @@ public sealed class MarkdownPlanReviewerTests
 
     [Theory]
     [InlineData("```sh\ndf -h\n```", "empty sandbox on the worker: line 7 (df)")]
-    [InlineData("```sh\ncat /etc/hosts\n```", "empty sandbox on the worker: line 7 (/etc/hosts)")]
+    [InlineData("```sh\ncat /etc/hosts\n```", "empty sandbox on the worker: line 7 (cat)")]
     [InlineData("```sh\nkubectl describe node worker-3\n```", "exactly as written: line 7 (worker-3)")]
     [InlineData("```sh\nkubectl logs $pod\n```", "may make a step fail: line 7 ($pod)")]
     [InlineData("Adjust the namespace:" + Read, "adapt commands that will run exactly as written: line 9")]
