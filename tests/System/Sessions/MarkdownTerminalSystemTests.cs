@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Credentials;
 using Cavra.Actors.Testing;
@@ -64,7 +65,8 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
         await installation.ApiProcess.WaitForExitAsync(TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(signal, "", TestContext.Current.CancellationToken);
         await new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50)).UntilAsync(
-            async () => (await ReadLockedFileAsync(journal)).Contains("\"restarted\",", StringComparison.Ordinal), "the result to be journaled");
+            async () => (await ReadLockedFileAsync(journal)).Contains("\"restarted\",\"stored_value\"", StringComparison.Ordinal),
+            "the result to be journaled");
         RunningInstallation.SendSignal(installation.WorkerProcesses["local-1"], "KILL");
         await installation.WorkerProcesses["local-1"].WaitForExitAsync(TestContext.Current.CancellationToken);
         await installation.StartApiAsync();
@@ -79,6 +81,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
         approval.ShouldContain($"export ZONE={value}");
         replayed.ShouldContain($"export ZONE={value}");
         (await VaultInstallationFixture.DumpDatabaseAsync(installation) + await ReadLockedFileAsync(journal)).ShouldNotContain(value);
+        (await ReadEvidenceAsync(run)).ShouldNotContain(value);
     }
 
     [Fact]
@@ -133,6 +136,20 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     {
         await fixture.Client.PutRunbookAsync(id, page);
         return await fixture.Client.StartSessionAsync(id.ToUpperInvariant(), id, "dev-flex");
+    }
+
+    private async Task<string> ReadEvidenceAsync(long run)
+    {
+        using var http = fixture.Processes.CreateClient("auditor");
+        await using var bundle = new ZipArchive(new MemoryStream(await http.GetByteArrayAsync($"/api/v1/executions/{run}/evidence")));
+        var text = new StringBuilder();
+        foreach (var member in bundle.Entries)
+        {
+            using var reader = new StreamReader(await member.OpenAsync());
+            text.Append(await reader.ReadToEndAsync());
+        }
+
+        return text.ToString();
     }
 
     // .NET refuses to open a file that another process has locked.

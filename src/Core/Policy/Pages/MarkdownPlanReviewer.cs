@@ -92,7 +92,7 @@ public static partial class MarkdownPlanReviewer
         return block switch
         {
             { Kind: MarkdownBlockKind.Ignored, Command: { } command } => GetFirstLine(command),
-            { Kind: MarkdownBlockKind.Ignored, CodeBlockLine: not null, Prose: not null } when !IsIllustration(block) => GetFirstLine(block.Text),
+            { Kind: MarkdownBlockKind.Ignored, CodeBlockLine: not null, IsInManualItem: false } when !IsIllustration(block) => GetFirstLine(block.Text),
             { Kind: MarkdownBlockKind.Text } => InlineCodeRegex().Matches(MarkdownText.Truncate(block.Text, MaxTextLength))
                 .Select(m => m.Groups["code"].Value).FirstOrDefault(IsInlineCommand),
             _ => null,

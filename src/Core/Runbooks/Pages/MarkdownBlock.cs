@@ -89,6 +89,9 @@ public sealed record MarkdownBlock(MarkdownBlockKind Kind, int Line, MarkdownSec
     /// <summary>Whether the block is not a command and directly follows one, or has a language for output.</summary>
     internal bool IsSampleOutput { get; init; }
 
+    /// <summary>Whether the code block is part of the instructions of a manual step.</summary>
+    internal bool IsInManualItem { get; init; }
+
     /// <summary>Whether the author wrote <c>ignore</c> after the language.</summary>
     internal bool IsMarkedIgnore { get; init; }
 

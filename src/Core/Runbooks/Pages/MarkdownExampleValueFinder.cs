@@ -29,7 +29,8 @@ internal static partial class MarkdownExampleValueFinder
         SpecificRegex().Matches(Limit(script)).Select(m => m.Groups["value"].Value).Where(v => v.Length > 0 && !TechnicalTermRegex().IsMatch(v))
             .Distinct(StringComparer.Ordinal);
 
-    private static string Limit(string script) => script[..Math.Min(script.Length, MaxScriptLength)];
+    /// <summary>Returns the part of a script that is searched for values without angle brackets.</summary>
+    public static string Limit(string script) => script[..Math.Min(script.Length, MaxScriptLength)];
 
     // The name is derived from the value, so that different values are asked for separately.
     private static string SuggestName(Match match)

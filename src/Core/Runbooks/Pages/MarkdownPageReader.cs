@@ -117,7 +117,7 @@ public sealed partial class MarkdownPageReader
         {
             var block = code with { Section = _section, Name = scope.Name ?? _section.Name, Conditions = scope.Conditions };
             var isOutput = block.Command is null && (block.Language is "console" or "output" or "log" || _blocks is [.., { Command: not null }]);
-            block = block with { Introduction = _introduction.Text, IsSampleOutput = isOutput };
+            block = block with { Introduction = _introduction.Text, IsSampleOutput = isOutput, IsInManualItem = scope.IsManualItem };
             block = _classifier.ClassifyCode(block, _introduction.Text, _introduction.Condition, _blocks.Count > 0 ? _blocks[^1] : null);
             _blocks.Add(block.Kind == MarkdownBlockKind.Ignored ? block with { Prose = prose } : block);
             prose = null;
@@ -191,7 +191,7 @@ public sealed partial class MarkdownPageReader
             // A manual rollback applies only to its own item, so that item is a separate step.
             ItemGroup = rollback is null ? item.Parent!.Span.Start + 1 : -line,
         }));
-        AddCodeBlocks(item, scope, null);
+        AddCodeBlocks(item, scope with { IsManualItem = true }, null);
     }
 
     private string GetLabel(Block block) => MarkdownText.GetSource(_text, block) is var text && text.Length <= MaxLabelLength
@@ -201,6 +201,8 @@ public sealed partial class MarkdownPageReader
     /// <summary>The step name and the conditions that the enclosing list items give to their blocks.</summary>
     private sealed record Scope(string? Name, ImmutableArray<MarkdownCondition> Conditions)
     {
+        public bool IsManualItem { get; init; }
+
         public Scope Require(MarkdownCondition? condition) =>
             condition is null || Conditions.Contains(condition) ? this : this with { Conditions = Conditions.Add(condition) };
     }

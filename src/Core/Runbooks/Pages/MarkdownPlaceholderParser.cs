@@ -21,7 +21,7 @@ internal static partial class MarkdownPlaceholderParser
     /// <summary>Returns the bracketed placeholders, and likely placeholders such as <c>POD_NAME</c> or <c>your-bucket</c>.</summary>
     public static ImmutableArray<MarkdownPlaceholder> FindAll(string script)
     {
-        var guesses = GuessedRegex().Matches(script).Where(m => m.Groups["word"].Success).Select(CreateGuess);
+        var guesses = GuessedRegex().Matches(MarkdownExampleValueFinder.Limit(script)).Where(m => m.Groups["word"].Success).Select(CreateGuess);
         var found = new List<MarkdownPlaceholder>();
         foreach (var next in FindBracketed(script).Concat(guesses).Concat(MarkdownExampleValueFinder.FindExamples(script)).OrderBy(p => p.Index))
         {

@@ -81,7 +81,9 @@ public sealed class EvidenceBundleWriter(
     /// </summary>
     private async Task<byte[]> SerializeSessionAsync(SessionView view, CancellationToken cancellationToken)
     {
-        var session = await sessions.AttachOutputTailsAsync(view, cancellationToken);
+        // The view has decrypted shell state. Bundles are archived, so they have that state only in their events, where it is encrypted.
+        var steps = view.Steps.Select(s => s.Fields.IsDefault ? s : s with { Fields = s.Fields.RemoveAll(f => f.Name == "terminal") });
+        var session = await sessions.AttachOutputTailsAsync(view with { Steps = [.. steps] }, cancellationToken);
         var commentPage = await comments.ListCommentsAsync(view.TenantId, view.SessionId, RunComment.MaxPerSession, null, cancellationToken);
         // Load the break-glass review separately: it happens after the session ends, when no more events can be recorded.
         var breakGlass = view.BreakGlass is { } id ? await breakGlassReader.FindByIdAsync(view.TenantId, id, cancellationToken) : null;

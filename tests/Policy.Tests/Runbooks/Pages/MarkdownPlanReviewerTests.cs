@@ -16,6 +16,7 @@ public sealed class MarkdownPlanReviewerTests
     [InlineData("To free the slot, run:\n\n```sh\nkubectl delete job backup\n```", "whether each one applies: line 9 (kubectl delete job backup)")]
     [InlineData("Run `kubectl drain node` first." + Read, "not part of the plan: line 6 (kubectl drain node)")]
     [InlineData("```sql\nVACUUM;\n```" + Read, "not part of the plan: line 7 (VACUUM;)")]
+    [InlineData("- Set the size:\n  ```yaml\n  size: 1\n  ```" + Read, "not part of the plan: line 8 (size: 1)")]
     [InlineData("## Disable the alert\n\nUse the dashboard.\n\n## Check" + Read, "a run skips them: line 6 (Disable the alert)")]
     public void FindWarnings_UnconfirmedAssumption_IsReportedUntilThePageIsReviewed(string markdown, string warning)
     {
