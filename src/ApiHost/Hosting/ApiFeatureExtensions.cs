@@ -64,6 +64,7 @@ internal static class ApiFeatureExtensions
         .AddCredentialEndpoints()
         .AddSingleton<IWorkerCertificateMonitor, CertificateExpiryMonitor>()
         .AddWorkerPortEndpoints()
+        .AddHostEndpoints()
         .AddHostedService<SampleRunbookStartupService>()
         .AddStepEngine();
 

@@ -39,6 +39,12 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>The port that workers connect to, or 0 to pick a free port.</summary>
     public int WorkerPortNumber { get; init; }
 
+    /// <summary>Whether admins can obtain worker certificates from the API.</summary>
+    public bool AllowsWorkerEnrollment { get; init; }
+
+    /// <summary>The URL template for links to tickets, or null if none is configured.</summary>
+    public string? TicketUrl { get; init; }
+
     /// <inheritdoc/>
     public override ImmutableArray<ListenerAddress> Listeners =>
         [.. base.Listeners, new(new IPEndPoint(WorkerPortAddress, WorkerPortNumber), HostSettings.WorkerPortAddress, HostSettings.WorkerPortNumber)];
@@ -133,6 +139,7 @@ internal sealed record ApiSettings : ServerSettings
             WorkerPortAddress = HostSettings.WorkerPortAddress.GetValue(configuration),
             WorkerPortTls = WorkerTlsFiles.FromConfiguration(configuration, currentDirectory),
             WorkerPortHostNames = WorkerTlsFiles.ReadAlternativeNames(configuration),
+            AllowsWorkerEnrollment = HostSettings.AllowWorkerEnrollment.GetValue(configuration),
             WorkerPortNumber = HostSettings.WorkerPortNumber.GetValue(configuration),
             Issuer = HostSettings.Issuer.GetText(configuration)!,
             Audiences = [.. HostSettings.Audience.GetText(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
@@ -142,6 +149,7 @@ internal sealed record ApiSettings : ServerSettings
             ConsoleSecretFile = HostSettings.ConsoleSecretFile.GetText(configuration) is { } secret
                 ? Path.GetFullPath(secret, currentDirectory)
                 : null,
+            TicketUrl = ReadTicketUrl(configuration),
             ConsoleScope = HostSettings.ConsoleScope.GetText(configuration)!,
             CliLogin = CliLoginSettings.FromConfiguration(configuration),
             AiAgentClientIds = [.. ReadListSetting(configuration, HostSettings.AiAgentClientIds)],
@@ -202,4 +210,13 @@ internal sealed record ApiSettings : ServerSettings
         IPAddress.TryParse(text, out var address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8)
         : IPNetwork.TryParse(text, out var network) ? network
         : throw HostSettings.TrustedProxies.CreateInvalidValueException(text);
+
+    private static string? ReadTicketUrl(IConfiguration configuration)
+    {
+        if (HostSettings.TicketUrl.GetText(configuration) is not { Length: > 0 } text) return null;
+        return text.Contains("{ticket}", StringComparison.Ordinal) && Uri.TryCreate(text, UriKind.Absolute, out var url)
+            && url.Scheme is "http" or "https"
+            ? text
+            : throw HostSettings.TicketUrl.CreateInvalidValueException(text);
+    }
 }

@@ -14,6 +14,10 @@ internal static class HostSettings
         "Port for workers (mTLS). Use 0 to pick a free port.");
     public static readonly Setting<bool> AllowRemoteDevelopmentTokens = Setting.DefineBoolean("API:DEVELOPMENT_ISSUER_ANYWHERE",
         "Allows a server that uses development tokens to listen on non-loopback addresses, for example in a container.");
+    public static readonly Setting<bool> AllowWorkerEnrollment = Setting.DefineBoolean("API:WORKER_ENROLLMENT",
+        "Allows admins to enroll workers for their tenant in the console or through the API. Always allowed with the development identity provider.");
+    public static readonly Setting TicketUrl = new("CONSOLE:TICKET_URL", "", "HTTP or HTTPS URL that contains {ticket}",
+        "URL of a ticket in your ticket system, such as https://example.atlassian.net/browse/{ticket}. The console links each run to its ticket.");
     public static readonly Setting<int> LocalWorkerCount = Setting.DefineInteger("WORKERS", 1, 0, 64, "Number of workers that `cavra up` starts.");
     public static readonly Setting Issuer = new("ISSUER", DevelopmentTokenIssuer.DefaultIssuer, "text", "Expected `iss` claim of tokens.");
     public static readonly Setting Audience = new("AUDIENCE", DevelopmentTokenIssuer.DefaultAudience, "comma-separated strings",

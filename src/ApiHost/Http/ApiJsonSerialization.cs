@@ -2,16 +2,20 @@ using System.Text.Encodings.Web;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Credentials;
+using Cavra.Actors.ApiHost.Endpoints.Evidence;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Hooks;
 using Cavra.Actors.ApiHost.Endpoints.Hosts;
 using Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 using Cavra.Actors.ApiHost.Endpoints.Inputs;
+using Cavra.Actors.ApiHost.Endpoints.Notifications;
 using Cavra.Actors.ApiHost.Endpoints.People;
 using Cavra.Actors.ApiHost.Endpoints.Policy;
 using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Endpoints.Schedules;
 using Cavra.Actors.ApiHost.Endpoints.Sources;
+using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.BreakGlass;
@@ -29,6 +33,7 @@ using Cavra.Actors.Retention;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Silo.Hosts;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
@@ -64,6 +69,13 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(RunbookStatistics))]
 [JsonSerializable(typeof(CapacityHistory))]
 [JsonSerializable(typeof(Page<HostStep>))]
+[JsonSerializable(typeof(Page<HostResult>))]
+[JsonSerializable(typeof(HostKeyScan))]
+[JsonSerializable(typeof(Page<CredentialReference>))]
+[JsonSerializable(typeof(Page<NotificationConnectorView>))]
+[JsonSerializable(typeof(WorkerEnrollment))]
+[JsonSerializable(typeof(ControlReport))]
+[JsonSerializable(typeof(CatalogPage))]
 [JsonSerializable(typeof(Page<Person>))]
 [JsonSerializable(typeof(RunPeople))]
 [JsonSerializable(typeof(Page<AccountCall>))]

@@ -42,7 +42,7 @@ public sealed class EvidenceReportBuilder(
     private static readonly string[] Columns =
     [
         "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by",
-        "record", "file",
+        "record", "file", "hosts",
     ];
 
     /// <summary>Lists the runs that the actor may see, each with the result of verifying its event chain.</summary>
@@ -52,8 +52,10 @@ public sealed class EvidenceReportBuilder(
         var runs = ImmutableArray.CreateBuilder<EvidenceRun>(page.Items.Length);
         foreach (var session in page.Items.Where(s => accounts.CanViewEnvironment(actor, s.Environment)))
         {
-            if (await evidence.GetEvidenceHeadAsync(actor.Tenant, session.SessionId, cancellationToken) is { } head)
-                runs.Add(new(await AddEmergencyDeclarationAsync(session, cancellationToken), await chains.VerifyAsync(head, cancellationToken)));
+            if (await evidence.GetEvidenceHeadAsync(actor.Tenant, session.SessionId, cancellationToken) is not { } head) continue;
+            var chain = await chains.VerifyAsync(head, cancellationToken);
+            var view = chain.Intact ? await AddHostResultsAsync(session, head, cancellationToken) : session;
+            runs.Add(new(await AddEmergencyDeclarationAsync(view, cancellationToken), chain));
         }
 
         return new(runs.ToImmutable(), page.NextCursor);
@@ -119,7 +121,8 @@ public sealed class EvidenceReportBuilder(
                 if (head is null) continue;
                 var bundle = await exporter.AddBundleAsync(author, archive, head, cancellationToken);
                 runs.Add(new(session.SessionId.Value, bundle.File));
-                AppendSessionRow(table, await AddEmergencyDeclarationAsync(session, cancellationToken), bundle);
+                var view = bundle.Break is null ? await AddHostResultsAsync(session, head, cancellationToken) : session;
+                AppendSessionRow(table, await AddEmergencyDeclarationAsync(view, cancellationToken), bundle);
             }
 
             filter = filter with { Cursor = page.NextCursor };
@@ -180,6 +183,18 @@ public sealed class EvidenceReportBuilder(
             ? session with { BreakGlass = emergency.BreakGlassId }
             : session;
 
+    /// <summary>
+    /// Adds each step's hosts and their results, which run lists omit. They are replayed from the events, so the hash chain must be intact.
+    /// </summary>
+    private async Task<SessionView> AddHostResultsAsync(SessionView session, EvidenceHead head, CancellationToken cancellationToken)
+    {
+        // Skip the replay for a plan without hosts. The replay returns null if retention has removed the events.
+        if (!head.PlanJson.Contains("\"hosts\"", StringComparison.Ordinal)
+            || await sessions.GetViewAtEventAsync(session.TenantId, session.SessionId, session.LastEventSeq, cancellationToken) is not { } replayed)
+            return session;
+        return session with { Steps = [.. session.Steps.Zip(replayed.Steps, (step, full) => step with { Hosts = full.Hosts })] };
+    }
+
     private static void AppendSessionRow(StringBuilder table, SessionView session, ExportedBundle bundle) => CsvFormatter.AppendRow(
         table,
         $"{session.SessionId}",
@@ -193,7 +208,8 @@ public sealed class EvidenceReportBuilder(
         WireNames<SessionState>.GetName(session.State),
         FormatApprovers(session),
         bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
-        bundle.File
+        bundle.File,
+        string.Join(' ', session.Steps.SelectMany(s => s.Hosts.IsDefault ? [] : s.Hosts).Select(h => h.Host).Distinct(StringComparer.Ordinal))
     );
 
     private static string FormatApprovers(SessionView session)

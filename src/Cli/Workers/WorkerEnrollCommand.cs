@@ -16,7 +16,7 @@ namespace Cavra.Actors.Cli.Workers;
 /// </summary>
 internal static class WorkerEnrollCommand
 {
-    private const int MaxNameLength = 64;
+    private const int MaxNameLength = WorkerCertificateAuthority.MaxWorkerIdLength;
 
     internal static Command Create(CliContext context)
     {
@@ -40,7 +40,7 @@ internal static class WorkerEnrollCommand
         command.SetAction(parsed =>
         {
             var workerId = parsed.GetRequiredValue(name);
-            if (!IsValidWorkerId(workerId))
+            if (!WorkerCertificateAuthority.IsValidWorkerId(workerId))
                 throw new CliFailureException(
                     $"'{workerId}' is not a valid worker ID. Use 1 to {MaxNameLength} letters, digits, dots, dashes or underscores, starting with a "
                         + "letter or digit.",
@@ -93,11 +93,6 @@ internal static class WorkerEnrollCommand
             : "Workers on other machines cannot connect yet. Start the server with CAVRA_AGENT_ADDRESS=0.0.0.0, and set CAVRA_AGENT_TLS__NAMES to "
                 + "the server's hostnames.";
     }
-
-    private static bool IsValidWorkerId(string name) =>
-        name.Length is > 0 and <= MaxNameLength
-        && char.IsAsciiLetterOrDigit(name[0])
-        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
     // Reads the tenant claim without verifying the token. This is safe because it only supplies an option's default; access to the CA key
     // controls what can be signed.

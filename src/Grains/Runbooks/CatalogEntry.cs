@@ -28,6 +28,8 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
         Runbook.EnumerateAllSteps().Count(), Document.CreatedAt, Document.CreatedBy)
     {
         Origin = Document.Origin,
+        Tags = Runbook.Tags.IsEmpty ? null : Runbook.Tags,
+        CredentialIds = [.. Runbook.EnumerateAllSteps().SelectMany(s => s.Step.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal)],
     };
 
     internal static Refusal CreateFormatTooNewRefusal(FormatLevelRequirement field, int level) => Refusal.Create(

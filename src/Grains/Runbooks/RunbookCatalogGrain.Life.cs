@@ -18,11 +18,11 @@ internal sealed partial class RunbookCatalogGrain
         var matches = _latest
             .SkipWhile(e => query.After is { } after && string.CompareOrdinal(e.Key, after) <= 0)
             .Where(e => query.Ids.IsDefaultOrEmpty ? _retired.ContainsKey(e.Key) == query.Retired : query.Ids.Contains(e.Key))
-            .Select(e => (e.Key, e.Value.Summary, Distance: search.GetMatchDistance(e.Value.Runbook)))
+            .Select(e => (e.Key, Entry: e.Value, Distance: search.GetMatchDistance(e.Value.Runbook)))
             .Where(e => e.Distance is not null);
         if (query.BestFirst) matches = matches.OrderBy(e => e.Distance);
         return Task.FromResult<ImmutableArray<RunbookSummary>>(
-            [.. matches.Take(query.Limit).Select(e => e.Summary with { Retired = _retired.GetValueOrDefault(e.Key) })]);
+            [.. matches.Take(query.Limit).Select(e => e.Entry.Summary with { Retired = _retired.GetValueOrDefault(e.Key) })]);
     }
 
     public Task<RunbookRetirement?> GetRetirementAsync(string runbookId) => Task.FromResult(_retired.GetValueOrDefault(runbookId));

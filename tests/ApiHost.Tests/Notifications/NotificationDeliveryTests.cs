@@ -10,6 +10,27 @@ public sealed class NotificationDeliveryTests(NotificationServerFixture fixture)
 {
     private const string BasePath = "/api/v1/notifications";
 
+    [Theory]
+    [InlineData("chat")]
+    [InlineData("pager")]
+    [InlineData("hook")]
+    public async Task TestNotification_RepeatedRequest_IsDeliveredAndAuditedOnce(string connector)
+    {
+        var tenant = CreateTenant();
+        for (var attempt = 0; attempt < 2; attempt++)
+            (await tenant.Admin.PostAsync($"/api/v1/notification-connectors/{connector}/test", new { }, ("Idempotency-Key", "k"))).Status.ShouldBe(200);
+
+        await new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(50)).UntilAsync(
+            async () => (await tenant.Admin.GetAsync(BasePath + "?state=delivered"))["items"].GetArrayLength() > 0);
+
+        (await tenant.Admin.GetAsync(BasePath))["items"].GetArrayLength().ShouldBe(1);
+        (await tenant.Auditor.GetAsync("/api/v1/audit?action=notification.test"))["items"].GetArrayLength().ShouldBe(1);
+        var connectors = await tenant.Admin.GetAsync("/api/v1/notification-connectors");
+        connectors["items"].EnumerateArray().Where(c => c.GetProperty("last_delivered_at").ValueKind != JsonValueKind.Null)
+            .Select(c => c.GetProperty("name").GetString()).ShouldBe([connector]);
+        connectors.Text.ShouldNotContain("/slack", Case.Sensitive, "the path of a Slack URL is a secret");
+    }
+
     [Fact]
     public async Task Approval_RequestReminderAndExpiry_NotifyEachProviderWithoutCommand()
     {

@@ -32,6 +32,28 @@ public class RunbookSearchQueryTests
         string.Join(' ', found).ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("certificate expiry", "renew check steps")]
+    [InlineData("Certificates expiration", "renew check steps")]
+    [InlineData("renewal", "renew")]
+    [InlineData("security", "check")]
+    [InlineData("pires", "renew")]
+    [InlineData("piry", "")]
+    public void GetMatchDistance_OtherWordEndingsTagsAndDescriptions_MatchWithTitlesFirst(string text, string expected)
+    {
+        Runbook[] runbooks =
+        [
+            CreateRunbook("steps", "Restart", "description: Use this when the certificate has expired."),
+            CreateRunbook("renew", "Renew a certificate before it expires", ""),
+            CreateRunbook("check", "Check for expiring TLS certificate files", "tags: [security]"),
+        ];
+        var search = new RunbookSearchQuery(text, Inventory);
+
+        var found = runbooks.Where(search.MatchesRunbook).OrderBy(r => search.GetMatchDistance(r)).Select(r => r.RunbookId[3..]);
+
+        string.Join(' ', found).ShouldBe(expected);
+    }
+
     [Fact]
     public void GetMatchDistance_HostSpecificRunbook_RanksBeforeGenericOnes()
     {

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Sessions;
 
@@ -35,6 +36,10 @@ internal sealed record MeAnswer
 
     /// <summary>The type of caller, such as a person, a service account or an AI agent.</summary>
     public required SessionSource Source { get; init; }
+
+    /// <summary>The URL of a ticket, with <c>{ticket}</c> in place of its ID. Omitted unless the server is configured with one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TicketUrl { get; init; }
 
     /// <summary>The person who is responsible for the service account.</summary>
     public string? Owner { get; init; }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
@@ -106,6 +107,7 @@ internal sealed class ServiceAccountEndpoints(
             : null;
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new MeAnswer
         {
+            TicketUrl = context.RequestServices.GetRequiredService<ApiSettings>().TicketUrl,
             Subject = actor.Subject,
             Tenant = actor.Tenant.Value,
             Roles = actor.Roles,

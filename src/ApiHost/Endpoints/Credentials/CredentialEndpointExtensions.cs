@@ -10,6 +10,7 @@ internal static class CredentialEndpointExtensions
     public static void MapCredentialEndpoints(this IEndpointRouteBuilder routes)
     {
         routes.GetOrCreateEndpoints<CredentialEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<CredentialUsageEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<RekeyEndpoints>().Map(routes);
     }
 }

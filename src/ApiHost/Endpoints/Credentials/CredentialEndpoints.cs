@@ -53,6 +53,7 @@ internal sealed class CredentialEndpoints(
                 QueryParameters =
                 [
                     new("session_id", "Filter by run ID", Schema: QueryParameterDoc.IntegerSchema),
+                    new("credential_id", "Filter by credential ID"),
                     new("gaps", "Set to true to list only leases that have not been confirmed as revoked", Schema: QueryParameterDoc.BooleanSchema),
                     .. QueryParameterDoc.PagingParameters,
                 ],
@@ -111,10 +112,10 @@ internal sealed class CredentialEndpoints(
     {
         var query = new QueryParameterReader(context);
         var sessionId = query.GetInteger("session_id", null, 1, long.MaxValue);
-        var gapsOnly = query.GetBoolean("gaps");
+        var (gapsOnly, credentialId) = (query.GetBoolean("gaps"), query.ReadText("credential_id"));
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        var filter = new LeaseFilter(sessionId is { } number ? new SessionId(number) : null, gapsOnly);
+        var filter = new LeaseFilter(sessionId is { } number ? new SessionId(number) : null, gapsOnly, credentialId);
         await PaginationHelper.WritePageAsync(context, async () =>
         {
             var page = await ledger.ListLeasesAsync(

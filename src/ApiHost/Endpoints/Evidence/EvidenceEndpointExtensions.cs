@@ -7,6 +7,7 @@ internal static class EvidenceEndpointExtensions
 {
     public static IServiceCollection AddEvidenceEndpoints(this IServiceCollection services) => services
         .AddSingleton<EvidenceBundleWriter>()
+        .AddSingleton<EvidenceControlEndpoints>()
         .AddSingleton<EvidenceReportEndpoints>();
 
     public static void MapEvidenceEndpoints(this IEndpointRouteBuilder routes)
@@ -14,6 +15,7 @@ internal static class EvidenceEndpointExtensions
         routes.GetOrCreateEndpoints<EvidenceBundleEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<HashChainEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<EvidenceReportEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<EvidenceControlEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<EvidenceKeyEndpoints>().Map(routes);
     }
 }

@@ -15,7 +15,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 /// </summary>
 internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, TimeProvider time)
 {
-    private static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
+    internal static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
     [
         new("since", "Include only runs requested at or after this time", true), new("until", "Include only runs requested before this time"),
         new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
@@ -87,7 +87,7 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Tim
         }
     }
 
-    private static SessionFilter ReadFilter(QueryParameterReader query)
+    internal static SessionFilter ReadFilter(QueryParameterReader query)
     {
         var since = query.GetTimestamp("since");
         if (since is null) query.Fail<string>("since", "is required and must be a time such as 2026-01-31T12:00:00Z");

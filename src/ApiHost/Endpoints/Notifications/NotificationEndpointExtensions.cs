@@ -4,6 +4,9 @@ namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
 internal static class NotificationEndpointExtensions
 {
-    public static void MapNotificationEndpoints(this IEndpointRouteBuilder routes) =>
+    public static void MapNotificationEndpoints(this IEndpointRouteBuilder routes)
+    {
         routes.GetOrCreateEndpoints<NotificationEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<NotificationConnectorEndpoints>().Map(routes);
+    }
 }

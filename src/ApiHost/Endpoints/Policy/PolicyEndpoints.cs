@@ -49,6 +49,7 @@ internal sealed class PolicyEndpoints(
             Data = data.Text,
             Problem = policySource.Problem is not null && proposal?.Revision != data.Revision ? policySource.Problem : null,
             Proposal = proposal,
+            Summary = PolicySummary.FromPolicy(data),
         });
     }
 
@@ -97,4 +98,7 @@ internal sealed record PolicyInForce
 
     /// <summary>The accepted proposal, including who proposed and who accepted it. Null for a policy file or the default policy.</summary>
     public PolicyProposal? Proposal { get; init; }
+
+    /// <summary>The parts of the policy that determine who must approve a step.</summary>
+    public required PolicySummary Summary { get; init; }
 }

@@ -30,7 +30,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             ResponseType = typeof(Page<RunbookSummary>),
             QueryParameters =
             [
-                new("text", "Search titles, IDs, owners and target host names for these words"),
+                new("text", "Search titles, IDs, owners, tags, descriptions, step names and target host names for these words"),
                 new("order", "Sort order. 'best' returns a single page with the best matches first",
                     Schema: QueryParameterDoc.CreateEnumSchema("id, best")),
                 new("retired", "Set to true to list archived runbooks", Schema: QueryParameterDoc.BooleanSchema),

@@ -4,5 +4,9 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
 internal static class WorkerEndpointExtensions
 {
-    public static void MapWorkerEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<WorkerEndpoints>().Map(routes);
+    public static void MapWorkerEndpoints(this IEndpointRouteBuilder routes)
+    {
+        routes.GetOrCreateEndpoints<WorkerEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<WorkerEnrollmentEndpoints>().Map(routes);
+    }
 }

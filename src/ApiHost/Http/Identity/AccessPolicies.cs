@@ -30,6 +30,9 @@ internal static class AccessPolicies
     /// <summary>Requires a human operator, for actions that accept, acknowledge or schedule something in the operator's own name.</summary>
     public static AuthorizationPolicy HumanOperator { get; } = RequireHumanWithRoles(Roles.Operator);
 
+    /// <summary>Allows human operators and admins to test the connection to a host.</summary>
+    public static AuthorizationPolicy TestHosts { get; } = RequireHumanWithRoles(Roles.Operator, Roles.Admin);
+
     /// <summary>Requires the admin role.</summary>
     public static AuthorizationPolicy Admin { get; } = RequireRoles(Roles.Admin);
 

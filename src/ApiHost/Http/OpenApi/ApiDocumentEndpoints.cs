@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Workers.Frames;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
@@ -24,6 +25,11 @@ internal static class ApiDocumentEndpoints
             "/schemas/runbook.schema.json",
             context => ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, SchemaMediaType, RunbookSchema.Document),
             new RouteDoc("Get the JSON Schema for runbooks") { ResponseMediaType = SchemaMediaType, ResponseExample = SchemaExample }
+        );
+        anonymous.MapGet(
+            PolicyJsonSchema.UrlPath,
+            context => ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, SchemaMediaType, PolicyJsonSchema.Document),
+            new RouteDoc("Get the JSON Schema for policy files") { ResponseMediaType = SchemaMediaType, ResponseExample = SchemaExample }
         );
         anonymous.MapGet(
             FrameSchemaProvider.UrlPrefix + "{name}",

@@ -34,4 +34,4 @@ public interface ICredentialLedger
 /// <summary>Filters a list of credential leases.</summary>
 /// <param name="Session">The session to filter by, or null for all sessions.</param>
 /// <param name="GapsOnly">Whether to return only leases whose end is unconfirmed.</param>
-public sealed record LeaseFilter(SessionId? Session, bool GapsOnly);
+public sealed record LeaseFilter(SessionId? Session, bool GapsOnly, string? CredentialId = null);

@@ -15,6 +15,10 @@ public interface IHostHistoryReader
     /// <exception cref="BadCursorException">The cursor does not belong to this list.</exception>
     Task<Page<HostStep>> ListStepsAsync(
         TenantId tenant, string host, bool onlyFailed, int limit, string? cursor, CancellationToken cancellationToken);
+
+    /// <summary>Returns, for each host that has history, the step of its latest run that failed there, or else the newest step.</summary>
+    Task<IReadOnlyList<(string Host, HostStep Step)>> GetLatestStepsAsync(
+        TenantId tenant, IReadOnlyList<string> hosts, CancellationToken cancellationToken);
 }
 
 /// <summary>One attempt of a step on one host.</summary>

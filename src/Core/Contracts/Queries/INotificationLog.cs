@@ -31,7 +31,17 @@ public interface INotificationLog
         Func<NotificationView, string> formatResponse,
         CancellationToken cancellationToken
     );
+
+    /// <summary>Counts the tenant's notifications for each connector that has any.</summary>
+    Task<IReadOnlyList<DeliveryCounts>> CountDeliveriesAsync(TenantId tenant, CancellationToken cancellationToken);
+
+    /// <summary>Queues a test notification together with its audit entry. Repeating a key returns the notification that it queued.</summary>
+    Task<NotificationView> QueueTestNotificationAsync(
+        string connector, string key, string payloadJson, AuditEntry audit, CancellationToken cancellationToken);
 }
+
+/// <summary>The state of a tenant's notifications to one connector.</summary>
+public sealed record DeliveryCounts(string Connector, int Pending, int Failed, DateTimeOffset? LastDeliveredAt);
 
 /// <summary>A notification sent to one provider.</summary>
 public sealed record NotificationView

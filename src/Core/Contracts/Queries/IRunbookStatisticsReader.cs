@@ -9,7 +9,19 @@ public interface IRunbookStatisticsReader
     /// <summary>Returns statistics for the sessions requested since the given time.</summary>
     Task<RunbookStatistics> GetStatisticsAsync(
         TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken);
+
+    /// <summary>Returns the recent runs of each runbook, by runbook ID. Runbooks that have never run are omitted.</summary>
+    Task<IReadOnlyDictionary<string, RunbookActivity>> GetActivityAsync(
+        TenantId tenant, IReadOnlyList<string> runbookIds, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken);
 }
+
+/// <summary>A summary of the last 20 runs of a runbook.</summary>
+/// <param name="LastSessionId">The latest run.</param>
+/// <param name="LastState">The state of the latest run.</param>
+/// <param name="LastRequestedAt">When the latest run was requested.</param>
+/// <param name="Completed">How many of the last 20 runs completed.</param>
+/// <param name="Failed">How many of the last 20 runs failed.</param>
+public sealed record RunbookActivity(SessionId LastSessionId, SessionState LastState, DateTimeOffset LastRequestedAt, int Completed, int Failed);
 
 /// <summary>Statistics for a runbook's runs. The size is bounded, and the result indicates whether runs were omitted.</summary>
 public sealed record RunbookStatistics

@@ -22,6 +22,12 @@ public sealed record RunbookSummary(
 {
     /// <summary>The repository that the runbook was synced from; null if a user saved it.</summary>
     [Id(10)] public RunbookOrigin? Origin { get; init; }
+
+    /// <summary>The runbook's tags. Omitted if it has none.</summary>
+    [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ImmutableArray<string>? Tags { get; init; }
+
+    /// <summary>The credentials that the steps use. Not included in API responses.</summary>
+    [Id(131), JsonIgnore] public ImmutableArray<string>? CredentialIds { get; init; }
 }
 
 /// <summary>A stored runbook version, with its original text and its canonical JSON.</summary>

@@ -64,6 +64,9 @@ public sealed record ApiError
     public static readonly ApiError ConditionInvalid = Declare("condition_invalid", 409, "A step's condition cannot be evaluated");
     public static readonly ApiError CredentialError = Declare("credential_error", 409, "Credential unavailable");
     public static readonly ApiError DigestMismatch = Declare("digest_mismatch", 409, "The step has changed since you reviewed it");
+    public static readonly ApiError ConnectorNotTestable = Declare("connector_not_testable", 409, "The connector cannot send a test notification");
+    public static readonly ApiError EnrollmentDisabled = Declare("enrollment_disabled", 409, "Worker enrollment is not available");
+    public static readonly ApiError HostScanFailed = Declare("host_scan_failed", 409, "The host's keys could not be fetched");
     public static readonly ApiError HostInUse = Declare("host_in_use", 409, "The host is in use as a jump host");
     public static readonly ApiError IdempotencyInProgress =
         Declare("idempotency_in_progress", 409, "A request with this idempotency key is in progress");

@@ -54,6 +54,9 @@ public static class NotificationEventTypes
     /// <summary>A commit in a synced repository was rejected, so its runbooks were not applied.</summary>
     public const string SourceRefused = "source.refused";
 
+    /// <summary>A test that an admin sends to one provider. Providers cannot subscribe to it.</summary>
+    public const string Test = "notification.test";
+
     /// <summary>All event types. A notification provider without an event filter receives all of them.</summary>
     public static readonly ImmutableArray<string> All =
     [

@@ -43,6 +43,7 @@ public static class CanonicalRunbookSerializer
         json.WriteString("title", runbook.Title);
         json.WriteString("description", runbook.Description);
         json.WriteString("owner", runbook.Owner);
+        json.WriteStringArray("tags", runbook.Tags);
         if (runbook.Match is { } rule)
             json.WriteObject("match", rule, static (json, match) =>
             {

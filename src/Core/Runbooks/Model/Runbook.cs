@@ -16,6 +16,9 @@ public sealed record Runbook
     /// <summary>The group that is responsible for the runbook, or null.</summary>
     public string? Owner { get; init; }
 
+    /// <summary>The tags that group the runbook in the catalog.</summary>
+    public ImmutableArray<string> Tags { get; init; } = [];
+
     /// <summary>The rule that selects this runbook automatically for a ticket, or null if the runbook must be named explicitly.</summary>
     public RunbookMatch? Match { get; init; }
 

@@ -24,6 +24,7 @@ internal static class RunbookBinder
             Title = reader.GetString("title") ?? "",
             Description = reader.GetString("description"),
             Owner = reader.GetString("owner"),
+            Tags = reader.GetStringList("tags"),
             Match = reader.GetMap("match") is { } match ? new RunbookMatch(match.GetString("ticket_prefix"), match.GetString("service")) : null,
             Environments = BindEnvironments(reader),
             Inputs = [.. reader.GetList("inputs").OfType<RawMap>().Select(BindInput)],

@@ -5,14 +5,22 @@ using Cavra.Actors.Runbooks.Inputs;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// Searches runbooks by free text, such as the text of an alert. Each word must appear in the title, ID or owner, or be a prefix of the
-/// name of a host that a step may run on.
+/// Searches runbooks by free text, such as the text of an alert. Each word must appear in the title, ID, owner, tags, description or step
+/// names, or be a prefix of the name of a host that a step may run on. Word endings are ignored, so "expiry" finds "expiring".
 /// </summary>
 public sealed class RunbookSearchQuery
 {
     // Limits how many hosts a name prefix expands to. An exact host name is always found.
     private const int MaxHostsPerPrefix = 50;
     private const string HostTargetPrefix = "host:";
+
+    private const int OtherEndingDistance = 1;
+    private const int DescriptionDistance = 4;
+    private const int MinStemLength = 4;
+
+    // English word endings, longest first.
+    private static readonly ImmutableArray<string> Endings =
+        ["ations", "ation", "ments", "ment", "ions", "ures", "ion", "ing", "ies", "ure", "al", "ed", "es", "e", "s", "y"];
 
     // Common words in alert text that do not help to identify a runbook.
     private static readonly ImmutableHashSet<string> IgnoredTerms =
@@ -33,22 +41,44 @@ public sealed class RunbookSearchQuery
     public bool MatchesRunbook(Runbook runbook) => GetMatchDistance(runbook) is not null;
 
     /// <summary>
-    /// Ranks a runbook against the search words, where lower is better. Returns 0 for a direct match, a higher number if the runbook also
-    /// targets hosts other than the one searched for, or null if it does not match.
+    /// Ranks a runbook against the search words, where lower is better. Returns 0 for a direct match, a higher number for an indirect match (a
+    /// different word ending, a group of hosts, or the description), or null if the runbook does not match.
     /// </summary>
     public int? GetMatchDistance(Runbook runbook)
     {
         var sum = 0;
         foreach (var (text, hosts) in _words)
         {
-            if (ContainsIgnoreCase(runbook.Title, text) || ContainsIgnoreCase(runbook.RunbookId, text) || ContainsIgnoreCase(runbook.Owner, text)
+            if (EnumerateNames(runbook).Any(name => ContainsIgnoreCase(name, text))
                 || runbook.EnumerateAllSteps().Any(s => HasMatchingHostTarget(s.Step, text))) continue;
-            if (hosts.Value.Select(h => GetHostMatchDistance(runbook, h)).Min() is not { } distance)
+            if (hosts.Value.Select(h => GetHostMatchDistance(runbook, h)).Append(GetStemMatchDistance(runbook, text)).Min() is not { } distance)
                 return null;
             sum += distance;
         }
 
         return sum;
+    }
+
+    private static IEnumerable<string?> EnumerateNames(Runbook runbook) => [runbook.Title, runbook.RunbookId, runbook.Owner, .. runbook.Tags];
+
+    private static int? GetStemMatchDistance(Runbook runbook, string word)
+    {
+        var ending = Endings.FirstOrDefault(e => word.Length - e.Length >= MinStemLength && word.EndsWith(e, StringComparison.OrdinalIgnoreCase));
+        var stem = word[..^(ending?.Length ?? 0)];
+        if (EnumerateNames(runbook).Any(name => HasWordStartingWith(name, stem))) return OtherEndingDistance;
+        return HasWordStartingWith(runbook.Description, stem) || runbook.EnumerateAllSteps().Any(s => HasWordStartingWith(s.Step.Name, stem))
+            ? DescriptionDistance
+            : null;
+    }
+
+    private static bool HasWordStartingWith(string? text, string prefix)
+    {
+        for (var at = -1; text is not null && (at = text.IndexOf(prefix, at + 1, StringComparison.OrdinalIgnoreCase)) >= 0;)
+        {
+            if (at == 0 || !char.IsLetterOrDigit(text[at - 1])) return true;
+        }
+
+        return false;
     }
 
     private static ImmutableArray<InventoryHost> FindHostsByPrefix(string word, IReadOnlyDictionary<string, InventoryHost> inventory) =>

@@ -133,6 +133,10 @@ internal static class RunbookSchemaDefinition
         new FieldShape("description", new TextShape("A longer description of the runbook.", 8000, Multiline: true)),
         OpenPointsField,
         new FieldShape("owner", new TextShape("The group that owns the runbook.", 128)),
+        new FieldShape("tags", new ListShape(
+            "Tags that group the runbook in the catalog, such as database or tls.",
+            new TextShape("A tag.", 64, "^[a-z0-9][a-z0-9._/-]*$", "a tag of lowercase letters, digits, dots, dashes, underscores and slashes"),
+            0, 20, Unique: true)) { MinFormatLevel = FormatLevel.Seventh },
         new FieldShape(
             "match",
             new ObjectShape(

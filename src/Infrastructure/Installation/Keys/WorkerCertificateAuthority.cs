@@ -18,6 +18,8 @@ public sealed class WorkerCertificateAuthority : IDisposable
     /// <summary>The extended key usage OID of worker certificates (TLS client authentication).</summary>
     public const string ClientAuthOid = "1.3.6.1.5.5.7.3.2";
 
+    public const int MaxWorkerIdLength = 64;
+
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
     private static readonly TimeSpan CertificateLifetime = TimeSpan.FromDays(365);
 
@@ -83,6 +85,15 @@ public sealed class WorkerCertificateAuthority : IDisposable
     public IssuedCertificate IssueWorkerCertificate(string workerId, string tenant, DateTimeOffset now, string? keyPem = null) =>
         IssueCertificate(BuildSubjectName(workerId, tenant), ClientAuthOid, null, now, keyPem);
 
+    /// <summary>Issues a worker's client certificate for a public key, and returns it in PEM format.</summary>
+    public string SignWorkerKey(string workerId, string tenant, ECDsa publicKey, DateTimeOffset now) =>
+        SignKey(BuildSubjectName(workerId, tenant), ClientAuthOid, null, now, publicKey);
+
+    /// <summary>Returns whether the ID starts with a letter or digit and contains only letters, digits, dots, dashes and underscores.</summary>
+    public static bool IsValidWorkerId(string id) =>
+        id.Length is > 0 and <= MaxWorkerIdLength && char.IsAsciiLetterOrDigit(id[0])
+        && id.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+
     /// <summary>Issues the worker port's server certificate for <c>localhost</c>, the loopback addresses and the given names.</summary>
     public IssuedCertificate IssueServerCertificate(IEnumerable<string> serverNames, DateTimeOffset now)
     {
@@ -146,6 +157,11 @@ public sealed class WorkerCertificateAuthority : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         if (keyPem is not null) key.ImportFromPem(keyPem);
+        return new IssuedCertificate(SignKey(subject, usageOid, names, now, key), key.ExportPkcs8PrivateKeyPem() + "\n");
+    }
+
+    private string SignKey(X500DistinguishedName subject, string usageOid, X509Extension? names, DateTimeOffset now, ECDsa key)
+    {
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
@@ -156,7 +172,7 @@ public sealed class WorkerCertificateAuthority : IDisposable
         var start = now - ClockSkew > caStart ? now - ClockSkew : caStart;
         var end = now + CertificateLifetime < caEnd ? now + CertificateLifetime : caEnd;
         using var certificate = request.Create(_authority, start, end, RandomNumberGenerator.GetBytes(16));
-        return new IssuedCertificate(certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
+        return certificate.ExportCertificatePem() + "\n";
     }
 }
 

@@ -64,6 +64,7 @@ public sealed class PagerDutyNotificationProvider : INotificationProvider
     {
         var subject = notice.GetFieldText("session_id") is { Length: > 0 } session ? $"session:{session}"
             : notice.GetFieldText("schedule") is { Length: > 0 } schedule ? $"schedule:{schedule}"
+            : notice.EventType == "notification.test" ? $"test:{notice.Id}"
             : $"break-glass:{notice.GetFieldText("break_glass_id")}";
         return NotificationContent.SanitizeText(
             string.Create(CultureInfo.InvariantCulture, $"cavra:{notice.Installation}:{notice.GetFieldText("tenant_id")}:{subject}"), 255);

@@ -60,6 +60,7 @@ internal sealed class CredentialLedger(DatabaseExecutor database) : ICredentialL
     private const string SelectPageSql = $"""
         SELECT {Columns} FROM credential_leases
         WHERE tenant_id = $1 AND ($2::bigint IS NULL OR session_id = $2) AND (NOT $3 OR state IN ('granted', 'leased', 'expired', 'revocation_asked')) AND granted_at <= $4
+            AND ($7::text IS NULL OR credential_id = $7)
         ORDER BY granted_at DESC, lease_id DESC OFFSET $5 LIMIT $6
         """;
 
@@ -122,7 +123,8 @@ internal sealed class CredentialLedger(DatabaseExecutor database) : ICredentialL
     {
         // New rows are added only at the front, so offsets stay stable when counted from the newest row of the first page.
         var (before, skip) = ParseCursor(cursor);
-        var command = DatabaseExecutor.CreateCommand(SelectPageSql, tenant.Value, filter.Session?.Value, filter.GapsOnly, before, skip, limit + 1);
+        var command = DatabaseExecutor.CreateCommand(
+            SelectPageSql, tenant.Value, filter.Session?.Value, filter.GapsOnly, before, skip, limit + 1, filter.CredentialId);
         var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadLease), cancellationToken);
         var nextCursor =
             rows.Count > limit

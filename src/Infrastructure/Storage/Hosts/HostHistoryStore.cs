@@ -11,9 +11,27 @@ namespace Cavra.Actors.Storage.Hosts;
 /// <summary>Reads the per-host step history that session commits write.</summary>
 internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistoryReader
 {
-    private const string SelectPageSql = """
-        SELECT h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,
-            h.exit_code, h.execution_ms, h.detail
+    private const string Columns = """
+        h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,
+        h.exit_code, h.execution_ms, h.detail
+        """;
+
+    // A failed step takes precedence, because the rollbacks of the run's earlier steps are newer than the failure.
+    private const string SelectLatestSql = $"""
+        SELECT {Columns}, h.host FROM (SELECT DISTINCT unnest($2::text[]) AS host) wanted
+        CROSS JOIN LATERAL (
+            SELECT * FROM (
+                SELECT *, first_value(session_id) OVER (ORDER BY at DESC, session_id DESC) AS latest_session,
+                    max(attempt) OVER (PARTITION BY session_id, step_number) AS last_attempt
+                FROM (SELECT * FROM host_history WHERE tenant_id = $1 AND host = wanted.host ORDER BY at DESC, session_id DESC LIMIT 200) recent
+            ) ranked
+            WHERE session_id = latest_session AND attempt = last_attempt
+            ORDER BY (state = 'failed' OR (state = 'rolled_back' AND outcome <> 'succeeded')) IS TRUE DESC, at DESC, step_number DESC LIMIT 1) h
+        JOIN execution_sessions s USING (session_id) JOIN execution_steps t USING (session_id, step_number)
+        """;
+
+    private const string SelectPageSql = $"""
+        SELECT {Columns}
         FROM host_history h JOIN execution_sessions s USING (session_id) JOIN execution_steps t USING (session_id, step_number)
         WHERE h.tenant_id = $1 AND h.host = $2
             AND (NOT $3 OR h.state = 'failed' OR (h.state = 'rolled_back' AND h.outcome <> 'succeeded') OR h.detail LIKE 'its rollback failed:%')
@@ -37,6 +55,12 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
         return PageCursorCodec.CreatePage(
             steps, limit, s => s, s => PageCursorCodec.EncodeCursor(s.At.UtcTicks, s.SessionId.Value, s.StepNumber, s.Attempt));
     }
+
+    public async Task<IReadOnlyList<(string Host, HostStep Step)>> GetLatestStepsAsync(
+        TenantId tenant, IReadOnlyList<string> hosts, CancellationToken cancellationToken) =>
+        await database.QueryAsTenantAsync(
+            tenant, DatabaseExecutor.CreateCommand(SelectLatestSql, tenant.Value, hosts.ToArray()),
+            DatabaseExecutor.CreateListReader(row => (row.GetString(15), ReadHostStep(row))), cancellationToken);
 
     private static HostStep ReadHostStep(NpgsqlDataReader row) => new()
     {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
@@ -28,6 +29,18 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
         """;
 
     private const string SelectByIdSql = $"SELECT {Columns} FROM outbox WHERE tenant_id = $1 AND outbox_id = $2";
+
+    private const string SelectByKeySql = $"SELECT {Columns} FROM outbox WHERE tenant_id = $1 AND key = $2 AND connector = $3";
+
+    private const string InsertSql = """
+        INSERT INTO outbox (tenant_id, key, connector, event_type, payload, created_at, next_attempt_at) VALUES ($1, $2, $3, $4, $5::json, $6, $6)
+        ON CONFLICT (key, connector) DO NOTHING RETURNING 1
+        """;
+
+    private const string CountSql = """
+        SELECT connector, (count(*) FILTER (WHERE delivered_at IS NULL AND dead_at IS NULL))::int, count(dead_at)::int, max(delivered_at)
+        FROM outbox WHERE tenant_id = $1 GROUP BY connector
+        """;
 
     private readonly FencedWriter _write = new(database);
 
@@ -63,6 +76,23 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
             tenant.Value, RequeueSql, [tenant.Value, id, now.UtcDateTime], [audit], cachedResponse: cachedResponse);
         if (outcome == AppendOutcome.Unavailable) throw new StoreUnavailableException("Could not save the change to the database.");
         return outcome == AppendOutcome.Committed ? requeued : null;
+    }
+
+    public async Task<IReadOnlyList<DeliveryCounts>> CountDeliveriesAsync(TenantId tenant, CancellationToken cancellationToken) =>
+        await database.QueryAsTenantAsync(
+            tenant, DatabaseExecutor.CreateCommand(CountSql, tenant.Value),
+            DatabaseExecutor.CreateListReader(r => new DeliveryCounts(r.GetString(0), r.GetInt32(1), r.GetInt32(2), r.GetTimestampOrNull(3))),
+            cancellationToken);
+
+    public async Task<NotificationView> QueueTestNotificationAsync(
+        string connector, string key, string payloadJson, AuditEntry audit, CancellationToken cancellationToken)
+    {
+        var tenant = audit.Tenant;
+        await _write.TrySaveAsync(
+            tenant.Value, InsertSql, [tenant.Value, key, connector, NotificationEventTypes.Test, payloadJson, audit.At.UtcDateTime], [audit]);
+        var items = await database.QueryAsTenantAsync(tenant, DatabaseExecutor.CreateCommand(SelectByKeySql, tenant.Value, key, connector),
+            DatabaseExecutor.CreateListReader(ReadNotification), cancellationToken);
+        return items[0];
     }
 
     private static NotificationView ReadNotification(NpgsqlDataReader reader)

@@ -58,6 +58,16 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
         GROUP BY name, place ORDER BY number, name LIMIT $6
         """;
 
+    private const string SelectActivitySql = """
+        SELECT wanted.id, (array_agg(session_id ORDER BY created_at DESC, session_id DESC))[1],
+            (array_agg(state ORDER BY created_at DESC, session_id DESC))[1], max(created_at),
+            (count(*) FILTER (WHERE state = 'completed'))::int, (count(*) FILTER (WHERE state = 'failed'))::int
+        FROM unnest($2::text[]) AS wanted (id) CROSS JOIN LATERAL (
+            SELECT session_id, state, created_at FROM execution_sessions
+            WHERE tenant_id = $1 AND runbook_id = wanted.id AND environment = ANY($3) ORDER BY created_at DESC, session_id DESC LIMIT 20) recent
+        GROUP BY wanted.id
+        """;
+
     // Exceeds the step limit of one runbook, because the statistics combine several versions.
     private const int MaxSteps = 500;
 
@@ -86,6 +96,18 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
             cancellationToken
         );
     }
+
+    public async Task<IReadOnlyDictionary<string, RunbookActivity>> GetActivityAsync(
+        TenantId tenant, IReadOnlyList<string> runbookIds, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken)
+    {
+        var command = DatabaseExecutor.CreateCommand(
+            SelectActivitySql, tenant.Value, runbookIds.ToArray(), environments.Select(e => e.ToWireName()).ToArray());
+        var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadActivity), cancellationToken);
+        return rows.ToDictionary(StringComparer.Ordinal);
+    }
+
+    private static KeyValuePair<string, RunbookActivity> ReadActivity(NpgsqlDataReader row) => new(row.GetString(0), new(
+        new(row.GetInt64(1)), WireNames<SessionState>.Parse(row.GetString(2)), new(row.GetDateTime(3)), row.GetInt32(4), row.GetInt32(5)));
 
     private static (DateOnly? Day, RunNumbers Numbers) ReadDailyStatistics(NpgsqlDataReader row) => (
         row.IsDBNull(0) ? null : row.GetFieldValue<DateOnly>(0),

@@ -1,0 +1,55 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
+
+/// <summary>A resource that refers to a credential.</summary>
+/// <param name="Kind">The type of resource: <c>cluster</c>, <c>host</c>, <c>repository</c> or <c>runbook</c>.</param>
+/// <param name="Name">The resource's name or ID.</param>
+internal sealed record CredentialReference(string Kind, string Name);
+
+/// <summary>Handles <c>GET /api/v1/credentials/{id}/usage</c>, which shows what would stop working if a credential were removed.</summary>
+internal sealed class CredentialUsageEndpoints(
+    IRegistryDirectory<ImmutableArray<Credential>> credentials, IRegistryDirectory<InventoryHost> hosts, ISourceDirectory sources,
+    IRegistryDirectory<KubernetesCluster> clusters, IGrainFactory grains, EnvironmentAuthorizer scope)
+{
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet("/api/v1/credentials/{id}/usage", ListUsesAsync, new RouteDoc("List the resources that refer to a credential")
+        {
+            ResponseType = typeof(Page<CredentialReference>),
+            QueryParameters = QueryParameterDoc.PagingParameters,
+        }).RequireAuthorization(AccessPolicies.ListCredentials);
+
+    private async Task ListUsesAsync(HttpContext context)
+    {
+        var (actor, id) = (AuthenticatedCaller.FromContext(context).Actor, NamedResourceHelper.GetResourceName(context));
+        if (!credentials.GetItems(actor.Tenant).Values.SelectMany(rows => rows).Any(c => c.CredentialId == id && scope.CanRead(actor, c.Scope)))
+        {
+            await NamedResourceHelper.WriteNotFoundAsync(context, "credential");
+            return;
+        }
+
+        var runbooks = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).ListRunbooksAsync();
+        CredentialReference[] uses =
+        [
+            .. hosts.GetItems(actor.Tenant).Values
+                .Where(h => (h.KeyCredential == id || h.BecomeCredential == id) && scope.CanRead(actor, h.Environment))
+                .Select(h => new CredentialReference("host", h.Name)),
+            .. clusters.GetItems(actor.Tenant).Values.Where(c => c.Credential == id && scope.CanRead(actor, c.Environment))
+                .Select(c => new CredentialReference("cluster", c.Name)),
+            .. sources.GetItems(actor.Tenant).Values.Where(s => s.Credential == id || s.KeyCredential == id)
+                .Select(s => new CredentialReference("repository", s.Name)),
+            .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true).Select(r => new CredentialReference("runbook", r.RunbookId)),
+        ];
+        await PaginationHelper.WritePageAsync(context, uses, use => $"{use.Kind} {use.Name}");
+    }
+}

@@ -1,0 +1,119 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Silo.Hosts;
+
+/// <summary>An SSH host key that a host presented.</summary>
+/// <param name="Key">The key, in the format <c>TYPE BASE64</c>.</param>
+/// <param name="Fingerprint">The SHA-256 fingerprint, as <c>ssh-keygen -l</c> prints it.</param>
+public sealed record ScannedHostKey(string Key, string Fingerprint);
+
+/// <summary>The keys that a host presented. They are not authenticated, so compare the fingerprints on the host before you save them.</summary>
+/// <param name="Keys">The host's keys, sorted by type.</param>
+public sealed record HostKeyScan(ImmutableArray<ScannedHostKey> Keys);
+
+/// <summary>Fetches the SSH host keys of an inventory host with <c>ssh-keyscan</c>.</summary>
+public sealed class HostKeyScanner(SiloSettings settings) : IDisposable
+{
+    private const int MaxConcurrentScans = 4;
+    private const int MaxAddresses = 4;
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(25);
+    private static readonly IPNetwork[] LocalNetworks = [IPNetwork.Parse("0.0.0.0/8"), IPNetwork.Parse("169.254.0.0/16")];
+
+    private readonly SemaphoreSlim _slots = new(MaxConcurrentScans);
+
+    public void Dispose() => _slots.Dispose();
+
+    public async Task<EditResult<HostKeyScan>> ScanAsync(InventoryHost host, CancellationToken cancellationToken)
+    {
+        if (host.JumpHost is { } jumpHost)
+            return Fail($"{host.Name} is behind the jump host {jumpHost}. Run ssh-keyscan on {jumpHost}, then add the keys to {host.Name}.");
+        if (!await _slots.WaitAsync(TimeSpan.Zero, cancellationToken))
+            return EditResult<HostKeyScan>.FromRefusal(ApiError.Overloaded, "Too many host key scans are running. Try again in a few seconds.");
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ScanTimeout);
+        try
+        {
+            return await ScanAddressesAsync(host, await Dns.GetHostAddressesAsync(host.Address, timeout.Token), timeout.Token);
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            return Fail($"The Cavra server cannot resolve {host.Address}. Check the host's address.");
+        }
+        catch (Win32Exception)
+        {
+            return Fail($"ssh-keyscan is not installed on the Cavra server. Install the OpenSSH client, or run `cavra host scan {host.Name}`.");
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return FailWithNoKey(host);
+        }
+        finally
+        {
+            _slots.Release();
+        }
+    }
+
+    private async Task<EditResult<HostKeyScan>> ScanAddressesAsync(InventoryHost host, IPAddress[] addresses, CancellationToken cancellationToken)
+    {
+        if (addresses.FirstOrDefault(address => !IsAllowed(address, host.Port)) is { } blocked)
+            return Fail(
+                $"The Cavra server does not connect to {blocked}, because it is a loopback, link-local or cloud metadata address. Run "
+                    + $"`cavra host scan {host.Name}`, or add {new IPEndPoint(blocked, host.Port)} to CAVRA_CONNECTORS__ALLOW_PRIVATE.");
+        // Scan the addresses that were checked. A second lookup of the name could return different ones.
+        foreach (var address in addresses.Take(MaxAddresses))
+        {
+            var keys = await RunKeyScanAsync(address, host.Port, cancellationToken);
+            if (!keys.IsEmpty) return new(new HostKeyScan(keys));
+        }
+
+        return FailWithNoKey(host);
+    }
+
+    // Hosts are usually on private networks, so only the addresses of the server's own machine and of its cloud provider are blocked.
+    private bool IsAllowed(IPAddress address, int port)
+    {
+        var plain = EgressAddressClassifier.UnwrapEmbeddedIPv4(address);
+        var isLocal = IPAddress.IsLoopback(plain) || plain.IsIPv6LinkLocal || plain.Equals(IPAddress.IPv6Any)
+            || LocalNetworks.Any(network => network.Contains(plain)) || EgressAddressClassifier.IsMetadataService(plain);
+        return !isLocal || settings.Notifications.AllowedPrivateTargets.Contains(new IPEndPoint(address, port).ToString());
+    }
+
+    private static async Task<ImmutableArray<ScannedHostKey>> RunKeyScanAsync(IPAddress address, int port, CancellationToken cancellationToken)
+    {
+        string[] arguments = ["-T", "5", "-p", port.ToString(CultureInfo.InvariantCulture), address.ToString()];
+        using var process = Process.Start(
+            new ProcessStartInfo("ssh-keyscan", arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        try
+        {
+            // Discard standard error. It can contain the banner of whichever service listens on the port.
+            var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
+            await Task.WhenAll(output, process.StandardError.BaseStream.CopyToAsync(Stream.Null, cancellationToken));
+            await process.WaitForExitAsync(cancellationToken);
+            return
+            [
+                .. (await output).Split('\n').Select(line => SshPublicKeyParser.Parse(line.Trim(), out var key) is null ? key : "")
+                    .Where(key => key.Length > 0).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
+                    .Select(key => new ScannedHostKey(key, InventoryHost.ComputeKeyFingerprint(key))),
+            ];
+        }
+        finally
+        {
+            if (!process.HasExited) process.Kill();
+        }
+    }
+
+    private static EditResult<HostKeyScan> FailWithNoKey(InventoryHost host) => Fail(
+        $"{host.Address} port {host.Port} returned no host key. Check that an SSH server is listening there. If the Cavra server cannot "
+            + $"reach the host, run `cavra host scan {host.Name}` on a machine that can.");
+
+    private static EditResult<HostKeyScan> Fail(string detail) => EditResult<HostKeyScan>.FromRefusal(ApiError.HostScanFailed, detail);
+}

@@ -1,0 +1,24 @@
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+/// <summary>The settings of a notification connector that are safe to show. It has no secrets and no URL path.</summary>
+/// <param name="UntestableReason">Why a test notification cannot be sent, or null if it can.</param>
+public sealed record ConnectorDescription(
+    string Name, string Type, string Host, bool Enabled, ImmutableArray<string> Events, string? UntestableReason)
+{
+    /// <summary>Describes all configured connectors, sorted by name.</summary>
+    public static ImmutableArray<ConnectorDescription> FromSettings(NotificationSettings settings) =>
+    [
+        .. settings.Providers.OrderBy(p => p.Name, StringComparer.Ordinal)
+            .Select(p => new ConnectorDescription(p.Name, p.Type, p.Mail?.Host ?? p.Url.Host, p.Enabled, p.Events, GetUntestableReason(p))),
+    ];
+
+    private static string? GetUntestableReason(NotificationProviderSettings provider) => provider switch
+    {
+        { Enabled: false } => $"The connector {provider.Name} is disabled in the server configuration.",
+        { Events.IsEmpty: true } => $"The connector {provider.Name} does not send run events. To test it, add events in the server configuration.",
+        { PostsReplies: true } => $"The connector {provider.Name} only updates existing tickets. To test it, start a run for one of them.",
+        _ => null,
+    };
+}
