@@ -80,6 +80,10 @@ const hosts = createRoute({
 const clusters = createRoute({ getParentRoute: () => root, path: '/clusters', component: lazyRouteComponent(() => patiently(() => import('./clusters/ClustersPage')), 'ClustersPage') })
 const cluster = createRoute({ getParentRoute: () => root, path: '/clusters/$name', component: lazyRouteComponent(() => patiently(() => import('./clusters/ClusterPage')), 'ClusterPage') })
 const host = createRoute({ getParentRoute: () => root, path: '/hosts/$name', component: lazyRouteComponent(() => patiently(() => import('./hosts/HostPage')), 'HostPage') })
+const credentials = createRoute({ getParentRoute: () => root, path: '/credentials', validateSearch: reading({ id: text }), component: lazyRouteComponent(() => patiently(() => import('./credentials/CredentialsPage')), 'CredentialsPage') })
+const notifications = createRoute({ getParentRoute: () => root, path: '/notifications', component: lazyRouteComponent(() => patiently(() => import('./notifications/NotificationsPage')), 'NotificationsPage') })
+const onCall = createRoute({ getParentRoute: () => root, path: '/on-call', component: lazyRouteComponent(() => patiently(() => import('./oncall/OnCallPage')), 'OnCallPage') })
+const retention = createRoute({ getParentRoute: () => root, path: '/retention', component: lazyRouteComponent(() => patiently(() => import('./retention/RetentionPage')), 'RetentionPage') })
 const schedules = createRoute({
   getParentRoute: () => root,
   path: '/schedules',
@@ -111,7 +115,7 @@ const people = createRoute({
   validateSearch: reading({ text }),
   component: lazyRouteComponent(() => patiently(() => import('./people/PeoplePage')), 'PeoplePage'),
 })
-const runbooks = createRoute({ getParentRoute: () => root, path: '/runbooks', component: lazyRouteComponent(() => patiently(() => import('./runbooks/RunbooksPage')), 'RunbooksPage') })
+const runbooks = createRoute({ getParentRoute: () => root, path: '/runbooks', validateSearch: reading({ text, tag: text, owner: text, folder: text, archived: text }), component: lazyRouteComponent(() => patiently(() => import('./runbooks/RunbooksPage')), 'RunbooksPage') })
 const runbook = createRoute({
   getParentRoute: () => root,
   path: '/runbooks/$id',
@@ -120,8 +124,7 @@ const runbook = createRoute({
 })
 const glass = createRoute({ getParentRoute: () => root, path: '/break-glass', component: lazyRouteComponent(() => patiently(() => import('./settings/BreakGlassPage')), 'BreakGlassPage') })
 const settings = createRoute({ getParentRoute: () => root, path: '/settings', component: lazyRouteComponent(() => patiently(() => import('./settings/SettingsPage')), 'SettingsPage') })
-// Its former address.
-const operations = createRoute({ getParentRoute: () => root, path: '/operations', component: lazyRouteComponent(() => patiently(() => import('./settings/SettingsPage')), 'SettingsPage') })
+const operations = createRoute({ getParentRoute: () => root, path: '/operations', component: lazyRouteComponent(() => patiently(() => import('./settings/SettingsPage')), 'AdvancedPage') })
 const audit = createRoute({
   getParentRoute: () => root,
   path: '/audit',
@@ -138,7 +141,7 @@ const audit = createRoute({
   }),
   component: lazyRouteComponent(() => patiently(() => import('./audit/AuditPage')), 'AuditPage'),
 })
-const policy = createRoute({ getParentRoute: () => root, path: '/policy', component: lazyRouteComponent(() => patiently(() => import('./policy/PolicyPage')), 'PolicyPage') })
+const policy = createRoute({ getParentRoute: () => root, path: '/policy', validateSearch: reading({ tab: text, line: whole }), component: lazyRouteComponent(() => patiently(() => import('./policy/PolicyPage')), 'PolicyPage') })
 const assurance = createRoute({
   getParentRoute: () => root,
   path: '/assurance',
@@ -150,7 +153,7 @@ export const router = createRouter({
   // Any web server shows the demo, also one that knows a single page.
   ...(isDemo ? { history: createHashHistory() } : {}),
   basepath: base,
-  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
+  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, credentials, notifications, onCall, retention, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
   parseSearch,
   stringifySearch,
   defaultPreload: 'intent',

@@ -91,6 +91,9 @@ public sealed class ConsoleFixture : IAsyncLifetime
     internal Task<BrowserUser> OpenSignedOutAsync(int width = 1360, int height = 850, ColorScheme scheme = ColorScheme.Light) =>
         _browser.OpenContextAsync(Address, width, height, scheme);
 
+    /// <summary>Opens a new, signed-out browser context for an instance that a test started itself.</summary>
+    internal Task<BrowserUser> OpenOtherInstanceAsync(Uri address) => _browser.OpenContextAsync(address);
+
     // Signs in through the UI. This runs once per user, and the cookies are cached.
     private async Task<IEnumerable<Cookie>> SignInAndGetCookiesAsync(string subject)
     {

@@ -21,7 +21,9 @@ public sealed class StaticDemoTests(ChromiumFixture browser)
         ("/runbooks/rb-disk-pressure?tab=runs", "Execution time"), ("/runbooks/rb-disk-pressure?tab=versions", "From version"),
         ("/executions/new?runbook=rb-disk-pressure&ticket=INC-1", "Delete rotated logs"), ("/hosts", "web-1"), ("/schedules", "nightly-health"),
         ("/hooks", "alertmanager"), ("/accounts", "deploy-pipeline"), ("/audit", "session.create"), ("/audit?tab=report", "All records are intact"),
-        ("/settings", "worker_orchestration"), ("/break-glass", "Break-glass"), ("/policy", "Propose change"),
+        ("/operations", "worker_orchestration"), ("/break-glass", "Break-glass"), ("/policy", "2 from payments"),
+        ("/policy?tab=source", "trusted_folders"), ("/credentials", "Stored in"), ("/notifications", "hooks.slack.com"), ("/on-call", "payments"),
+        ("/retention", "365 days"),
         ("/assurance?part=handoff", "Synthetic preview"),
     ];
 

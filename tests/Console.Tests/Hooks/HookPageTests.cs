@@ -25,11 +25,12 @@ public sealed class HookPageTests(ConsoleFixture fixture)
         await page.GotoAsync("/hooks");
         await page.GetByRole(AriaRole.Button, new() { Name = "Add webhook" }).ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("disks");
-        await page.GetByLabel("Rules").FillAsync(Rules.Replace("/labels/instance", "labels", StringComparison.Ordinal));
+        await page.GetByLabel("Rules").SetEditorTextAsync(Rules.Replace("/labels/instance", "labels", StringComparison.Ordinal));
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
         await page.GetByText("rules[0].ticket").WaitForAsync();
+        await page.Locator(".cm-lintRange-error").First.WaitForAsync();
         await PageQualityChecker.SaveScreenshotAsync(page, "console-hook-form");
-        await page.GetByLabel("Rules").FillAsync(Rules);
+        await page.GetByLabel("Rules").SetEditorTextAsync(Rules);
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
         await page.GetByText("Copy the secret now.").WaitForAsync();
         var urlAndSecret = await page.Locator("dialog .hook-address").AllInnerTextsAsync();

@@ -70,7 +70,7 @@ public sealed class ConsoleInventoryTests(ConsoleFixture fixture)
             """);
         await using var person = await fixture.SignInAsync("operator");
         await person.Page.GotoAsync("/runbooks");
-        await person.Page.GetByLabel("Title, owner or host").FillAsync("restart on planned-1");
+        await person.Page.GetByLabel("Search runbooks").FillAsync("restart on planned-1");
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Restart on every host", Exact = true }).WaitForAsync();
         await person.Page.Keyboard.PressAsync("Control+k");
         await person.Page.Keyboard.TypeAsync("restart planned-1");

@@ -44,7 +44,7 @@ public sealed class AdministrationClickCountTests(ConsoleFixture fixture)
 
         await clicks.ClickLinkAsync("Runbooks");
         await clicks.ClickLinkAsync("New runbook");
-        await person.Page.GetByLabel("Runbook source").FillAsync(Yaml.Replace("WORD", "first", StringComparison.Ordinal));
+        await person.Page.GetByLabel("Runbook source").SetEditorTextAsync(Yaml.Replace("WORD", "first", StringComparison.Ordinal));
         await clicks.ClickButtonAsync("Save new version");
         await person.Page.GetByRole(AriaRole.Heading, new() { Name = "Written in the console" }).WaitForAsync();
         (await clicks.GetCountAsync()).ShouldBe(3);
@@ -83,19 +83,20 @@ public sealed class AdministrationClickCountTests(ConsoleFixture fixture)
         await ReviewBreakGlassAsync();
     }
 
-    /// <summary>The clicks are Settings, the switch and the confirmation button.</summary>
+    /// <summary>The clicks are Settings, Advanced, the switch and the confirmation button.</summary>
     [Fact]
-    public async Task ToggleFeatureFlag_FromHome_TakesThreeClicks()
+    public async Task ToggleFeatureFlag_FromHome_TakesFourClicks()
     {
         await using var person = await fixture.SignInAsync("admin");
         var clicks = await ClickCounter.StartAtHomePageAsync(person);
 
         await clicks.ClickLinkAsync("Settings");
+        await clicks.ClickLinkAsync("Advanced");
         await GetFeatureSwitch(person, isOn: true).ClickAsync();
         await person.Page.Keyboard.TypeAsync("a simpler page for now");
         await clicks.ConfirmDialogAsync("Turn off");
         await GetFeatureSwitch(person, isOn: false).WaitForAsync();
-        (await clicks.GetCountAsync()).ShouldBe(3);
+        (await clicks.GetCountAsync()).ShouldBe(4);
 
         await GetFeatureSwitch(person, isOn: false).ClickAsync();
         await person.Page.Keyboard.TypeAsync("back again");

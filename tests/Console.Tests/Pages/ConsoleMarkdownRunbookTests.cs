@@ -29,12 +29,12 @@ public sealed partial class ConsoleMarkdownRunbookTests(ConsoleFixture fixture)
 
         await page.GetByRole(AriaRole.Button, new() { Name = "Edit", Exact = true }).ClickAsync();
         var source = page.GetByLabel("Runbook source");
-        (await source.InputValueAsync()).ShouldBe(Markdown);
+        (await source.GetEditorTextAsync()).ShouldBe(Markdown);
         var changed = Markdown + "\n```sh\ntouch /tmp/told\n```\n";
-        await source.FillAsync(changed);
+        await source.SetEditorTextAsync(changed);
         await page.Locator("[data-step='3']").GetByText("touch /tmp/told").WaitForAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Go to step 3" }).ClickAsync();
-        (await source.EvaluateAsync<string>("e => e.value.slice(e.selectionStart, e.selectionEnd)")).ShouldBe("touch /tmp/told");
+        (await source.EvaluateAsync<string>("e => e.getRootNode().getSelection().toString()")).ShouldBe("touch /tmp/told");
         await page.GetByRole(AriaRole.Tab, new() { Name = "Preview" }).ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Step 3:" }).WaitForAsync();
         (await PageQualityChecker.FindProblemsAsync(admin, "console-page-editor")).ShouldBeEmpty();

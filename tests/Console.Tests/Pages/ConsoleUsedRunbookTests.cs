@@ -57,23 +57,24 @@ public sealed class ConsoleUsedRunbookTests(ConsoleFixture fixture)
             response => response.Url.Contains("/api/v1/runbooks?", StringComparison.Ordinal)
         );
 
-        await page.GetByLabel("Runbook source").FillAsync("runbook_id: rb-not-written\ntitle: T\nsteps:\n  - name: A\n    use: rb-console-us");
+        await page.GetByLabel("Runbook source").SetEditorTextAsync("runbook_id: rb-not-written\ntitle: T\nsteps:\n  - name: A\n    use: rb-console-us");
         await page.GetByText("Unknown runbook rb-console-us.").WaitForAsync();
         await page.Keyboard.PressAsync("Control+End");
         await page.Keyboard.TypeAsync("e");
         await page.GetByRole(AriaRole.Option).Filter(new() { HasText = "rb-console-used" }).ClickAsync();
 
         await page.GetByText("rb-console-used needs the input who.").WaitForAsync();
-        await page.Keyboard.TypeAsync("\n    with:\n      wh");
+        await page.Keyboard.InsertTextAsync("\n    with:\n      ");
+        await page.Keyboard.TypeAsync("wh");
         await page.GetByRole(AriaRole.Option).Filter(new() { HasText = "who" }).ClickAsync();
-        await page.GetByLabel("Runbook source").FillAsync(
+        await page.GetByLabel("Runbook source").SetEditorTextAsync(
             "runbook_id: rb-not-written\ntitle: T\ninputs: [{name: greeted}]\nsteps:\n  - name: A\n    use: rb-console-used\n    with:\n      who: \"");
         await page.Keyboard.PressAsync("Control+End");
         await page.Keyboard.TypeAsync("{{inp");
         await page.GetByRole(AriaRole.Option).Filter(new() { HasText = "inputs.greeted" }).ClickAsync();
         await page.Keyboard.TypeAsync("\"");
 
-        (await page.GetByLabel("Runbook source").InputValueAsync()).ShouldEndWith("who: \"{{inputs.greeted}}\"");
+        (await page.GetByLabel("Runbook source").GetEditorTextAsync()).ShouldEndWith("who: \"{{inputs.greeted}}\"");
         await page.GetByText("/bin/echo hello").First.WaitForAsync();
     }
 }

@@ -14,8 +14,8 @@ public sealed class EditorDraftTests(ConsoleFixture fixture)
         var page = admin.Page;
         var source = page.GetByLabel("Runbook source");
         await page.GotoAsync("/runbooks/rb-lines?edit=1");
-        var stored = await source.InputValueAsync();
-        await source.FillAsync(stored + "# half done\n");
+        var stored = await source.GetEditorTextAsync();
+        await source.SetEditorTextAsync(stored + "# half done\n");
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Workers", Exact = true }).ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog, new() { Name = "Leave without saving?" });
@@ -24,8 +24,8 @@ public sealed class EditorDraftTests(ConsoleFixture fixture)
 
         await page.GotoAsync("/runbooks/rb-lines?edit=1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Discard draft" }).WaitForAsync();
-        (await source.InputValueAsync()).ShouldBe(stored + "# half done\n");
+        (await source.GetEditorTextAsync()).ShouldBe(stored + "# half done\n");
         await page.GetByRole(AriaRole.Button, new() { Name = "Discard draft" }).ClickAsync();
-        (await source.InputValueAsync()).ShouldBe(stored);
+        (await source.GetEditorTextAsync()).ShouldBe(stored);
     }
 }

@@ -26,9 +26,14 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
         ("/runbooks/rb-gated?edit=1", "editor"), ("/hosts", "hosts"), ("/clusters", "clusters"), ("/accounts", "accounts"),
         ("/accounts?name=disk-triage-of-the-payments-team", "account"), ("/accounts?name=ci", "account-disabled"), ("/break-glass", "break-glass"),
         ("/settings", "settings"), ("/people", "people"), ("/agents", "agents"), ("/policy", "policy"), ("/sources", "sources"),
+        ("/notifications", "notifications"), ("/operations", "advanced"),
     ];
 
-    private static readonly (string Address, string Name)[] AuditorPages = [("/audit", "audit"), ("/audit?tab=report", "report")];
+    private static readonly (string Address, string Name)[] AuditorPages =
+    [
+        ("/audit", "audit"), ("/audit?tab=report", "report"), ("/audit?tab=controls", "controls"), ("/credentials", "credentials"),
+        ("/on-call", "on-call"), ("/retention", "retention"),
+    ];
 
     [Fact]
     public async Task EveryPage_HasNoLayoutOrAccessibilityProblems()

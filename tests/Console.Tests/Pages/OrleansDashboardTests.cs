@@ -11,7 +11,7 @@ public sealed class OrleansDashboardTests(ConsoleFixture fixture)
     public async Task OpenDashboard_Admin_ShowsCluster()
     {
         await using var admin = await fixture.SignInAsync("admin");
-        await admin.Page.GotoAsync("/settings");
+        await admin.Page.GotoAsync("/operations");
 
         var dashboard = await admin.Page.Context.RunAndWaitForPageAsync(
             () => admin.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).ClickAsync());
@@ -35,7 +35,7 @@ public sealed class OrleansDashboardTests(ConsoleFixture fixture)
     public async Task OpenDashboard_Operator_ButtonIsHidden()
     {
         await using var user = await fixture.SignInAsync("operator");
-        await user.Page.GotoAsync("/settings");
+        await user.Page.GotoAsync("/operations");
         await user.Page.GetByRole(AriaRole.Heading, new() { Name = "Feature flags" }).WaitForAsync();
 
         (await user.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).CountAsync()).ShouldBe(0);

@@ -13,17 +13,24 @@ public sealed class PolicyPageTests(ConsoleFixture fixture)
         await using var admin = await fixture.SignInAsync("admin");
         var page = admin.Page;
         await page.GotoAsync("/policy");
-        var editor = page.GetByLabel("Policy", new() { Exact = true });
-        var stored = await editor.InputValueAsync();
+        await page.GetByRole(AriaRole.Region, new() { Name = "prod-critical" }).GetByText("2 approvers").WaitForAsync();
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Edit" }).ClickAsync();
+        var editor = page.GetByRole(AriaRole.Textbox, new() { Name = "Policy", Exact = true });
         var propose = page.GetByRole(AriaRole.Button, new() { Name = "Propose change" });
         await Assertions.Expect(propose).ToBeDisabledAsync();
 
-        await editor.FillAsync(stored + "\nrequirements: [{id: a, when: enviroment == 'prod', deny: No}]\n");
+        await editor.PressAsync("Control+End");
+        await page.Keyboard.TypeAsync("requir");
+        await page.GetByRole(AriaRole.Option, new() { Name = "requirements" }).First.ClickAsync();
+        await page.Keyboard.InsertTextAsync("[{id: a, when: enviroment == 'prod', deny: No}]");
+        await editor.Locator(".cm-lintRange-error").First.WaitForAsync();
         await page.GetByText("Did you mean environment?").WaitForAsync();
         await Assertions.Expect(propose).ToBeDisabledAsync();
 
         // Add only a comment, so that the rules stay the same for other tests.
-        await editor.FillAsync(stored + "\n# reviewed for the auditors\n");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Discard" }).ClickAsync();
+        await editor.PressAsync("Control+End");
+        await page.Keyboard.InsertTextAsync("# reviewed for the auditors\n");
         await page.GetByText("This change would not have affected any of these runs.").WaitForAsync();
         await propose.ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);
@@ -36,7 +43,7 @@ public sealed class PolicyPageTests(ConsoleFixture fixture)
 
         await using var second = await fixture.SignInAsync("admin2");
         await second.Page.GotoAsync("/");
-        await second.Page.GetByRole(AriaRole.Link, new() { Name = "Policy", Exact = true }).ClickAsync();
+        await second.Page.Locator("#page").GetByRole(AriaRole.Link, new() { Name = "Policy", Exact = true }).ClickAsync();
         await second.Page.GetByRole(AriaRole.Button, new() { Name = "Show changes" }).ClickAsync();
         await second.Page.GetByRole(AriaRole.Region, new() { Name = "Changes", Exact = true }).GetByText("# reviewed for the auditors").WaitForAsync();
         await second.Page.GetByRole(AriaRole.Button, new() { Name = "Accept" }).ClickAsync();

@@ -22,7 +22,8 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await using var person = await fixture.SignInAsync("operator");
         var clicks = await ClickCounter.StartAtHomePageAsync(person);
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Settings", Exact = true }).ClickAsync();
-        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Assurance", Exact = true }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Advanced", Exact = true }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Release assurance", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Button, new() { Name = "Acknowledge retries" }).ClickAsync();
         var dialog = person.Page.GetByRole(AriaRole.Dialog);
         var decision = dialog.GetByLabel("Decision");
@@ -38,7 +39,7 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await clicks.ClickButtonAsync("Plan retries");
         await person.Page.GetByText("Plan recorded:").WaitForAsync();
         await clicks.ClickButtonAsync("Dry-run retries");
-        (await clicks.GetCountAsync()).ShouldBe(9);
+        (await clicks.GetCountAsync()).ShouldBe(10);
 
         var rows = await client.GetFromJsonAsync<JsonElement>($"{DrillsPath}?acknowledgement_state=deferred");
         var acknowledgement = rows.GetProperty("items")[0].GetProperty("retry_acknowledgement");

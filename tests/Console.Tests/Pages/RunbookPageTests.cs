@@ -38,7 +38,7 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         await page.GotoAsync("/runbooks/rb-none-yet?edit=1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Conditional cleanup" }).ClickAsync();
         var source = page.GetByLabel("Runbook source");
-        var text = await source.InputValueAsync();
+        var text = await source.GetEditorTextAsync();
         text.ShouldContain("Count old files");
 
         await source.FocusAsync();
@@ -50,7 +50,7 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         await page.Keyboard.PressAsync("Enter");
         await page.Keyboard.TypeAsync("Typed", new() { Delay = 100 });
 
-        (await source.InputValueAsync()).ShouldBe(text + "description: Typed");
+        (await source.GetEditorTextAsync()).ShouldBe(text + "description: Typed");
         await page.GetByText("The runbook is valid.").WaitForAsync();
     }
 
@@ -61,9 +61,9 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         var page = admin.Page;
         await page.GotoAsync("/runbooks/rb-undo?edit=1");
         var source = page.GetByLabel("Runbook source");
-        var text = await source.InputValueAsync();
+        var text = await source.GetEditorTextAsync();
 
-        await source.FillAsync(text.Replace("\"acted\"", "\"acted otherwise\"", StringComparison.Ordinal));
+        await source.SetEditorTextAsync(text.Replace("\"acted\"", "\"acted otherwise\"", StringComparison.Ordinal));
 
         await page.GetByRole(AriaRole.Tabpanel).GetByText("acted otherwise").WaitForAsync();
         await page.GetByRole(AriaRole.Tabpanel).GetByText("Requires approval", new() { Exact = true }).WaitForAsync();

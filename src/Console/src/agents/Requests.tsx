@@ -36,6 +36,7 @@ export function Requests({ account }: { account?: string }) {
 
 const words: Record<string, string> = {
   'session.create': 'Start',
+  'http.refused': 'API request',
   'runbook.propose': 'Propose a runbook',
   'agent.start_run': 'Start',
   'agent.cancel_run': 'Cancel',

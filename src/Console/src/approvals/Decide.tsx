@@ -7,6 +7,7 @@ import { toast } from '../shell/toasts'
 import { UserText } from '../workspace/UserText'
 import { obstacleText } from './quorum'
 import { RoleChoice, useRole } from './RoleChoice'
+import { SwitchIdentity } from './SwitchIdentity'
 
 interface Props {
   session: number
@@ -33,9 +34,12 @@ export function Decide({ session, step, approval, digest, obstacle, ticket, name
   useKeys({ a: () => box.current?.focus() })
   if (obstacle)
     return (
-      <p className="row muted">
-        <Icon name="info" /> {obstacleText(obstacle)}
-      </p>
+      <div className="stack tight">
+        <p className="row muted">
+          <Icon name="info" /> {obstacleText(obstacle)}
+        </p>
+        <SwitchIdentity approval={approval} />
+      </div>
     )
   const vote = async (approved: boolean) => {
     if (!approved && notes.trim() === '') {

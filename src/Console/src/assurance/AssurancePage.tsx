@@ -20,7 +20,11 @@ export function AssurancePage() {
       <div className="page-title">
         <h1>Assurance</h1>
       </div>
-      <p className="muted">Evidence that your teams practice rollbacks: drill notifications, acknowledgements and failed deliveries.</p>
+      <p className="muted">
+        {part === 'drills'
+          ? 'If your teams practice rollbacks on a schedule, this page records who was notified about each drill, who acknowledged it, and which deliveries failed.'
+          : 'If you run Cavra as a service for your own customers, this page shows a handoff request: a record of which recurring checks your own workers take over. Viewing it runs nothing and sends no data outside this instance.'}
+      </p>
       <div className="panel">
         <Tabs tabs={parts} value={part} onChange={(id) => void navigate({ search: { part: id === 'drills' ? undefined : id }, replace: true })} label="Assurance sections" />
         <div className="inside" id="tab-panel" role="tabpanel" aria-labelledby={`tab-${part}`}>

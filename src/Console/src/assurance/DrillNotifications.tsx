@@ -42,7 +42,7 @@ export function DrillNotifications() {
     <div className="stack">
       {health.data && !isNew && <WorkerHealth health={health.data} actions={actions} />}
       <DrillActions actions={actions} />
-      <Filters onChange={() => setOffset(0)} />
+      {!isNew && <Filters onChange={() => setOffset(0)} />}
       {rows.error && !page && <Note tone="bad" icon="failed">{rows.error.message}</Note>}
       {page && page.items.length === 0 &&
         (isFiltered ? (

@@ -9,13 +9,14 @@ const route = getRouteApi('/audit')
 const tabs = [
   { id: 'log', label: 'Log' },
   { id: 'report', label: 'Evidence report' },
+  { id: 'controls', label: 'Controls' },
 ] as const
 
 /** For auditors: who did what, and what proves the runs of a time. */
 export function AuditPage() {
   const { tab } = route.useSearch()
   const navigate = route.useNavigate()
-  const shown = tab === 'report' ? 'report' : 'log'
+  const shown = tab === 'report' || tab === 'controls' ? tab : 'log'
   return (
     <div className="page">
       <div className="page-title">
@@ -23,7 +24,7 @@ export function AuditPage() {
       </div>
       <Tabs tabs={tabs} value={shown} onChange={(next) => void navigate({ search: next === 'log' ? {} : { tab: next } })} label="Audit" />
       <div role="tabpanel" id="tab-panel" aria-labelledby={`tab-${shown}`} className="stack">
-        {shown === 'log' ? <Log /> : <Report />}
+        {shown === 'log' ? <Log /> : <Report showsControls={shown === 'controls'} />}
       </div>
     </div>
   )

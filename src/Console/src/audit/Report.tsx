@@ -9,6 +9,7 @@ import { count } from '../design/text'
 import { PageProblem } from '../shell/PageProblem'
 import { useSaving } from '../shell/save'
 import { UserText } from '../workspace/UserText'
+import { Controls } from './Controls'
 import { Day } from './Day'
 import { dayOf, dayStart, stamp, zone } from './entries'
 import { ReportRun } from './ReportRun'
@@ -25,7 +26,7 @@ interface Range {
 }
 
 /** What happened within a time, to read and to print: who asked, who approved what, what ran, how it ended, and whether the record holds. */
-export function Report() {
+export function Report({ showsControls }: { showsControls: boolean }) {
   const { from, to, environment } = route.useSearch()
   const navigate = route.useNavigate()
   const set = (change: { from?: string | undefined; to?: string | undefined; environment?: string | undefined }) =>
@@ -33,6 +34,7 @@ export function Report() {
   // A month is what auditors mostly ask for.
   const first = from ?? dayOf(new Date(Date.now() - 30 * 24 * 3600_000))
   const since = dayStart(first)
+  const Content = showsControls ? Controls : Document
   return (
     <>
       <div className="row wrap no-print">
@@ -45,7 +47,7 @@ export function Report() {
           ))}
         </select>
       </div>
-      {since ? <Document key={`${since} ${to} ${environment}`} range={{ since, until: dayStart(to, 1), environment }} /> : <p className="muted">Select a start date.</p>}
+      {since ? <Content key={`${since} ${to} ${environment}`} range={{ since, until: dayStart(to, 1), environment }} /> : <p className="muted">Select a start date.</p>}
     </>
   )
 }

@@ -14,6 +14,9 @@ const interests: Record<string, readonly string[]> = {
   approvals: ['approval', 'break_glass'],
   'break-glass': ['break_glass'],
   comments: ['run'],
+  'credential-usage': ['host', 'runbook', 'source'],
+  leases: ['run'],
+  'host-test': ['run'],
   drills: ['assurance'],
   flags: ['flag'],
   followed: ['run', 'approval'],
@@ -45,6 +48,10 @@ const interests: Record<string, readonly string[]> = {
   'compared-outputs': nothing,
   'draft-plan': nothing,
   evidence: nothing,
+  'host-scan': nothing,
+  'on-call': nothing,
+  retention: nothing,
+  me: nothing,
   paused: nothing,
   'paused-run': nothing,
   people: nothing,
@@ -64,6 +71,8 @@ export function concerns(key: readonly unknown[], news: News): boolean {
   if (name === 'session') return news.reset || (part === 'why' && news.changes.some((c) => c.type === 'run' || c.type === 'worker'))
   const types = interests[String(name)]
   if (types === nothing) return false
+  // The catalog also shows each runbook's last run.
+  if (name === 'runbooks' && id === 'catalog' && news.changes.some((c) => c.type === 'run')) return true
   if (news.reset || !types) return true
   const isOther = (of?: string) => name === 'comments' && of !== undefined && of !== String(id)
   return news.changes.some((c) => types.includes(c.type) && !isOther(c.id))

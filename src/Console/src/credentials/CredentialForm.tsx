@@ -9,7 +9,7 @@ import { SecretField } from './SecretField'
 
 interface Props {
   /** The value to replace. Without it, the form adds a value and never overwrites one. */
-  replaces?: Credential
+  replaces?: Credential | undefined
   /** The credential that gets a value for another environment. */
   id?: string
   environment?: string | undefined

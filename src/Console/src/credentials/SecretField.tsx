@@ -16,7 +16,7 @@ export function SecretField({ value, onChange, problem, first }: Props) {
       <label htmlFor={id}>Value</label>
       <textarea
         id={id}
-        className="input mono secret"
+        className="input mono masked"
         rows={3}
         autoComplete="off"
         autoCapitalize="off"

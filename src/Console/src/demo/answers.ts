@@ -1,6 +1,7 @@
 import type { AuditEntry, Preview, Session } from '../api/shapes'
 import type { ChainView, HistogramBucket, SessionHistogram, WhyView } from '../api/wire'
 import { approvalOf, undoOf } from '../runbooks/steps'
+import { buildCatalog, connectors, credentials, listCredentialUses, onCall, retention } from './administration'
 import { sessionAt } from './past'
 import { hostsOf, runbooks, runbookText, stepsOf, summaries } from './runbooks'
 import { ago, digestOf } from './seed'
@@ -138,6 +139,13 @@ function preview(body: Record<string, unknown>): Answer {
 
 const people = ['olga', 'omar', 'anna', 'ben'].map((name, n) => ({ name, groups: ['sre'], roles: [{ role: n < 2 ? 'operator' : 'approver', through: ['sre'] }] }))
 
+function findRunbooks(query: Query) {
+  const ids = query.getAll('id')
+  const words = (query.get('text') ?? '').toLowerCase().split(/\s+/)
+  const fitting = summaries().filter((r) => (ids.length > 0 ? ids.includes(r.runbook_id) : words.every((w) => has([r.title, r.runbook_id, r.owner, ...hostsOf(r.runbook_id)], w))))
+  return query.get('retired') === 'true' ? [] : fitting
+}
+
 const lists: Record<string, (query: Query) => Answer> = {
   executions: (q) => page(found(q), q),
   approvals: (q) => page(approvals(q.get('state') !== 'decided'), q),
@@ -151,12 +159,15 @@ const lists: Record<string, (query: Query) => Answer> = {
   hooks: (q) => page(hooks, q),
   sources: (q) => page([], q),
   accounts: (q) => page(accounts, q),
-  runbooks: (q) => {
-    const ids = q.getAll('id')
-    const words = (q.get('text') ?? '').toLowerCase().split(/\s+/)
-    const fitting = summaries().filter((r) => (ids.length > 0 ? ids.includes(r.runbook_id) : words.every((w) => has([r.title, r.runbook_id, r.owner, ...hostsOf(r.runbook_id)], w))))
-    return page(q.get('retired') === 'true' ? [] : fitting, q)
-  },
+  runbooks: (q) => page(findRunbooks(q), q),
+  'runbook-catalog': (q) => ({ json: buildCatalog(findRunbooks(q).filter((r) => fits(r.owner, q.get('owner')))) }),
+  credentials: (q) => page(credentials, q),
+  'host-results': (q) => page([], q),
+  'notification-connectors': (q) => page(connectors, q),
+  notifications: (q) => page([], q),
+  'on-call': (q) => page(onCall, q),
+  retention: () => ({ json: retention }),
+  me: () => ({ json: me }),
   'runbook-proposals': (q) => page([], q),
   policy: () => ({ json: policy }),
   investigations: (q) => page([], q),
@@ -196,6 +207,9 @@ function read(parts: string[], query: Query): Answer {
   if (kind === 'executions') return ofSession(id, rest, query)
   if (kind === 'runbooks') return rest[0] === 'statistics' ? { json: statisticsOf(id) } : one(runbookText(id, query.has('version') ? Number(query.get('version')) : undefined))
   if (kind === 'policy' && id === 'proposals') return page([], query)
+  if (kind === 'credentials') return page(rest[0] === 'usage' ? listCredentialUses(id) : [], query)
+  if (kind === 'retention') return page([], query)
+  if (kind === 'evidence') return { ...refused, detail: 'This demo has no signed evidence to check.' }
   if (kind === 'workers') return one(workers.find((w) => w.worker_id === id))
   if (kind === 'hosts') return rest[0] === 'history' ? page([], query) : one(hosts.find((h) => h.name === id))
   if (kind === 'schedules') return rest[0] === 'runs' ? { json: { items: [] } } : one(schedules.find((s) => s.name === id))

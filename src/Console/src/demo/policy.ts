@@ -26,6 +26,19 @@ export const policy: PolicyInForce = {
   revision: digestOf(data),
   data,
   problem: null,
+  summary: {
+    profiles: (['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'] as const).map((profile) => {
+      const environment = profile.split('-')[0] as 'dev' | 'staging' | 'prod'
+      return { profile, environment, allow_list_only: environment !== 'dev', rollback_required: environment === 'prod', reads_need_approval: environment === 'prod', counts_hosts: false }
+    }),
+    rules: [{ id: 'destructive.files', effect: 'two_keys', reason: 'Deleting files needs two approvals.', programs: ['rm', 'shred'], profiles: [], line: 10 }],
+    requirements: [
+      { id: 'payments', when: 'environment == "prod" && hosts.exists(h, h.team == "payments")', zone: 'UTC', approval: '2 of payments', reason: null, line: 13 },
+      { id: 'friday', when: "now.weekday == 'friday' && now.hour >= 15", zone: 'Europe/Berlin', approval: null, reason: 'No changes before the weekend', line: 16 },
+    ],
+    emergencies: [],
+    high_blast_radius_hosts: null,
+  },
   proposal: {
     proposal_id: 'pol-2b1f',
     reason: 'The payments team requires two approvers from its own team',

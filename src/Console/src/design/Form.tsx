@@ -113,6 +113,7 @@ export function FormDialog({ title, verb, isReady, problem, save, onRefused, onC
     } catch (e) {
       onRefused(e instanceof Problem ? e : new Problem(0, { detail: String(e) }))
       setRefusals((n) => n + 1)
+    } finally {
       setBusy(false)
     }
   }

@@ -25,8 +25,8 @@ export interface PlotProps {
   /** What the pointer is on, in words. */
   read: (at: number) => React.ReactNode
   height?: number
-  /** `whole` for numbers of things; `factors` where equal factors shall take equal room, for values that differ a lot. */
-  scale?: 'whole' | 'factors' | undefined
+  /** `whole` for numbers of things. */
+  scale?: 'whole' | undefined
 }
 
 const Canvas = lazy(() => patiently(() => import('./PlotCanvas')).then((m) => ({ default: m.PlotCanvas })))

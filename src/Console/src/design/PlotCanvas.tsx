@@ -53,13 +53,13 @@ function optionsOf(
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
     scales: {
       x: { range: (_, min, max) => (isPadded ? [min - (max - min || day) * 0.02, max + (max - min || day) * 0.02] : [min, max]) },
-      y: scale === 'factors' ? { distr: 3 } : { range: (_, __, max) => [0, Math.max(1, max * 1.08)] },
+      y: { range: (_, __, max) => [0, Math.max(1, max * 1.08)] },
     },
     axes: [
       { ...axis, size: 26, space: 70, values: (_, splits, __, ___, step) => splits.map((at) => timeText(at, step)) },
       {
         ...axis,
-        size: scale === 'whole' ? 34 : 66,
+        size: scale === 'whole' ? 34 : 76,
         ...(scale === 'whole' ? { incrs: [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000] } : {}),
         values: (_, splits) => splits.map((v) => (v === null ? '' : unit(v))),
       },

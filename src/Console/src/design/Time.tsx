@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from 'react'
-import { clock, duration, roughly } from './text'
+import { countdown, duration, roughly } from './text'
 
 // One timer for every clock on the page, so that they turn over together.
 const watchers = new Set<() => void>()
@@ -52,7 +52,7 @@ export function Elapsed({ from, to, rough }: Stretch) {
 
 export function Countdown({ to }: { to: string }) {
   const time = useNow()
-  return <span className="nowrap">{clock((Date.parse(to) - time) / 1000)}</span>
+  return <span className="nowrap">{countdown((Date.parse(to) - time) / 1000)}</span>
 }
 
 /** The time of day with milliseconds, as logs show it. */

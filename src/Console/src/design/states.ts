@@ -76,6 +76,16 @@ export const stepLook = (step: { state: string; outcome?: string | null | undefi
 export const undoProblem = (rollback: { state: string | null; outcome: string | null } | null): string | undefined =>
   rollback?.state !== 'failed' ? undefined : rollback.outcome === 'unknown' ? 'rollback interrupted' : 'rollback failed'
 
+export const needsAnswer: StateLook = { word: 'Paused (needs answer)', icon: 'waiting', tone: 'wait' }
+export const stepNeedsAnswer: StateLook = { ...needsAnswer, word: 'Needs answer' }
+
+/** A rollout step that was stopped after some of its hosts. */
+export const partlyDone: StateLook = { word: 'Partly done', icon: 'paused', tone: 'hold' }
+
+/** The look of a run. A run that was rolled back although no step failed has the state `failed`, but is shown as rolled back. */
+export const runLook = (run: { state: string; reason?: string | null | undefined; failure?: unknown; steps?: readonly { reason?: string | null | undefined }[] | null }): StateLook =>
+  run.state === 'failed' && run.reason === 'rolled_back' && !run.failure && !run.steps?.some((step) => step.reason) ? stepLooks['rolled_back']! : lookOf(sessionLooks, run.state)
+
 /** A step that its run never came to. */
 export const notRun: StateLook = { word: 'Not run', icon: 'pending', tone: 'calm' }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import commandLines from './command-lines.json'
-import { clock, commandLine, duration, visible } from './text'
+import { commandLine, countdown, duration, visible } from './text'
 
 describe('text from outside', () => {
   it('shows characters that would reorder or hide others by number', () => {
@@ -31,6 +31,6 @@ describe('commandLine', () => {
 describe('times', () => {
   it('are short at every size', () => {
     expect([12, 4200, 59_900, 185_000, 7_800_000, 400_000_000].map(duration)).toEqual(['12ms', '4.2s', '59s', '3m 05s', '2h 10m', '4 days'])
-    expect([599, 3723, -5].map(clock)).toEqual(['9:59', '1:02:03', '0:00'])
+    expect([599, 3723, -5].map(countdown)).toEqual(['9m 59s', '1h 02m', '0s'])
   })
 })

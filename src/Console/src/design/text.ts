@@ -43,12 +43,8 @@ export function duration(ms: number): string {
 /** The same to the minute, for what goes on for longer than one. */
 export const roughly = (ms: number): string => duration(ms).replace(/ \d+s$/, '')
 
-/** A countdown: `9:59`, `1:02:03`. */
-export function clock(seconds: number): string {
-  const all = Math.max(0, Math.floor(seconds))
-  const [hours, minutes, rest] = [Math.floor(all / 3600), Math.floor(all / 60) % 60, String(all % 60).padStart(2, '0')]
-  return hours > 0 ? `${hours}:${String(minutes).padStart(2, '0')}:${rest}` : `${minutes}:${rest}`
-}
+/** A countdown with units: `45s`, `9m 59s`, `1h 02m`. */
+export const countdown = (seconds: number): string => (seconds < 60 ? `${Math.max(0, Math.floor(seconds))}s` : duration(Math.floor(seconds) * 1000))
 
 export const bytes = (count: number): string =>
   count < 1024 ? `${count} B` : count < 1024 ** 2 ? `${(count / 1024).toFixed(1)} KiB` : `${(count / 1024 ** 2).toFixed(1)} MiB`

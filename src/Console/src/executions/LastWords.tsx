@@ -1,3 +1,4 @@
+import { asSentence } from '../api/request'
 import type { Session } from '../api/shapes'
 import { plain, sentence } from '../design/states'
 import { failureText, plainLine } from '../workspace/failure'
@@ -7,6 +8,8 @@ import { UserText } from '../workspace/UserText'
 export function LastWords({ session }: { session: Session }) {
   const { failure } = session
   const words = plainLine(failure?.detail ?? session.detail ?? '')
+  // The detail of a rollback already says what the reason would say.
+  if (!failure && session.reason === 'rolled_back' && words) return <span className="two-lines small muted"><UserText>{asSentence(words)}</UserText></span>
   return (
     <span className="two-lines small tone-bad" title={words || undefined}>
       {failure ? (

@@ -5,8 +5,7 @@ import { useMe } from '../api/session'
 import type { Session } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { KeepEnd } from '../design/KeepEnd'
-import { Empty, Environment, Mark } from '../design/Mark'
-import { lookOf, sessionLooks } from '../design/states'
+import { Empty, Environment } from '../design/Mark'
 import { Ago } from '../design/Time'
 import { NotifyMe } from '../following/NotifyMe'
 import { ListPage } from '../shell/ListPage'
@@ -19,6 +18,7 @@ import { queryOf } from './filters'
 import { LastWords } from './LastWords'
 import { Progress } from './Progress'
 import { TimeRange } from './TimeRange'
+import { RunState } from './RunState'
 import './sessions.css'
 
 const route = getRouteApi('/executions')
@@ -110,7 +110,7 @@ function Runs({ sessions }: { sessions: Session[] }) {
               }}
             >
               <td>
-                <Mark look={lookOf(sessionLooks, s.state)} />
+                <RunState run={s} />
               </td>
               <td>
                 <Run session={s} />

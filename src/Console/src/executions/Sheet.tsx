@@ -1,3 +1,4 @@
+import { useState } from 'react'
 import type { Preview, PreviewStep } from '../api/shapes'
 import { ConfidenceHint } from '../approvals/ConfidenceHint'
 import { quorumText } from '../approvals/quorum'
@@ -11,6 +12,10 @@ import { fileTexts, otherTargets } from '../design/Where'
 import { Verdict } from '../workspace/Plan'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
+import { needsApproval, PlanSummary } from './PlanSummary'
+
+// Shorter plans fit on one screen.
+const maxExpandedSteps = 2
 
 const AWAITS_WORKER = 'No eligible worker is connected. If you start this run, it waits in the queue until one connects.'
 
@@ -20,10 +25,15 @@ interface Props {
   at?: number | undefined
   /** Leads to where a step was written. */
   onGo?: ((step: number) => void) | undefined
+  /** Starts with a summary, and collapses the steps that need no attention. */
+  summarized?: boolean
 }
 
 /** The plan before the start: who acts, what changes, which rule applies, who must agree, and the way back. */
-export function Sheet({ preview, at, onGo }: Props) {
+export function Sheet({ preview, at, onGo, summarized }: Props) {
+  const [showsAll, setShowsAll] = useState(false)
+  const canCollapse = !!summarized && preview.steps.length > maxExpandedSteps
+  const isCollapsed = (step: PreviewStep) => canCollapse && !showsAll && step.verdict !== 'deny' && !needsApproval(step)
   const human = preview.steps.filter((s) => s.gate && !s.gate.automatic).length
   const warnings = [...(preview.awaits_worker ? [AWAITS_WORKER] : []), ...(preview.warnings ?? [])]
   return (
@@ -34,7 +44,13 @@ export function Sheet({ preview, at, onGo }: Props) {
           <span className="mono">{preview.runbook_id}</span>, {count(preview.steps.length, 'step')}, {human === 0 ? 'no approval required' : `${human} ${human === 1 ? 'requires' : 'require'} approval`}
         </span>
         <Environment name={preview.environment} profile={preview.environment_profile} />
+        {canCollapse && (
+          <button type="button" className="button small" aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            Show all details
+          </button>
+        )}
       </header>
+      {summarized && preview.steps.length > 0 && <PlanSummary preview={preview} />}
       {(preview.problems.length > 0 || warnings.length > 0 || preview.break_glass) && (
         <div className="inside stack">
           {preview.problems.map((p) => (
@@ -62,7 +78,7 @@ export function Sheet({ preview, at, onGo }: Props) {
               <Icon name="noReturn" size={13} /> Point of no return
             </div>
           )}
-          <SheetStep step={step} isAt={step.step_number === at} onGo={onGo} />
+          <SheetStep step={step} isAt={step.step_number === at} onGo={onGo} collapsed={isCollapsed(step)} />
         </div>
       ))}
       <ConfidenceHint rules={preview.steps.flatMap((s) => s.gate?.rules ?? [])} className="inside" />
@@ -73,7 +89,7 @@ export function Sheet({ preview, at, onGo }: Props) {
 /** What a person is asked in place of a command; undefined for a step that runs. */
 export const askedBy = (step: PreviewStep): string | undefined => step.fields?.find((f) => f.name === 'ask')?.value
 
-function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & Pick<Props, 'onGo'>) {
+function SheetStep({ step, isAt, onGo, collapsed }: { step: PreviewStep; isAt: boolean; collapsed: boolean } & Pick<Props, 'onGo'>) {
   const ask = askedBy(step)
   const fields = step.fields?.filter((f) => f.name !== 'ask')
   const reach = [
@@ -92,8 +108,9 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
       ) : (
         <span className="number">{step.step_number}</span>
       )}
-      <div className="stack tight">
-        <div className="row wrap">
+      <details className="sheet-details" open={!collapsed}>
+        <summary className="row wrap">
+          <Icon name="right" size={13} />
           <strong className="grow">
             <UserText>{step.name}</UserText>
           </strong>
@@ -105,7 +122,7 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
           ) : (
             <Verdict verdict={step.verdict} />
           )}
-        </div>
+        </summary>
         <Acts command={step.command} place={step} when={step.when} ask={ask} />
         {!!fields?.length && (
           <dl className="facts small">
@@ -128,7 +145,7 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
             <Icon name="rollback" size={14} /> <Command command={step.rollback.command} inline />
           </p>
         )}
-      </div>
+      </details>
     </div>
   )
 }

@@ -9,16 +9,17 @@ import type { Preview, RunbookInput, Session } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { Empty, Note } from '../design/Mark'
 import { sentence } from '../design/states'
+import { EmergencyField } from '../oncall/EmergencyField'
 import { fileOf, inputsOf } from '../workspace/GivenInputs'
 import { Again, useFormer } from './Again'
 import { Inputs } from './Inputs'
+import { listProfiles } from './profiles'
 import { RunbookChoice } from './RunbookChoice'
 import { Sheet } from './Sheet'
 import { givenOf, valuesOf, withHosts } from './values'
 import './sessions.css'
 
 const route = getRouteApi('/executions/new')
-const profiles = ['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical']
 const modes = ['once', 'per_step', 'per_phase', 'critical_only', 'final_only']
 
 export function StartPage() {
@@ -44,18 +45,20 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   const [asked, setProfile] = useState(search.profile ?? former?.environment_profile)
   const [mode, setMode] = useState<string>(former?.validation_mode ?? '')
   const [purpose, setPurpose] = useState<Purpose>({})
+  const [emergency, setEmergency] = useState<string>()
   const before = former ? inputsOf(former) : {}
   const [taken] = useState(() => givenOf(before))
   const [typed, setGiven] = useState(taken)
   const chosen = search.runbook
-  // A ticket alone finds its runbook, which says where it runs.
-  const profile = asked ?? (chosen ? 'dev-flex' : '')
   const choose = (id: string | undefined) => void routeNavigate({ search: (s) => ({ ...s, runbook: id }), replace: true })
   // Only at the start: afterwards another one may be chosen.
   useEffect(() => {
     if (former && !chosen) choose(former.runbook_id)
   }, [])
   const runbook = useRunbook(chosen).data
+  const profiles = listProfiles(runbook?.runbook.environments)
+  // A ticket alone finds its runbook, which says where it runs.
+  const profile = asked ?? (chosen ? profiles[0]! : '')
   const inputs = runbook?.runbook.inputs ?? []
   const given = withHosts(inputs, typed, search.hosts, taken)
   const files = Object.fromEntries(Object.entries(before).map(([name, value]) => [name, fileOf(value)?.name]))
@@ -73,10 +76,11 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
     approve_once: mode === 'once' || undefined,
     inputs: valuesOf(inputs, given),
     reason: said('reason'),
+    emergency: emergency?.trim() || undefined,
     expected_outcome: said('expected_outcome'),
     security_effect: said('security_effect'),
   }
-  const { preview, problem, checking } = usePreview(body, ready(chosen, ticket, inputs, given))
+  const { preview, problem, checking } = usePreview(body, ready(chosen, ticket, inputs, given) && emergency?.trim() !== '')
   const start = useStart(body, preview)
   return (
     <div className="page">
@@ -108,6 +112,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
                 <label htmlFor="profile">Environment profile</label>
                 <select id="profile" className="input" value={profile} onChange={(e) => changeProfile(e.target.value)}>
                   {(!chosen || profile === '') && <option value="">Runbook default</option>}
+                  {profile !== '' && !profiles.includes(profile) && <option value={profile}>{profile} (not allowed)</option>}
                   {profiles.map((p) => (
                     <option key={p}>{p}</option>
                   ))}
@@ -132,15 +137,16 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
               <Words name="expected_outcome" label="Expected outcome" given={purpose} onChange={setPurpose} />
               <Words name="security_effect" label="Security impact" given={purpose} onChange={setPurpose} />
             </details>
+            <EmergencyField reason={emergency} onChange={setEmergency} />
             {start.problem && <Refusal problem={start.problem} />}
-            <button type="submit" className="button primary" disabled={!preview?.startable || start.busy || checking}>
-              <Icon name="right" /> {start.busy ? 'Starting…' : 'Start'}
+            <button type="submit" className={`button ${emergency === undefined ? 'primary' : 'danger'}`} disabled={!preview?.startable || start.busy || checking}>
+              <Icon name="right" /> {start.busy ? 'Starting…' : emergency === undefined ? 'Start' : 'Start without approval'}
             </button>
           </div>
         </form>
         <section aria-label="Plan" aria-busy={checking} className="stack">
           {problem && !isOpen(problem) && <Refusal problem={problem} />}
-          {preview && !problem ? <Sheet preview={preview} /> : (!problem || isOpen(problem)) && <Before runbook={chosen} checking={checking} says={problem?.message} />}
+          {preview && !problem ? <Sheet preview={preview} summarized /> : (!problem || isOpen(problem)) && <Before runbook={chosen} checking={checking} says={problem?.message} />}
         </section>
       </div>
     </div>

@@ -102,7 +102,7 @@ function DecisionLine({ item, commands }: { item: ApprovalItem; commands: Approv
       </span>
       {first && (
         <span className="line-command clip">
-          <Command command={first} inline />
+          <Command command={commandLine(first).trim().replaceAll(/\n\s*/g, ' ⏎ ')} inline />
           {commands.length > 1 && <span className="faint"> and {count(commands.length - 1, 'more command')}</span>}
         </span>
       )}

@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import type { Session } from '../api/shapes'
 import { Environment, Mark } from '../design/Mark'
-import { lookOf, sessionLooks } from '../design/states'
+import { runLook } from '../design/states'
 import { Ago } from '../design/Time'
 import { LastWords } from '../executions/LastWords'
 import { UserText } from '../workspace/UserText'
@@ -13,7 +13,7 @@ export function RunRow({ run }: { run: Session }) {
     <li>
       <Link to="/executions/$id" params={{ id: String(run.session_id) }} data-row className="need">
         <span className="need-what">
-          <Mark look={lookOf(sessionLooks, run.state)} />
+          <Mark look={runLook(run)} />
         </span>
         <About ticket={run.ticket_id} title={<UserText>{run.title ?? run.runbook_id}</UserText>}>
           {wentWrong && <LastWords session={run} />}

@@ -3,7 +3,8 @@ import { useState } from 'react'
 import { Problem, put } from '../api/request'
 import type { Hook } from '../api/shapes'
 import type { HookRequest, SavedHook } from '../api/wire'
-import { Field, FormDialog } from '../design/Form'
+import { Field, FormDialog, FormSection } from '../design/Form'
+import { RulesField } from './RulesField'
 import { SecretDialog } from './SecretDialog'
 import { kinds } from './words'
 
@@ -59,6 +60,7 @@ export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () =
   )
   return (
     <FormDialog
+      wide
       title={hook ? `Edit ${hook.name}` : 'Add webhook'}
       verb={hook ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== ''}
@@ -67,11 +69,13 @@ export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () =
       onRefused={setRefused}
       onClose={onClose}
     >
-      {!hook && field('name', 'Name', { mono: true, first: true })}
-      {!hook && field('kind', 'Provider', { choices: Object.entries(kinds) })}
-      {field('rules', 'Rules', { lines: 14, hint: 'A JSON array of rules, evaluated in order. Use {{/labels/…}} to insert a value from the alert.' })}
-      {field('starts_per_minute', 'Max runs per minute')}
-      {field('live_runs', 'Max active runs')}
+      <FormSection title="Webhook">
+        {!hook && field('name', 'Name', { mono: true, first: true })}
+        {!hook && field('kind', 'Provider', { choices: Object.entries(kinds) })}
+        {field('starts_per_minute', 'Max runs per minute')}
+        {field('live_runs', 'Max active runs')}
+      </FormSection>
+      <RulesField value={fields.rules} onChange={(rules) => setFields((f) => ({ ...f, rules }))} refused={refused} problem={wrong.rules} />
     </FormDialog>
   )
 }

@@ -14,7 +14,7 @@ export const kinds: Record<string, string> = {
 
 /** What became of an alert. */
 export const outcomes: Record<string, StateLook> = {
-  started: { word: 'Started', icon: 'running', tone: 'run' },
+  started: { word: 'Started', icon: 'assigning', tone: 'run' },
   joined: { word: 'Joined existing run', icon: 'completed', tone: 'ok' },
   already_ran: { word: 'Already ran', icon: 'completed', tone: 'calm' },
   refused: { word: 'Denied', icon: 'failed', tone: 'bad' },

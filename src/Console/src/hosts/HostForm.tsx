@@ -2,31 +2,11 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { type Problem, put } from '../api/request'
 import type { Host } from '../api/shapes'
-import { Field, FormDialog } from '../design/Form'
+import { CredentialPicker } from '../credentials/CredentialPicker'
+import { Field, FormDialog, FormSection } from '../design/Form'
 import { bodyOf, environments, fieldsOf, type HostFields, problemsOf } from './fields'
 
-interface Entry {
-  name: keyof HostFields
-  label: string
-  hint?: string
-  lines?: boolean
-  choices?: readonly (readonly [string, string])[]
-}
-
-const entries: readonly Entry[] = [
-  { name: 'environment', label: 'Environment', hint: 'Only runs in this environment can use the host', choices: environments.map((e) => [e, e]) },
-  { name: 'address', label: 'Address (optional)', hint: 'Hostname or IP address (default: the host’s name)' },
-  { name: 'user', label: 'User', hint: 'SSH login user' },
-  { name: 'port', label: 'Port' },
-  { name: 'key_credential', label: 'SSH key', hint: 'ID of the credential that holds the private key. Steps need a key or a certificate to log in.' },
-  { name: 'certificate', label: 'Log in with a certificate', hint: 'Uses a short-lived SSH certificate instead of a saved key. The certificate expires after a few minutes and is valid only for the approved script. See “cavra host ca”.', choices: ['no', 'yes'].map((c) => [c, c]) },
-  { name: 'login_from', label: 'Allowed source addresses (optional)', hint: 'Addresses from which the host accepts certificates, e.g. 192.0.2.7,198.51.100.0/24' },
-  { name: 'jump_host', label: 'Jump host (optional)', hint: 'Another host in the inventory to connect through' },
-  { name: 'become_method', label: 'Privilege escalation', hint: 'Method used to switch to root or another user in steps that set “become”', choices: ['sudo', 'doas'].map((m) => [m, m]) },
-  { name: 'become_credential', label: 'Sudo password (optional)', hint: 'ID of the credential that holds the password, if sudo requires one' },
-  { name: 'labels', label: 'Labels (optional)', hint: 'One per line, e.g. role=web. Runbooks select hosts by label.', lines: true },
-  { name: 'host_keys', label: 'Host keys', hint: 'One per line, in known_hosts format. Steps cannot connect without a host key. Run “cavra host scan” to fetch the keys.', lines: true },
-]
+const advanced = ['jump_host', 'become_credential', 'host_keys'] as const
 
 /** Adds a host, or changes the one that is given. What the API refuses is said at its field. */
 export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () => void; onDone: (host: Host) => void }) {
@@ -40,11 +20,10 @@ export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () =
     queries.setQueryData(['host', saved.name], saved)
     onDone(saved)
   }
-  const field = ({ name, ...entry }: Entry) => (
-    <Field key={name} {...entry} mono first={name === 'name'} value={fields[name]} problem={wrong.at[name]} onChange={(value) => setFields((f) => ({ ...f, [name]: value }))} />
-  )
+  const bind = (name: keyof HostFields) => ({ value: fields[name], problem: wrong.at[name], onChange: (value: string) => setFields((f) => ({ ...f, [name]: value })) })
   return (
     <FormDialog
+      wide
       title={host ? `Edit ${host.name}` : 'Add host'}
       verb={host ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== ''}
@@ -53,8 +32,25 @@ export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () =
       onRefused={setRefused}
       onClose={onClose}
     >
-      {!host && field({ name: 'name', label: 'Name' })}
-      {entries.map(field)}
+      <FormSection title="Host">
+        {!host && <Field label="Name" mono first {...bind('name')} />}
+        <Field label="Environment" hint="Only runs in this environment can use the host" choices={environments.map((e) => [e, e])} {...bind('environment')} />
+        <Field label="Address (optional)" mono hint="Hostname or IP address (default: the host’s name)" {...bind('address')} />
+        <Field label="Port" mono {...bind('port')} />
+        <Field label="Labels (optional)" lines hint="One per line, e.g. role=web. Runbooks select hosts by label." {...bind('labels')} />
+      </FormSection>
+      <FormSection title="Login">
+        <Field label="User" mono hint="SSH login user" {...bind('user')} />
+        <Field label="Authentication" hint={fields.certificate === 'yes' ? 'The host must trust Cavra’s SSH CA. See “cavra host ca”.' : undefined} choices={[['no', 'Saved SSH key'], ['yes', 'Short-lived SSH certificate']]} {...bind('certificate')} />
+        {(fields.certificate === 'no' || fields.key_credential !== '') && <CredentialPicker label="SSH key" environment={fields.environment} hint="The credential that holds the private key" {...bind('key_credential')} />}
+        {(fields.certificate === 'yes' || fields.login_from !== '') && <Field label="Allowed source addresses (optional)" mono hint="Addresses from which the host accepts certificates, e.g. 192.0.2.7,198.51.100.0/24" {...bind('login_from')} />}
+      </FormSection>
+      <FormSection title="Advanced" collapsed={fields.become_method === 'sudo' && advanced.every((name) => fields[name] === '' && !wrong.at[name])}>
+        <Field label="Privilege escalation" hint="Used in steps that set “become”" choices={['sudo', 'doas'].map((m) => [m, m])} {...bind('become_method')} />
+        <CredentialPicker label="Sudo password (optional)" environment={fields.environment} hint="The credential that holds the password, if sudo requires one" {...bind('become_credential')} />
+        <Field label="Jump host (optional)" mono hint="Another host in the inventory to connect through" {...bind('jump_host')} />
+        <Field label="Host keys" lines hint="One per line, in known_hosts format. You can also fetch the keys after you add the host." {...bind('host_keys')} />
+      </FormSection>
     </FormDialog>
   )
 }

@@ -1,17 +1,19 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
-import { get, remove } from '../api/request'
+import { get, post, remove } from '../api/request'
 import { useMe } from '../api/session'
 import type { Host } from '../api/shapes'
-import { Environment } from '../design/Mark'
+import { Environment, Note, WrongNote } from '../design/Mark'
 import { Ago } from '../design/Time'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
 import { UserText } from '../workspace/UserText'
+import { ConnectionTest } from './ConnectionTest'
 import { HostAccess } from './HostAccess'
 import { HostForm } from './HostForm'
 import { HostHistory } from './HostHistory'
+import { HostKeyDialog } from './HostKeyDialog'
 import { HostRunbooks } from './HostRunbooks'
 import { Labels, Warnings } from './HostsPage'
 import './hosts.css'
@@ -27,6 +29,8 @@ export function HostPage() {
   const queries = useQueryClient()
   const navigate = useNavigate()
   const [changing, setChanging] = useState(false)
+  const [scanning, setScanning] = useState(false)
+  const test = useMutation({ mutationFn: () => post('/api/v1/hosts/{id}/test', { params, body: {} }) })
   const drop = async () => {
     await remove('/api/v1/hosts/{id}', { params })
     void queries.invalidateQueries({ queryKey: ['hosts'] })
@@ -44,25 +48,43 @@ export function HostPage() {
           <Warnings host={host} />
         </>
       )}
-      actions={() =>
-        me.can('admin') && (
-          <div className="row">
-            <button type="button" className="button" onClick={() => setChanging(true)}>
-              Edit
+      actions={(host) => (
+        <>
+          {(me.can('operator') || me.can('admin')) && host.host_keys.length > 0 && (
+            <button type="button" className="button" disabled={test.isPending} onClick={() => test.mutate()}>
+              Test connection
             </button>
-            <button
-              type="button"
-              className="button danger"
-              onClick={() => confirm({ title: `Remove ${name}?`, effect: 'New runs can no longer select this host. Nothing changes on the machine itself.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
-            >
-              Remove
-            </button>
-          </div>
-        )
-      }
+          )}
+          {me.can('admin') && (
+            <div className="row">
+              <button type="button" className={host.host_keys.length > 0 ? 'button' : 'button primary'} onClick={() => setScanning(true)}>
+                Fetch host keys
+              </button>
+              <button type="button" className="button" onClick={() => setChanging(true)}>
+                Edit
+              </button>
+              <button
+                type="button"
+                className="button danger"
+                onClick={() => confirm({ title: `Remove ${name}?`, effect: 'New runs can no longer select this host. Nothing changes on the machine itself.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
+              >
+                Remove
+              </button>
+            </div>
+          )}
+        </>
+      )}
     >
       {(host) => (
         <>
+          {host.host_keys.length === 0 && (
+            <Note tone="wait" icon="waiting">
+              Steps cannot connect to this host until an admin fetches and confirms its SSH host keys.
+            </Note>
+          )}
+          <WrongNote>{test.error?.message}</WrongNote>
+          {test.data && test.data.ticket_id === `TEST-${name}` && <ConnectionTest started={test.data} />}
+          {scanning && <HostKeyDialog host={host} onClose={() => setScanning(false)} />}
           <section className="panel" aria-label="Details">
             <div className="inside">
               <Facts host={host} />
@@ -99,7 +121,7 @@ function Facts({ host }: { host: Host }) {
       {host.certificate ? (
         <dd>one certificate per step{host.login_from && `, accepted only from ${host.login_from}`}</dd>
       ) : (
-        <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ?? 'none (steps cannot log in)'}</dd>
+        <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ? <Link to="/credentials" search={{ id: host.key_credential }}>{host.key_credential}</Link> : 'none (steps cannot log in)'}</dd>
       )}
       <dt>Privilege escalation</dt>
       <dd>
@@ -117,7 +139,7 @@ function Facts({ host }: { host: Host }) {
             {f} <span className="faint">{host.host_keys[n]?.split(' ')[0]}</span>
           </div>
         ))}
-        {(host.host_keys ?? []).length === 0 && `None, so steps cannot connect. To fetch the keys, run: cavra host scan ${host.name}`}
+        {(host.host_keys ?? []).length === 0 && 'none'}
       </dd>
       <dt>Labels</dt>
       <dd>{Object.keys(host.labels ?? {}).length > 0 ? <Labels host={host} /> : <span className="muted">none</span>}</dd>

@@ -1,19 +1,20 @@
 import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
+import { useState } from 'react'
 import { usePages } from '../api/pages'
 import { get, Problem } from '../api/request'
 import { useMe } from '../api/session'
 import type { Host } from '../api/shapes'
 import { Visible } from '../design/Command'
-import { Copy } from '../design/Copy'
 import { Chip, Empty, Environment } from '../design/Mark'
 import { type Column, Table } from '../design/Table'
 import { Typed } from '../design/Typed'
 import { Add, ListPage } from '../shell/ListPage'
 import { HostForm } from './HostForm'
+import { ImportDialog } from './ImportDialog'
+import { LastResult } from './LastResult'
 import './hosts.css'
 
 const route = getRouteApi('/hosts')
-const importCommand = 'cavra host import inventory.ini --environment dev --user deploy --dry-run'
 
 /** The inventory: what steps may act on over SSH. */
 export function HostsPage() {
@@ -21,6 +22,7 @@ export function HostsPage() {
   const navigate = useNavigate()
   const me = useMe()
   const hosts = usePages(['hosts', filter], (cursor, signal) => get('/api/v1/hosts', { params: { query: { ...filter, missing: filter.missing === 'true' || undefined, limit: 100, cursor } }, signal }))
+  const [isImporting, setImporting] = useState(false)
   const isFiltered = Object.values(filter).some((v) => v !== undefined)
   return (
     <ListPage
@@ -28,11 +30,17 @@ export function HostsPage() {
       list={hosts}
       tools={
         me.can('admin') && (
-          <Add text="Add host" form={(close) => <HostForm onClose={close} onDone={(host) => void navigate({ to: '/hosts/$name', params: { name: host.name } })} />} />
+          <>
+            <button type="button" className="button" onClick={() => setImporting(true)}>
+              Import
+            </button>
+            {isImporting && <ImportDialog onClose={() => setImporting(false)} />}
+            <Add text="Add host" form={(close) => <HostForm onClose={close} onDone={(host) => void navigate({ to: '/hosts/$name', params: { name: host.name } })} />} />
+          </>
         )
       }
       above={<Filters labelProblem={hosts.error instanceof Problem ? hosts.error.errors['label']?.join('; ') : undefined} />}
-      table={(items) => <Table kind="host" id={(h) => h.name} rows={items} columns={columns} className="rows hosts-table" />}
+      table={(items) => <Table kind="host" id={(h) => h.name} rows={items} columns={columns(items.map((h) => h.name))} className="rows hosts-table" />}
       empty={
         <Empty icon="hosts" title={isFiltered ? 'No hosts match these filters' : 'No hosts yet'}>
           {isFiltered ? (
@@ -44,17 +52,7 @@ export function HostsPage() {
           )}
         </Empty>
       }
-    >
-      {me.can('admin') && (
-        <div className="muted small import-hint">
-          <span>To import an inventory (Ansible, SSH config, CSV or JSON), use the CLI:</span>
-          <span className="row">
-            <code>{importCommand}</code>
-            <Copy text={importCommand} label="Copy command" />
-          </span>
-        </div>
-      )}
-    </ListPage>
+    />
   )
 }
 
@@ -84,7 +82,7 @@ function Filters({ labelProblem }: { labelProblem: string | undefined }) {
   )
 }
 
-const columns: Column<Host>[] = [
+const columns = (listed: readonly string[]): Column<Host>[] => [
   {
     name: 'Name',
     cell: (h) => (
@@ -98,6 +96,7 @@ const columns: Column<Host>[] = [
   },
   { name: 'Address', className: 'desk', look: 'mono', cell: (h) => h.address },
   { name: 'Environment', cell: (h) => <Environment name={h.environment} /> },
+  { name: 'Last result', className: 'desk', cell: (h) => <LastResult name={h.name} listed={listed} /> },
   { name: 'Labels', className: 'wide', cell: (h) => <Labels host={h} /> },
   { name: 'Origin', className: 'wide', look: 'muted', cell: (h) => (h.source ? <Visible>{h.source}</Visible> : 'manual') },
 ]

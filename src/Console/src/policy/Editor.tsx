@@ -1,13 +1,15 @@
-import { useQueryClient } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { createTwoFilesPatch } from 'diff'
-import { useEffect, useRef, useState } from 'react'
-import { post } from '../api/request'
+import { useEffect, useState } from 'react'
+import { byExample, get, post } from '../api/request'
 import type { PolicyInForce } from '../api/wire'
 import { Note } from '../design/Mark'
-import { NumberedText, selectFrom } from '../design/NumberedText'
 import { Tabs } from '../design/Tabs'
 import { Ago } from '../design/Time'
+import { CodeEditor, type Position } from '../editor/CodeEditor'
+import { completeYaml } from '../runbooks/complete'
 import { Problems } from '../runbooks/Problems'
+import type { Schema } from '../runbooks/schema'
 import { useDraft, useLeaveQuestion } from '../runbooks/useDraft'
 import { confirm } from '../shell/confirm'
 import { save } from '../shell/save'
@@ -26,12 +28,14 @@ const helps = [
 const draftName = '/policy'
 
 /** The text with its problems as one types, and beside it what the change would have done to past runs. */
-export function Editor({ policy }: { policy: PolicyInForce }) {
+export function Editor({ policy, line }: { policy: PolicyInForce; line: number | undefined }) {
   const draft = useDraft(draftName, { text: policy.data, digest: policy.revision })
   const { text, isChanged } = draft
   const leaving = useLeaveQuestion(isChanged, draft.isKept)
   const [help, setHelp] = useState<(typeof helps)[number]['id']>('runs')
-  const area = useRef<HTMLTextAreaElement>(null)
+  const [goTo, setGoTo] = useState<Position | undefined>(line ? { line, column: 1 } : undefined)
+  const go = (line: number, column = 1) => setGoTo({ line, column })
+  const schema = useQuery({ queryKey: ['schema', 'policy'], queryFn: () => byExample<Schema>(get('/schemas/policy.schema.json')), staleTime: Infinity }).data
   const queries = useQueryClient()
   const asked = useAsked(text)
   const check = useCheck(asked)
@@ -70,9 +74,18 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
           </div>
         )
       )}
-      <Sections area={area} text={text} onChange={draft.type} />
+      <Sections onGo={go} text={text} onChange={draft.type} />
       <div className="editor">
-        <NumberedText area={area} text={text} wrong={new Set(problems.map((p) => p.line))} onChange={draft.type} aria-label="Policy" />
+        <CodeEditor
+          label="Policy"
+          language="yaml"
+          text={text}
+          onChange={draft.type}
+          errors={problems}
+          warnings={check.data?.doubts.map((doubt) => ({ ...doubt, column: 1 }))}
+          goTo={goTo}
+          complete={(text, caret, isExplicit) => completeYaml(schema, text, caret, isExplicit)}
+        />
         <aside className="stack">
           <div className="row wrap">
             {policy.kept === 'file' ? (
@@ -95,10 +108,10 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
               </button>
             )}
           </div>
-          {isChanged && <Problems problems={problems} checking={checking} good="The policy is valid." onGo={(line, column) => selectFrom(area.current, line, column)} />}
+          {isChanged && <Problems problems={problems} checking={checking} good="The policy is valid." onGo={go} />}
           {check.data?.doubts.map((d, n) => (
             <Note key={n} tone="wait" icon="waiting">
-              <button type="button" className="link" onClick={() => selectFrom(area.current, d.line, 1)}>
+              <button type="button" className="link" onClick={() => go(d.line)}>
                 line {d.line}
               </button>{' '}
               {d.message}

@@ -1,16 +1,22 @@
+import { getRouteApi } from '@tanstack/react-router'
+import { useEffect } from 'react'
 import { useMe } from '../api/session'
 import type { PolicyInForce } from '../api/wire'
 import { Empty, WrongNote } from '../design/Mark'
+import { Tabs } from '../design/Tabs'
 import { Ago } from '../design/Time'
 import { Source } from '../runbooks/Source'
 import { PageProblem } from '../shell/PageProblem'
 import { UserText } from '../workspace/UserText'
 import { Editor } from './Editor'
 import { Proposals } from './Proposals'
+import { Summary } from './Summary'
 import { usePolicy } from './usePolicy'
 import '../runbooks/runbooks.css'
 import '../agents/agents.css'
 import './policy.css'
+
+const route = getRouteApi('/policy')
 
 /** What may run, who must agree and when nothing changes; two admins change it. */
 export function PolicyPage() {
@@ -29,6 +35,14 @@ export function PolicyPage() {
 function Policy() {
   const me = useMe()
   const { data: policy, error, refetch } = usePolicy()
+  const { tab, line } = route.useSearch()
+  const navigate = route.useNavigate()
+  const shown = tab === 'source' ? 'source' : 'summary'
+  const tabs = [{ id: 'summary', label: 'Who approves what' }, { id: 'source', label: me.can('admin') ? 'Edit' : 'Source' }] as const
+  useEffect(() => {
+    // The editor scrolls to the line by itself. This is for the read-only source.
+    if (line) document.querySelector(`#policy-panel > .source > :nth-child(${line})`)?.scrollIntoView({ block: 'center' })
+  }, [line, policy?.revision])
   if (error && !policy) return <PageProblem error={error} reset={() => void refetch()} />
   if (!policy) return <p className="empty">Loading…</p>
   return (
@@ -38,13 +52,18 @@ function Policy() {
       </p>
       <WrongNote>{policy.problem}</WrongNote>
       <Proposals revision={policy.revision} />
-      {me.can('admin') ? (
-        <Editor key={policy.revision} policy={policy} />
-      ) : (
-        <section className="panel source" aria-label="Policy" tabIndex={0}>
-          <Source text={policy.data} />
-        </section>
-      )}
+      <Tabs tabs={tabs} value={shown} onChange={(next) => void navigate({ search: next === 'source' ? { tab: next } : {} })} label="Policy views" panel="policy-panel" />
+      <div id="policy-panel" role="tabpanel" aria-labelledby={`tab-${shown}`} className="stack">
+        {shown === 'summary' ? (
+          <Summary summary={policy.summary} />
+        ) : me.can('admin') ? (
+          <Editor key={policy.revision} policy={policy} line={line} />
+        ) : (
+          <section className="panel source" aria-label="Policy" tabIndex={0}>
+            <Source text={policy.data} />
+          </section>
+        )}
+      </div>
     </>
   )
 }

@@ -1,4 +1,3 @@
-import { selectFrom } from '../design/NumberedText'
 import { sectionsOf } from './sections'
 
 /** What an organisation mostly wants to say, as a first one to change. */
@@ -11,30 +10,23 @@ requirements:
 `
 
 interface Props {
-  area: React.RefObject<HTMLTextAreaElement | null>
+  onGo: (line: number) => void
   text: string
   onChange: (text: string) => void
 }
 
 /** The way to the parts of a long text. */
-export function Sections({ area, text, onChange }: Props) {
+export function Sections({ onGo, text, onChange }: Props) {
   const sections = sectionsOf(text)
-  const go = (line: number) => {
-    selectFrom(area.current, line, 1)
-    const lineHeight = 20
-    area.current?.closest('.editor')?.scrollIntoView()
-    document.querySelector('main')?.scrollBy({ top: (line - 4) * lineHeight })
-  }
   const add = () => {
     const before = text.trimEnd() + '\n'
     onChange(before + requirement)
-    // Once the text is on the page.
-    requestAnimationFrame(() => go(before.split('\n').length + 1))
+    onGo(before.split('\n').length + 1)
   }
   return (
     <nav className="row wrap small" aria-label="Policy sections">
       {sections.map(({ name, line }) => (
-        <button key={line} type="button" className="link mono" onClick={() => go(line)}>
+        <button key={line} type="button" className="link mono" onClick={() => onGo(line)}>
           {name}
         </button>
       ))}

@@ -1,6 +1,5 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { useRef, useState } from 'react'
-import { flushSync } from 'react-dom'
+import { useState } from 'react'
 import { storeRunbook } from '../api/queries'
 import { Problem } from '../api/request'
 import { useMe } from '../api/session'
@@ -9,12 +8,12 @@ import { Icon } from '../design/Icon'
 import { Note, WrongNote } from '../design/Mark'
 import { Tabs } from '../design/Tabs'
 import { Ago } from '../design/Time'
+import type { Position } from '../editor/CodeEditor'
 import { save as saveText } from '../shell/save'
 import { toast } from '../shell/toasts'
 import { Origin } from '../sources/Origin'
 import { patchOf } from '../sources/patch'
 import { idIn, isPage, stepOf, typeOf } from './page'
-import { PageArea } from './PageArea'
 import { PageView } from './PageView'
 import { Problems } from './Problems'
 import { SchemaHelp } from './SchemaHelp'
@@ -52,7 +51,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
   const [problem, setProblem] = useState<string>()
   const [busy, setBusy] = useState(false)
   const [help, setHelp] = useState<(typeof helps)[number]['id']>('plan')
-  const area = useRef<HTMLTextAreaElement>(null)
+  const [goTo, setGoTo] = useState<Position>()
   const queries = useQueryClient()
   const me = useMe()
   const check = useCheck(text)
@@ -87,19 +86,16 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
     draft.discard()
   }
   const go = (line: number, column = 1) => {
-    flushSync(() => setSide('write'))
-    const lines = text.split('\n')
-    const begin = lines.slice(0, line - 1).reduce((sum, l) => sum + l.length + 1, 0) + column - 1
-    area.current?.focus()
-    area.current?.setSelectionRange(begin, begin + Math.max(1, (lines[line - 1] ?? '').length - column + 1))
-    document.querySelector(`[data-line="${line}"]`)?.scrollIntoView({ block: 'center' })
+    setSide('write')
+    setGoTo({ line, column })
   }
   const source = {
-    area,
     text,
-    wrong: new Set(check.problems.map((p) => p.line)),
+    goTo,
+    errors: check.problems,
+    warnings: check.remarks,
     onChange: draft.type,
-    onLine: (line: number) => setAt(stepOf(check.lines, line)),
+    onCursorLine: (line: number) => setAt(stepOf(check.lines, line)),
   }
   return (
     <div className="page editor-page">
@@ -166,22 +162,19 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
       )}
       <WrongNote>{problem}</WrongNote>
       <div className="editor">
-        {isPage(text) ? (
-          <div>
-            <Tabs tabs={sides} value={side} onChange={setSide} label="Editor mode" panel="page-panel" />
-            <div id="page-panel" role="tabpanel" aria-labelledby={`tab-${side}`}>
-              {side === 'write' ? (
-                <PageArea {...source} />
-              ) : (
-                <div className="panel inside">
-                  <PageView text={text} lines={check.lines} plan={plan.data} onStep={setAt} />
-                </div>
-              )}
-            </div>
+        {/* One editor serves both formats, so it keeps its cursor and undo history when the text becomes Markdown. */}
+        <div>
+          {isPage(text) && <Tabs tabs={sides} value={side} onChange={setSide} label="Editor mode" panel="page-panel" />}
+          <div id="page-panel" {...(isPage(text) && { role: 'tabpanel', 'aria-labelledby': `tab-${side}` })}>
+            {side === 'write' || !isPage(text) ? (
+              <SourceArea {...source} />
+            ) : (
+              <div className="panel inside">
+                <PageView text={text} lines={check.lines} plan={plan.data} onStep={setAt} />
+              </div>
+            )}
           </div>
-        ) : (
-          <SourceArea {...source} />
-        )}
+        </div>
         <aside className="stack">
           <Problems problems={check.problems} remarks={check.remarks} checking={check.checking} onGo={go} />
           <Tabs tabs={helps} value={help} onChange={setHelp} label="Help" />

@@ -13,6 +13,7 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
   const act = async (changed: Promise<RunbookLifeAnswer>) => {
     const answer = await changed
     void queries.invalidateQueries({ queryKey: ['runbooks'] })
+    void queries.invalidateQueries({ queryKey: ['runbook', runbook.runbook_id] })
     if (answer.used_by.length > 0) toast('wait', 'info', usersText(answer.used_by))
   }
   if (runbook.retired)
@@ -56,7 +57,7 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
   return (
     <button
       type="button"
-      className="button small"
+      className="button"
       aria-label={`Archive ${runbook.title}`}
       onClick={() =>
         confirm({

@@ -12,6 +12,7 @@ import { Overview } from './Overview'
 import { isPage } from './page'
 import { PageTab } from './PageTab'
 import { Pin } from './Pin'
+import { Retire } from './Retire'
 import { RetiredBy } from './Retired'
 import { Runs } from './Runs'
 import { template } from './templates'
@@ -70,6 +71,7 @@ export function RunbookPage() {
           <UserText>{newest.data.runbook.title}</UserText>
         </h1>
         {!retired && <Pin id={id} title={newest.data.runbook.title} words />}
+        {me.can('admin') && !retired && <Retire runbook={{ runbook_id: id, title: newest.data.runbook.title, retired: null }} />}
         {me.can('admin') && (
           <button type="button" className="button" onClick={() => void navigate({ search: { edit: '1' } })}>
             Edit

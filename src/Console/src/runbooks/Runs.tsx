@@ -95,7 +95,7 @@ function Durations({ runs }: { runs: RunbookStatistics['newest'] }) {
     const series: Series[] = shapes
       .filter(({ state }) => runs.some((r) => r.state === state))
       .map(({ state, ...look }) => ({ ...look, label: lookOf(sessionLooks, state).word, values: runs.map((r, n) => (r.state === state ? ms[n]! : null)) }))
-    return { times: runs.map((r) => Date.parse(r.created_at) / 1000), series, scale: Math.max(...ms) > 100 * Math.min(...ms) ? ('factors' as const) : undefined }
+    return { times: runs.map((r) => Date.parse(r.created_at) / 1000), series }
   }, [runs])
   if (runs.length === 0) return null
   const read = (at: number) => {

@@ -92,7 +92,7 @@ export interface Suggestion {
   about: string
 }
 
-const mostShown = 8
+const mostShown = 50
 
 /**
  * What fits at a place by the schema, where a runbook is used the others by their ids, and behind `with` the inputs of the used one; nothing when it
@@ -121,6 +121,19 @@ export function suggest(
     .map(([name, field]) => ({ text: `${name}: `, label: name, about: field.description ?? resolve(field, root).description ?? '' }))
     .filter(begins)
     .slice(0, mostShown)
+}
+
+/** Completes a key or value at the caret. Unless the user asked for suggestions, at least one character must be typed. */
+export function completeYaml(
+  schema: Schema | undefined,
+  text: string,
+  caret: number,
+  isExplicit: boolean,
+  runbooks?: Parameters<typeof suggest>[2],
+  inputs?: Parameters<typeof suggest>[3],
+): { from: number; suggestions: Suggestion[] } | null {
+  const place = placeOf(text, caret)
+  return schema && place && (isExplicit || place.typed !== '') ? { from: caret - place.typed.length, suggestions: suggest(schema, place, runbooks, inputs) } : null
 }
 
 const valuesOf = (schema: Schema): string[] =>

@@ -3,9 +3,10 @@ import { useState } from 'react'
 import { useRunbook } from '../api/queries'
 import { type Problem, put } from '../api/request'
 import type { Schedule } from '../api/wire'
-import { Field, FormDialog } from '../design/Form'
+import { Field, FormDialog, FormSection } from '../design/Form'
 import { sentence } from '../design/states'
 import { Inputs, valuesOf } from '../executions/Inputs'
+import { listProfiles } from '../executions/profiles'
 import { RunbookChoice } from '../executions/RunbookChoice'
 import { Coming } from './Coming'
 import { bodyOf, fieldsOf, problemsOf, type ScheduleFields } from './fields'
@@ -34,11 +35,6 @@ const about: readonly Entry[] = [
   { name: 'catch_up', label: 'Missed runs (while the server was down)', choices: [['skip', 'Skip them'], ['once', 'Start one catch-up run']] },
 ]
 const lateness: Entry = { name: 'max_lateness', label: 'Max catch-up delay (optional)', hint: 'Default: 1d' }
-const profile: Entry = {
-  name: 'environment_profile',
-  label: 'Environment profile',
-  choices: [['', 'Runbook default'], ...['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'].map((p) => [p, p] as const)],
-}
 const run: readonly Entry[] = [
   { name: 'only_reads', label: 'Steps to run', choices: [['', 'All steps'], ['yes', 'Read-only steps (checks that the runbook still works)']] },
   { name: 'validation_mode', label: 'Approval mode', choices: [['', 'Policy default'], ...['per_step', 'per_phase', 'critical_only', 'final_only'].map((m) => [m, sentence(m)] as const)] },
@@ -55,8 +51,14 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
   )
   const [refused, setRefused] = useState<Problem>()
   const [previewed, setPreviewed] = useState<Problem>()
-  const inputs = useRunbook(fields.runbook_id || undefined).data?.runbook.inputs ?? []
-  const body = bodyOf(fields, inputs.length > 0 ? valuesOf(inputs, typed) : (schedule?.inputs ?? {}))
+  const runbook = useRunbook(fields.runbook_id || undefined).data?.runbook
+  const inputs = runbook?.inputs ?? []
+  const profiles = listProfiles(runbook?.environments)
+  // The API has a default profile only for a runbook with exactly one environment.
+  const hasDefault = !runbook || runbook.environments?.length === 1
+  const profile = fields.environment_profile || (hasDefault ? '' : profiles[0]!)
+  const choices = [...new Set([...(hasDefault ? [''] : []), ...profiles, profile])].map((p) => [p, p || 'Runbook default'] as const)
+  const body = bodyOf({ ...fields, environment_profile: profile }, inputs.length > 0 ? valuesOf(inputs, typed) : (schedule?.inputs ?? {}))
   const wrong = problemsOf(refused ?? previewed, fields)
   const set = (name: keyof ScheduleFields, value: string) => {
     setRefused(undefined)
@@ -73,6 +75,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
   )
   return (
     <FormDialog
+      wide
       title={schedule ? `Edit ${schedule.name}` : 'Add schedule'}
       verb={schedule ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== '' && fields.runbook_id !== ''}
@@ -81,18 +84,25 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
       onRefused={setRefused}
       onClose={onClose}
     >
-      {!schedule && field({ name: 'name', label: 'Name', hint: 'Letters, digits, dots and hyphens' })}
-      <RunbookChoice chosen={fields.runbook_id || undefined} onChoose={(id) => set('runbook_id', id ?? '')} />
-      {wrong.at.runbook_id && fields.runbook_id && <span className="wrong">{wrong.at.runbook_id}</span>}
-      <Inputs inputs={inputs} given={typed} onChange={setTyped} />
-      {fields.runbook_id && field(profile)}
-      {field(rule)}
-      {field(fields.rule === 'cron' ? cron : every)}
-      {fields.rule === 'cron' && fields.cron_days !== '' && field(days)}
-      <Coming name={fields.name.trim()} body={body} onProblem={setPreviewed} />
-      {about.map(field)}
-      {fields.catch_up === 'once' && field(lateness)}
-      {run.map(field)}
+      <FormSection title="What to run">
+        {!schedule && field({ name: 'name', label: 'Name', hint: 'Letters, digits, dots and hyphens' })}
+        <RunbookChoice chosen={fields.runbook_id || undefined} onChoose={(id) => set('runbook_id', id ?? '')} />
+        {wrong.at.runbook_id && fields.runbook_id && <span className="wrong">{wrong.at.runbook_id}</span>}
+        {fields.runbook_id && <Field label="Environment profile" choices={choices} value={profile} problem={wrong.at.environment_profile} onChange={(value) => set('environment_profile', value)} />}
+        <Inputs inputs={inputs} given={typed} onChange={setTyped} />
+      </FormSection>
+      <FormSection title="When to run it">
+        {field(rule)}
+        {field(fields.rule === 'cron' ? cron : every)}
+        {fields.rule === 'cron' && fields.cron_days !== '' && field(days)}
+        {field(about[0]!)}
+        <Coming name={fields.name.trim()} body={body} onProblem={setPreviewed} />
+      </FormSection>
+      <FormSection title="Quiet hours, missed runs and approvals" collapsed={!schedule && [...about.slice(1), lateness, ...run].every(({ name }) => !wrong.at[name])}>
+        {about.slice(1).map(field)}
+        {fields.catch_up === 'once' && field(lateness)}
+        {run.map(field)}
+      </FormSection>
     </FormDialog>
   )
 }

@@ -1,9 +1,11 @@
 import { useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
 import { useFlags } from '../api/queries'
 import { byExample, post, put } from '../api/request'
 import { useMe } from '../api/session'
 import type { Flag } from '../api/shapes'
 import { Note } from '../design/Mark'
+import { Panel } from '../design/Panel'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
 import { NoticeChoices } from '../following/NotifyMe'
@@ -22,9 +24,8 @@ const flags: Record<string, { name: string; on: string; off: string }> = {
   'ui.task_workspace.enabled': { name: 'Task workspace', on: 'The run page shows all tabs.', off: 'The run page shows only steps, approvals and output.' },
 }
 
-/** What one chooses for oneself, the tenant's switches, and the way out when something is badly wrong. */
+/** The user's own preferences. */
 export function SettingsPage() {
-  const me = useMe()
   return (
     <div className="page narrow-page">
       <div className="page-title">
@@ -39,17 +40,43 @@ export function SettingsPage() {
             <ThemeChoice words />
           </div>
         </section>
-        <section className="panel" aria-label="Notifications">
+        <section className="panel" aria-label="Browser notifications">
           <header>
-            <h2>Notifications</h2>
+            <h2>Browser notifications</h2>
           </header>
           <div className="inside stack tight">
             <NoticeChoices />
           </div>
         </section>
       </div>
+    </div>
+  )
+}
+
+/** Settings that few teams need. */
+export function AdvancedPage() {
+  const me = useMe()
+  return (
+    <div className="page narrow-page">
+      <h1>Advanced</h1>
       <Flags />
       <Backout />
+      <Panel title="Assurance">
+        <ul className="item-list">
+          <li>
+            <div className="item-text">
+              <Link to="/assurance">Release assurance</Link>
+              <div className="muted">If your teams practice rollbacks on a schedule, this page records who was notified about each drill and who acknowledged it.</div>
+            </div>
+          </li>
+          <li>
+            <div className="item-text">
+              <Link to="/assurance" search={{ part: 'handoff' }}>SaaS handoff</Link>
+              <div className="muted">If you run Cavra as a service for your own customers, this page tracks the recurring checks that you hand over to workers.</div>
+            </div>
+          </li>
+        </ul>
+      </Panel>
       {me.can('admin') && <Dashboard />}
     </div>
   )

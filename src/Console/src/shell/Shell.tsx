@@ -74,7 +74,7 @@ function Navigation({ onSearch, onKeys }: { onSearch: () => void; onKeys: () => 
       </button>
       <ul>
         {menu
-          .filter((p) => !p.role || me.can(p.role))
+          .filter((p) => p.roles?.some(me.can) ?? true)
           .map((p) => (
             <li key={p.to} className={p.first ? 'first' : ''}>
               <Link

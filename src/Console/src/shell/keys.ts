@@ -12,7 +12,7 @@ let first = ''
 let timer: ReturnType<typeof setTimeout> | undefined
 
 function press(e: KeyboardEvent) {
-  if (e.defaultPrevented || e.ctrlKey || e.metaKey || e.altKey || typing(e.target) || document.querySelector('dialog[open]')) return
+  if (e.defaultPrevented || e.ctrlKey || e.metaKey || e.altKey || typing(e.composedPath()[0] ?? null) || document.querySelector('dialog[open]')) return
   const find = (name: string) => shown.findLast((keys) => keys.current[name])?.current[name]
   const run = (first && find(`${first} ${e.key}`)) || find(e.key)
   first = !run && shown.some((keys) => Object.keys(keys.current).some((k) => k.startsWith(`${e.key} `))) ? e.key : ''

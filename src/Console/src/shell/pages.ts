@@ -8,6 +8,11 @@ type Address =
   | '/workers'
   | '/hosts'
   | '/clusters'
+  | '/credentials'
+  | '/notifications'
+  | '/on-call'
+  | '/retention'
+  | '/operations'
   | '/schedules'
   | '/hooks'
   | '/sources'
@@ -29,8 +34,8 @@ export interface Page {
   key: string
   /** On a phone: in the bar at the bottom. */
   first?: boolean
-  /** The role without which the API shows nothing. */
-  role?: string
+  /** The menu shows the page only to users who have one of these roles. */
+  roles?: readonly string[]
 }
 
 /** The menu. */
@@ -42,24 +47,28 @@ export const menu: readonly Page[] = [
   { to: '/runbooks', name: 'Runbooks', icon: 'runbooks', key: 'r', first: true },
   { to: '/hosts', name: 'Hosts', icon: 'hosts', key: 'h' },
   { to: '/clusters', name: 'Kubernetes', icon: 'clusters', key: 'n' },
+  { to: '/credentials', name: 'Credentials', icon: 'accounts', key: 'd', roles: ['operator', 'admin', 'auditor'] },
   { to: '/schedules', name: 'Schedules', icon: 'schedules', key: 'c' },
   { to: '/workers', name: 'Workers', icon: 'workers', key: 'w' },
-  { to: '/audit', name: 'Audit', icon: 'audit', key: 'l', role: 'auditor' },
+  { to: '/policy', name: 'Policy', icon: 'approvals', key: 'y', roles: ['admin', 'auditor'] },
+  { to: '/audit', name: 'Audit', icon: 'audit', key: 'l', roles: ['auditor'] },
   { to: '/settings', name: 'Settings', icon: 'operations', key: 'o' },
 ]
 
 /** What stands together under Settings: its own page first. */
 export const settings: readonly Page[] = [
   { to: '/settings', name: 'General', icon: 'operations', key: 'o' },
+  { to: '/notifications', name: 'Notifications', icon: 'bell', key: 'f' },
+  { to: '/on-call', name: 'On call', icon: 'clock', key: 'q' },
   { to: '/hooks', name: 'Webhooks', icon: 'hooks', key: 'k' },
   { to: '/sources', name: 'Repositories', icon: 'runbooks', key: 'm' },
   { to: '/people', name: 'People', icon: 'person', key: 'p' },
   { to: '/agents', name: 'AI agents', icon: 'sessions', key: 'i' },
   { to: '/accounts', name: 'Service accounts', icon: 'accounts', key: 'u' },
-  { to: '/policy', name: 'Policy', icon: 'approvals', key: 'y' },
   { to: '/break-glass', name: 'Break-glass', icon: 'glass', key: 'b' },
-  { to: '/assurance', name: 'Assurance', icon: 'assurance', key: 'e' },
+  { to: '/retention', name: 'Retention', icon: 'audit', key: 't', roles: ['admin', 'auditor'] },
+  { to: '/operations', name: 'Advanced', icon: 'operations', key: 'z' },
 ]
 
 /** Every page that has a name of its own: for keys and the palette. */
-export const pages: readonly Page[] = [...menu, ...settings.slice(1)]
+export const pages: readonly Page[] = [...menu, ...settings.slice(1), { to: '/assurance', name: 'Assurance', icon: 'assurance', key: 'e' }]

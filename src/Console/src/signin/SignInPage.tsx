@@ -88,6 +88,11 @@ function People({ people, enter }: { people: Person[]; enter: (subject: string) 
   return (
     <section aria-labelledby="people" className="stack">
       <h2 id="people">Continue as</h2>
+      {people.some((p) => p.name === 'all_roles') && (
+        <p className="muted">
+          New to Cavra? Start with <strong>all_roles</strong>. When a run needs approval, you can switch to an approver.
+        </p>
+      )}
       <ul className="people">
         {people.map((p) => (
           <li key={p.name}>

@@ -2,26 +2,11 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { type Problem, put } from '../api/request'
 import type { Source } from '../api/shapes'
-import { Field, FormDialog } from '../design/Form'
+import { CredentialPicker } from '../credentials/CredentialPicker'
+import { Field, FormDialog, FormSection } from '../design/Form'
 import { problemsOf as atFields } from '../design/problems'
 
-const entries = [
-  { name: 'url', label: 'Repository URL', hint: 'https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH' },
-  { name: 'ref', label: 'Branch or tag' },
-  { name: 'path', label: 'Directory (optional)', hint: 'Default: the whole repository' },
-  { name: 'credential', label: 'Credential (optional)', hint: 'ID of a credential with read access: a token, user:token or an SSH key' },
-  { name: 'host_keys', label: 'Host keys (SSH only)', hint: 'One per line, in known_hosts format without the hostname', lines: true },
-  { name: 'signers', label: 'Allowed signers (optional)', hint: 'Sync only commits signed by these keys. Use the OpenSSH allowed signers format or PGP public keys.', lines: true },
-  { name: 'inventory', label: 'Inventory (optional)', hint: 'Path to an inventory file in the repository' },
-  { name: 'environment', label: 'Default environment for hosts', hint: 'Used when the inventory does not set one: dev, staging or prod' },
-  { name: 'user', label: 'Default user for hosts', hint: 'Used when the inventory does not set one' },
-  { name: 'key_credential', label: 'Default SSH key for hosts', hint: 'ID of the credential to use for hosts that have no key yet' },
-  { name: 'policy', label: 'Policy (optional)', hint: 'Path to a policy file in the repository. An admin must accept each change.' },
-] as const
-
-type Name = 'name' | (typeof entries)[number]['name']
-
-const textOf = (source: Source | undefined): Record<Name, string> => ({
+const textOf = (source: Source | undefined) => ({
   name: source?.name ?? '',
   url: source?.url ?? '',
   ref: source?.ref ?? 'main',
@@ -51,11 +36,11 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
     void queries.invalidateQueries({ queryKey: ['source', saved.name] })
     onDone(saved)
   }
-  const field = (name: Name, rest: { label: string; hint?: string; lines?: boolean }) => (
-    <Field key={name} {...rest} mono first={name === 'name'} value={fields[name]} problem={wrong.at[name]} onChange={(value) => setFields((f) => ({ ...f, [name]: value }))} />
-  )
+  const bind = (name: keyof typeof fields) => ({ value: fields[name], problem: wrong.at[name], onChange: (value: string) => setFields((f) => ({ ...f, [name]: value })) })
+  const areUnused = (...names: (keyof typeof fields)[]) => names.every((name) => fields[name] === '' && !wrong.at[name])
   return (
     <FormDialog
+      wide
       title={source ? `Edit ${source.name}` : 'Add repository'}
       verb={source ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== '' && fields.url.trim() !== ''}
@@ -64,8 +49,24 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
       onRefused={setRefused}
       onClose={onClose}
     >
-      {!source && field('name', { label: 'Name' })}
-      {entries.map(({ name, ...rest }) => field(name, rest))}
+      <FormSection title="Repository">
+        {!source && <Field label="Name" mono first {...bind('name')} />}
+        <Field label="Repository URL" mono hint="https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH. A Git server on a private network must be listed in CAVRA_CONNECTORS__ALLOW_PRIVATE on the Cavra server." {...bind('url')} />
+        <Field label="Branch or tag" mono {...bind('ref')} />
+        <Field label="Directory (optional)" mono hint="Default: the whole repository" {...bind('path')} />
+        <CredentialPicker label="Credential (optional)" hint="A credential with read access: a token, user:token or an SSH key" {...bind('credential')} />
+        {(/^ssh:|^[^/]+@[^/]+:/.test(fields.url.trim()) || !areUnused('host_keys')) && <Field label="Host keys (SSH only)" lines hint="One per line, in known_hosts format without the hostname" {...bind('host_keys')} />}
+      </FormSection>
+      <FormSection title="Sync hosts from an inventory" collapsed={areUnused('inventory', 'environment', 'user', 'key_credential')}>
+        <Field label="Inventory (optional)" mono hint="Path to an inventory file in the repository" {...bind('inventory')} />
+        <Field label="Default environment for hosts" hint="Used when the inventory does not set one" choices={['', 'dev', 'staging', 'prod'].map((e) => [e, e || 'None'])} {...bind('environment')} />
+        <Field label="Default user for hosts" mono hint="Used when the inventory does not set one" {...bind('user')} />
+        <CredentialPicker label="Default SSH key for hosts" environment={fields.environment} hint="Used for hosts that have no key yet" {...bind('key_credential')} />
+      </FormSection>
+      <FormSection title="Policy and signed commits" collapsed={areUnused('policy', 'signers')}>
+        <Field label="Policy (optional)" mono hint="Path to a policy file in the repository. An admin must accept each change." {...bind('policy')} />
+        <Field label="Allowed signers (optional)" lines hint="Sync only commits signed by these keys. Use the OpenSSH allowed signers format or PGP public keys." {...bind('signers')} />
+      </FormSection>
     </FormDialog>
   )
 }

@@ -10,13 +10,16 @@ import { lookOf, plain, sentence, workerLooks } from '../design/states'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
 import { confirm } from '../shell/confirm'
+import { Add } from '../shell/ListPage'
 import { PageProblem } from '../shell/PageProblem'
 import { UserText } from '../workspace/UserText'
+import { EnrollDialog } from './EnrollDialog'
 import { LastDay, useWorkerHistory } from './LastDay'
 import './workers.css'
 
 /** Who can run steps: health with its reason, load, and what each holds. */
 export function WorkersPage() {
+  const me = useMe()
   const workers = useWorkers()
   const history = useWorkerHistory().data
   const running = useSessions({ state: 'executing' }).data ?? []
@@ -28,12 +31,13 @@ export function WorkersPage() {
       <div className="page-title">
         <h1>Workers</h1>
         {items.length > 0 && <span className="muted">{count(room, 'free slot')}</span>}
+        {me.can('admin') && <Add text="Enroll worker" form={(close) => <EnrollDialog registered={items.map((w) => w.worker_id)} onClose={close} />} />}
       </div>
       {items.length === 0 && !workers.isPending && (
         <div className="panel">
           <Empty icon="workers" title="No workers registered">
             <p>
-              Runs stay queued until a worker registers. To set one up, run <code>./cavra worker enroll NAME --out DIR</code>.
+              Runs stay queued until a worker registers. An admin can enroll one on this page.
             </p>
           </Empty>
         </div>

@@ -90,7 +90,7 @@ function Grounds({ item, steps, rules, digest }: GroundsProps) {
       <dt>Blast radius</dt>
       <dd className="row wrap">
         <Chip tone={blast === 'high' ? 'bad' : blast === 'medium' ? 'wait' : 'calm'}>{blast}</Chip>
-        {steps.some((s) => s.critical) && <Chip tone="wait">critical</Chip>}
+        {steps.some((s) => s.critical) && <span className="muted">(marked critical in the runbook)</span>}
         {steps.some((s) => s.destructive) && <Chip tone="bad">destructive</Chip>}
         {steps.some((s) => s.irreversible) && (
           <Chip tone="bad" icon="noReturn">

@@ -6,7 +6,7 @@ import { Icon } from '../design/Icon'
 
 /** The newest run of the same runbook besides this one; undefined until that is known, null when there is none. */
 function useOther(session: Session, state: string | undefined, wanted: boolean): Session | null | undefined {
-  const query = { runbook_id: session.runbook_id, state, limit: 2, steps: false }
+  const query = { runbook_id: session.runbook_id, environment: session.environment, state, limit: 2, steps: false }
   return useQuery({
     queryKey: ['sessions', 'other', session.session_id, query],
     queryFn: async ({ signal }) => {
@@ -23,14 +23,14 @@ export function Compare({ session }: { session: Session }) {
   const good = useOther(session, 'completed', true)
   const any = useOther(session, undefined, good === null)
   const last = good ?? any
-  const why = good ? 'the last completed run' : 'the latest run (no other run has completed)'
+  const why = good ? `the last completed run in ${session.environment}` : 'the latest run (no other run has completed)'
   return (
     <Link
       to="/executions/compare"
       search={{ a: last?.session_id, b: session.session_id }}
       className="button quiet small"
       aria-label="Compare"
-      title={last ? `Compare with run ${last.session_id}, ${why}` : 'This runbook has no other runs to compare with'}
+      title={last ? `Compare with run ${last.session_id}, ${why}` : `This runbook has no other runs in ${session.environment} to compare with`}
     >
       <Icon name="compare" size={15} />
     </Link>

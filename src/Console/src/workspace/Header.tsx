@@ -3,7 +3,7 @@ import { live, openQuestion, useUsual, useWorkers } from '../api/queries'
 import type { Session, Why } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { Chip, Environment, Mark } from '../design/Mark'
-import { lookOf, sessionLooks, workerLooks, type StateLook } from '../design/states'
+import { lookOf, needsAnswer, runLook, sessionLooks, workerLooks, type StateLook } from '../design/states'
 import { duration } from '../design/text'
 import { Ago } from '../design/Time'
 import { Actions } from './Actions'
@@ -12,6 +12,7 @@ import { Cause } from './Cause'
 import { GivenInputs } from './GivenInputs'
 import { LeaseGaps } from './LeaseGaps'
 import type { SessionStream } from './stream'
+import { TicketLink } from './TicketLink'
 import { Took } from './Took'
 import { Tools } from './Tools'
 import { UserText } from './UserText'
@@ -31,7 +32,6 @@ interface Props {
 }
 
 const blocked = (state: string): StateLook => ({ word: `${lookOf(sessionLooks, state).word} (blocked)`, icon: 'paused', tone: 'hold' })
-const asks: StateLook = { word: 'Paused (needs answer)', icon: 'waiting', tone: 'wait' }
 
 // It has a line of its own on a telephone.
 const longTicket = 18
@@ -40,13 +40,13 @@ const longTicket = 18
 export function Header({ session, stream, then, wait, comments, onError, onComment }: Props) {
   // An open request for approval tells it in full.
   const reason = then === undefined && session.state === 'waiting_for_approval' ? null : session.origin?.reason
-  const look = wait?.locks.length ? blocked(session.state) : then === undefined && openQuestion(session) ? asks : lookOf(sessionLooks, session.state)
+  const look = wait?.locks.length ? blocked(session.state) : then === undefined && openQuestion(session) ? needsAnswer : runLook(session)
   return (
     <header className={`workspace-header tone-line-${look.tone}`}>
       <div className="run-line">
         <Mark look={look} chip />
         <h1 className={session.ticket_id.length > longTicket ? 'ticket long' : 'ticket'}>
-          <UserText>{session.ticket_id}</UserText>
+          <TicketLink ticket={session.ticket_id} />
         </h1>
         <Cause session={session} stream={stream} past={then !== undefined} wait={wait} onError={onError} />
         {then === undefined && (

@@ -1,5 +1,5 @@
 import { Fragment } from 'react'
-import { live } from '../api/queries'
+import { live, openQuestion } from '../api/queries'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
 import { nobodyAsked, voteRight } from '../approvals/right'
@@ -8,7 +8,7 @@ import { Command, Visible } from '../design/Command'
 import { Fields } from '../design/Fields'
 import { Icon } from '../design/Icon'
 import { Mark } from '../design/Mark'
-import { notRun, plain, stepLook, undoProblem } from '../design/states'
+import { notRun, partlyDone, plain, stepLook, stepNeedsAnswer, undoProblem } from '../design/states'
 import { count, duration } from '../design/text'
 import { Elapsed } from '../design/Time'
 import { otherTargets, rolloutText, Where } from '../design/Where'
@@ -58,7 +58,7 @@ export function Steps({ session, ...rest }: { session: Session } & Choice) {
                       <Icon name="noReturn" size={13} /> Point of no return
                     </li>
                   )}
-                  <StepRow session={session.session_id} step={step} approval={session.approvals.findLast((a) => a.step_numbers.includes(step.step_number))} current={live(session) && session.current_step === step.step_number} over={!live(session)} alone={isAlone ? passedOver(rest.events, step.step_number) : undefined} {...rest} />
+                  <StepRow session={session.session_id} step={step} approval={session.approvals.findLast((a) => a.step_numbers.includes(step.step_number))} current={live(session) && session.current_step === step.step_number} over={!live(session)} isAsking={rest.then === undefined && openQuestion(session)?.step_number === step.step_number} alone={isAlone ? passedOver(rest.events, step.step_number) : undefined} {...rest} />
                 </Fragment>}
               </Hundreds>
             </ol>
@@ -78,12 +78,16 @@ interface RowProps extends Choice {
   current: boolean
   /** Whether the run has ended: what it did not come to is not pending any more. */
   over: boolean
+  /** Whether the run is waiting for an answer to this step. */
+  isAsking: boolean
   /** Who would have been asked, when somebody on call ran it alone. */
   alone: string | undefined
 }
 
-function StepRow({ session, step, approval, current, over, alone, events, then, chosen: number, host, onChoose, onHost }: RowProps) {
-  const look = over && step.state === 'pending' ? notRun : stepLook(step)
+function StepRow({ session, step, approval, current, over, isAsking, alone, events, then, chosen: number, host, onChoose, onHost }: RowProps) {
+  const isPending = step.state === 'pending'
+  const isPartlyDone = isPending && !!step.hosts?.some((h) => h.state === 'succeeded')
+  const look = isAsking ? stepNeedsAnswer : isPartlyDone ? partlyDone : over && isPending ? notRun : stepLook(step)
   const chosen = number === step.step_number
   return (
     <li className={`step ${current ? 'current' : ''}`} data-step={step.step_number} data-state={step.state}>
@@ -96,7 +100,7 @@ function StepRow({ session, step, approval, current, over, alone, events, then, 
           <span className="row wrap small">
             <Mark look={look} />
             <HostsDone step={step} />
-            {step.attempt > 1 && <span className="faint">attempt {step.attempt}</span>}
+            {step.attempt > 1 && !isPartlyDone && <span className="faint">attempt {step.attempt}</span>}
             {step.started_at && step.state === 'running' && <Elapsed from={step.started_at} to={then} />}
             {step.execution_ms != null && <span className="faint">{duration(step.execution_ms)}</span>}
             {step.exit_code != null && step.exit_code !== 0 && <span className="tone-bad">exit {step.exit_code}</span>}
@@ -183,7 +187,7 @@ function StepDetail({ session, step, approval, alone, events, host, onHost }: Pi
         <dt>Blast radius</dt>
         <dd>
           {step.blast_radius}
-          {step.critical && ', critical'}
+          {step.critical && '; the runbook marks this step as critical'}
           {step.destructive && ', destructive'}
           {step.irreversible && ', irreversible'}
         </dd>

@@ -32,7 +32,7 @@ export function TimeSlider({ now, stream, at }: { now: Session; stream: SessionS
   const text = [time && timeOfDay(time).slice(0, 8), near?.name].filter(Boolean).join(', ')
   return (
     <div className="time-slider">
-      <span className="small muted clip">{value >= last ? 'Now' : text}</span>
+      <span className="small muted clip">{value >= last ? 'Now (drag to rewind)' : text}</span>
       <span className="time-track">
         <input
           type="range"

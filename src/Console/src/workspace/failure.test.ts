@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Session, SessionEvent, Step } from '../api/shapes'
-import { failedStep, failureText, orderOf, plainLine } from './failure'
+import { explanation, failedStep, failureText, orderOf, plainLine } from './failure'
 
 const step = (step_number: number, state: Step['state'], more: Partial<Step> = {}) =>
   ({ step_number, state, reason: null, hosts: [], ...more }) as Step
@@ -34,4 +34,8 @@ it('names who ordered a rollback, unless the session went on since', () => {
   const order = { event: 'session.directive', payload, meta: { actor: 'olga' } } as unknown as SessionEvent
   expect(orderOf(session('failed', []), [order])).toEqual({ by: 'olga', words: 'wrong volume' })
   expect(orderOf(session('failed', []), [order, { ...order, event: 'session.resumed' }])).toBeUndefined()
+})
+
+it('the explanation of a failure on several hosts does not repeat their count', () => {
+  expect(explanation({ detail: 'failed on 1 of 3 hosts (web-2). web-2: disk full' } as Step)).toBe('web-2: disk full')
 })

@@ -36,7 +36,9 @@ export function failureText(step: Pick<Step, 'reason' | 'exit_code'> & Partial<P
 /** What the worker said of a failure beyond the exit code, which stands beside it already. */
 export function explanation(step: Step): string | undefined {
   const host = failedHosts(step).find((h) => beyondExit(h.detail))
-  return beyondExit(step.detail) ?? (host && `${host.host}: ${beyondExit(host.detail)}`)
+  // `failureText` already counts the hosts.
+  const detail = step.detail?.replace(/^failed on \d+ of \d+ hosts \([^)]*\)[^.]*\. /, '')
+  return beyondExit(detail) ?? (host && `${host.host}: ${beyondExit(host.detail)}`)
 }
 
 /** The line of the output that says why a step failed; -1 when none does. */

@@ -3,7 +3,7 @@ import { useWhy } from '../api/queries'
 import type { Session, Why } from '../api/shapes'
 
 /** An ordinary assignment, or a step's begin, takes a moment and needs no explanation. */
-const moment = 1500
+const moment = 500
 
 /** What the API says of a run that should go on and does not: it has no worker, or what it acts on belongs to another run. */
 export function useWait(session: Session): Why | undefined {

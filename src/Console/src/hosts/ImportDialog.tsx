@@ -1,0 +1,96 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useId, useState } from 'react'
+import { asItIs, post, type Problem } from '../api/request'
+import type { HostImportAnswer } from '../api/wire'
+import { CredentialPicker } from '../credentials/CredentialPicker'
+import { Field, FormDialog, FormSection } from '../design/Form'
+import { Note } from '../design/Mark'
+import { problemsOf } from '../design/problems'
+import { count } from '../design/text'
+import { toast } from '../shell/toasts'
+import { UserText } from '../workspace/UserText'
+import { environments } from './fields'
+
+const maxNames = 50
+
+const listNames = (names: readonly string[]) => names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ` and ${names.length - maxNames} more` : '')
+const summarize = ({ added, changed, missing, unchanged }: HostImportAnswer) => `${added.length} added, ${changed.length} changed, ${missing.length} missing, ${unchanged} unchanged`
+
+function Changes({ plan }: { plan: HostImportAnswer }) {
+  const groups = { Add: plan.added, Change: plan.changed.map(({ name, fields }) => `${name} (${fields.join(', ')})`), 'Mark as missing': plan.missing }
+  return (
+    <div className="stack tight" role="status">
+      <strong>Preview. Nothing is saved until you select Import.</strong>
+      <dl className="facts">
+        {Object.entries(groups).flatMap(([action, names]) => (names.length === 0 ? [] : [<dt key={action}>{action}</dt>, <dd key={`${action} names`}>{listNames(names)}</dd>]))}
+        <dt>Unchanged</dt>
+        <dd>{count(plan.unchanged, 'host')}</dd>
+      </dl>
+      {plan.warnings.slice(0, 20).map((warning, n) => (
+        <Note key={n} tone="wait">
+          <UserText>{warning}</UserText>
+        </Note>
+      ))}
+    </div>
+  )
+}
+
+/** Imports an inventory file in two steps: a dry run that shows the changes, then the import itself. */
+export function ImportDialog({ onClose }: { onClose: () => void }) {
+  const id = useId()
+  const queries = useQueryClient()
+  const [file, setFile] = useState<File>()
+  const [fields, setFields] = useState({ source: '', environment: 'dev', user: '', key_credential: '', environment_map: '', adopt: '', allow_missing: '' })
+  const [plan, setPlan] = useState<HostImportAnswer>()
+  const [refused, setRefused] = useState<Problem>()
+  const wrong = problemsOf(refused, fields)
+  const change = (changed: Partial<typeof fields>) => {
+    setFields((current) => ({ ...current, ...changed }))
+    setPlan(undefined)
+  }
+  const bind = (name: keyof typeof fields) => ({ value: fields[name], problem: wrong.at[name], onChange: (value: string) => change({ [name]: value }) })
+  const send = async () => {
+    if (!file) return
+    setRefused(undefined)
+    // Content detection can mistake a CSV file for an Ansible inventory.
+    const format = /\.[ct]sv$/i.test(file.name) ? 'csv' : undefined
+    const query = { ...fields, format, adopt: !!fields.adopt, allow_missing: !!fields.allow_missing, dry_run: !plan }
+    const result = await post('/api/v1/hosts/import', { params: { query }, ...asItIs(file, 'application/octet-stream') })
+    if (result.dry_run) return setPlan(result)
+    await queries.invalidateQueries({ queryKey: ['hosts'] })
+    toast('ok', 'completed', `Hosts imported: ${summarize(result)}.`)
+    onClose()
+  }
+  return (
+    <FormDialog wide title="Import hosts" verb={plan ? 'Import' : 'Preview'} isReady={!!file} problem={wrong.other} save={send} onRefused={setRefused} onClose={onClose}>
+      {plan && <Changes plan={plan} />}
+      <FormSection title="File">
+        <div className="field">
+          <label htmlFor={id}>Inventory file</label>
+          <input
+            id={id}
+            type="file"
+            className="input"
+            data-first
+            onChange={(e) => {
+              setFile(e.target.files?.[0])
+              change({ source: e.target.files?.[0]?.name ?? '' })
+            }}
+          />
+          <span className="hint">Ansible inventory, SSH config, CSV or JSON</span>
+        </div>
+        <Field label="Source name" mono hint="Hosts that you imported under this name earlier are marked as missing if they are not in the file" {...bind('source')} />
+      </FormSection>
+      <FormSection title="Defaults for values that the file does not set">
+        <Field label="Environment" choices={environments.map((e) => [e, e])} {...bind('environment')} />
+        <Field label="User" mono {...bind('user')} />
+        <CredentialPicker label="SSH key" environment={fields.environment} {...bind('key_credential')} />
+      </FormSection>
+      <FormSection title="Advanced" collapsed={!refused}>
+        <Field label="Existing hosts from other sources" choices={[['', 'Reject the import'], ['yes', 'Move them to this source']]} {...bind('adopt')} />
+        <Field label="If more than half of the hosts are missing" choices={[['', 'Reject the import'], ['yes', 'Import anyway']]} {...bind('allow_missing')} />
+        <Field label="Environment names (optional)" mono hint="Maps names in the file to environments, e.g. test=staging, qa=staging" {...bind('environment_map')} />
+      </FormSection>
+    </FormDialog>
+  )
+}
