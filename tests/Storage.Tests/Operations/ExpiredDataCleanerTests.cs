@@ -34,6 +34,22 @@ public sealed class ExpiredDataCleanerTests(StorageFixture fixture) : IClassFixt
     }
 
     [Fact]
+    public async Task DeleteExpired_InputFiles_KeepsPartsOfRetainedArchives()
+    {
+        await fixture.QueryScalarAsync("""
+            INSERT INTO input_files (tenant_id, sha256, size, content, used_at, parts)
+            SELECT 'sweep', name, 1, '', now() - days * interval '1 day', parts FROM (VALUES
+                ('recent', 1, '{shared}'::text[]), ('old', 40, '{shared,unused}'), ('shared', 40, NULL), ('unused', 40, NULL)) v(name, days, parts)
+            """);
+        await using var connections = new StorageConnections(role => (fixture.Database.GetConnectionString(role), false), new());
+        await using var housekeeping = new ExpiredDataCleaner(new(connections), new(), TimeProvider.System);
+        // The parts of an expired archive are deleted in the sweep after the archive itself.
+        await housekeeping.DeleteExpiredAsync(default);
+        await housekeeping.DeleteExpiredAsync(default);
+        (await fixture.QueryScalarAsync("SELECT string_agg(sha256, ',' ORDER BY sha256) FROM input_files")).ShouldBe("recent,shared");
+    }
+
+    [Fact]
     public async Task DeleteExpired_AccountStarts_KeepsLast24Hours()
     {
         await fixture.QueryScalarAsync("""

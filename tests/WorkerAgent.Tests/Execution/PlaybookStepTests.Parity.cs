@@ -61,6 +61,7 @@ public sealed partial class PlaybookStepTests
     [SshHostsTheory]
     [InlineData($"[{{hosts: localhost, gather_facts: false, tasks: [{{fail: {{msg: unsigned}}}}]}}, {{{WebPlay}, tasks: [{Changes}]}}]",
         "after a failure on localhost: fail: unsigned")]
+    [InlineData("[{hosts: localhost, gather_facts: false, tasks: [{raw: cat /var/lib/dpkg/status}]}]", "localhost is the step's sandbox")]
     [InlineData($"[{{{WebPlay}, tasks: [{Changes}, {{name: Migrate, raw: id, run_once: true}}]}}]", "'Migrate' has run_once")]
     [InlineData($"[{{{WebPlay}, tasks: [{Changes}]}}, {{hosts: localhost, tasks: [{{name: Report, raw: id}}]}}]", "'Report' in a play for localhost")]
     [InlineData($"[{{hosts: web-2, tasks: [{Changes}]}}, {{{WebPlay}, tasks: [{Changes}]}}]", "would start before the earlier play 'web-2'")]
@@ -68,10 +69,10 @@ public sealed partial class PlaybookStepTests
     [InlineData($"[{{{WebPlay}, tasks: [{Changes}, {{name: Confirm, pause: {{prompt: Sure}}}}]}}]", "'Confirm' waits for an answer")]
     [InlineData($"[{{{WebPlay}, tasks: [{{{Changes}, tags: config}}]}}]", "no task has this tag. Available tags: config", "--skip-tags=confg")]
     [InlineData($"[{{{WebPlay}, tasks: [{Changes}]}}]", "production lists none of the hosts of this step", "--inventory=production")]
-    [InlineData($"[{{{WebPlay}, roles: [example.nginx]}}]", "Not installed: role example.nginx, collection example.tools")]
+    [InlineData($"[{{{WebPlay}, roles: [example.git]}}]", "Not installed: role example.git, collection example.tools")]
     public async Task Playbook_CannotRunAsWritten_ChangesNothingAndNamesTheReason(string play, string expectedError, string option = "--diff")
     {
-        var folder = CreateFolder(("production", "prod-1\n"), ("requirements.yml", "{roles: [src: example.nginx], collections: [example.tools]}"));
+        var folder = CreateFolder(("production", "prod-1\n"), ("requirements.yml", "{roles: [src: example.git], collections: [example.tools]}"));
 
         var (result, _) = await RunPlaybookAsync(play, ["site.yml", option], folder: folder, configureStep: step => SetRollout(step, new(1, 1, 0)));
 

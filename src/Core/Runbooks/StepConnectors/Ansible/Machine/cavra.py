@@ -17,7 +17,7 @@ from ansible.plugins.callback import CallbackBase
 from cavra_diff import describe_masked, render_diff
 from cavra_progress import PlaybookProgress
 from cavra_vault import masker
-from cavra_waves import waves
+from cavra_waves import get_action, waves
 
 DOCUMENTATION = """
 name: cavra
@@ -43,6 +43,7 @@ CONNECTION_CLOSED = re.compile(r"(Shared c|C)onnection to \S+ closed")
 COMMAND_FAILED = re.compile(r"non-zero return code|The command exited with a non-zero return code\.")
 MODULE_FAILED = re.compile(r"MODULE FAILURE|Module result deserialization failed")
 VAULT_ADVICE = "Add the Ansible Vault password to the step as a credential, and pass --vault-password-file /run/cavra/credentials/ID"
+SANDBOX_NOTE = " (localhost is the step's sandbox, which has no root access and cannot see the worker's packages or services)"
 # The worker closes this pipe when the step is to stop.
 STOP_PIPE = 3
 
@@ -178,6 +179,8 @@ class CallbackModule(CallbackBase):
         host = result._host.get_name()
         self._problem[host] = " ".join(make_printable(masker.mask(text)).split())[:MAX_REASON_LENGTH]
         self._last_failure = f" after a failure on {host}: {self._problem[host]}"
+        if waves.is_local(result._host) and get_action(result._task) not in ("assert", "fail"):
+            self._last_failure += SANDBOX_NOTE
 
     def _remember_temporary_path(self, result: Any) -> None:
         """Notes the path that a `tempfile` or `mktemp` task created. It is different in each run of a preview."""

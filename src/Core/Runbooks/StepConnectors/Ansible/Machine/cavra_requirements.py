@@ -58,7 +58,9 @@ def get_role_name(entry: Any) -> str:
     if isinstance(entry, dict):
         entry = entry.get("name") or entry.get("role") or entry.get("src") or ""
     parts = str(entry).split(",")
-    return re.sub(r"\.(git|tar\.gz)$", "", parts[2 if len(parts) > 2 else 0].strip().rstrip("/").rpartition("/")[2])
+    name = parts[2 if len(parts) > 2 else 0].strip().rstrip("/")
+    # Only a URL loses its extension. A Galaxy role can have a name such as example.git.
+    return re.sub(r"\.(git|tar\.gz)$", "", name.rpartition("/")[2]) if "/" in name else name
 
 
 def has_collection(name: str) -> bool:
