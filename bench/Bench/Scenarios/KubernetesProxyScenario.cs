@@ -34,7 +34,7 @@ internal sealed class KubernetesProxyScenario : IScenario
         var small = await CreateConfigMapsAsync(cluster, ObjectCount, 1024);
         foreach (var command in (string[])["kubectl get configmaps", "kubectl get configmaps -o json"])
         {
-            // Each line of output is the duration of one call in microseconds.
+            // Each line of output is the duration of one call, in microseconds.
             var script = $"for i in 1 2 3 4 5 6; do s=$(date +%s%N); {command} -n {small} >/dev/null || exit; echo $((($(date +%s%N) - s) / 1000)); done";
             var (direct, proxied) = (new LatencySamples(), new LatencySamples());
             for (var round = 0; round < Rounds; round++)
@@ -89,6 +89,7 @@ internal sealed class KubernetesProxyScenario : IScenario
         using var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", script])
         {
             RedirectStandardOutput = true,
+            UseShellExecute = false,
             Environment = { ["PATH"] = searchPath, ["KUBECONFIG"] = cluster.AdminKubeconfigFile, ["HOME"] = cluster.Folder },
         })!;
         var output = await shell.StandardOutput.ReadToEndAsync(cancellationToken);

@@ -17,13 +17,12 @@ internal static class KubernetesSandboxSetup
     // This address exists only in the sandbox's network namespace. It is not 127.0.0.1, which the step's own programs may listen on.
     private static readonly IPEndPoint ProxyEndpoint = new(IPAddress.Parse("127.64.43.1"), 6443);
 
-    /// <param name="searchPath">The worker's <c>PATH</c>, which is searched for clients that the sandbox cannot see.</param>
-    internal static SandboxRequest AddProxy(SandboxRequest request, PlannedKubeCluster cluster, KubernetesProxy proxy, string? searchPath) =>
-        request with
+    /// <param name="path">The worker's <c>PATH</c>, which is searched for clients that the sandbox cannot see.</param>
+    internal static SandboxRequest AddProxy(SandboxRequest request, PlannedKubeCluster cluster, KubernetesProxy proxy, string? path) => request with
     {
         LoopbackService = new LoopbackService(ProxyEndpoint, listener => KubernetesProxyServer.StartAsync(listener, proxy)),
         Files = [.. request.Files, new ConnectorFile(KubeconfigName, CreateKubeconfig(cluster, ProxyEndpoint))],
-        ReadOnlyMounts = [.. request.ReadOnlyMounts, .. ClientPrograms.Select(name => FindClientMount(name, searchPath)).OfType<ReadOnlyMount>()],
+        ReadOnlyMounts = [.. request.ReadOnlyMounts, .. ClientPrograms.Select(name => FindClientMount(name, path)).OfType<ReadOnlyMount>()],
         Environment = request.Environment.SetItems(
         [
             new("KUBECONFIG", $"{ConnectorLaunch.FilesDirectory}/{KubeconfigName}"),

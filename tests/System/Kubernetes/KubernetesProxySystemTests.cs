@@ -25,20 +25,24 @@ public sealed class KubernetesProxySystemTests
         var name = await cluster.CreateNamespaceAsync();
         var web = $"/apis/apps/v1/namespaces/{name}/deployments/web";
         await cluster.RunKubectlAsync(["create", "deployment", "web", "--image=web:1", "--replicas=2", "--namespace", name]);
-        await RunCliAsync("kube", "add", "shop", "--kubeconfig", cluster.AdminKubeconfigFile, "--environment", "staging");
-        await client.PutRunbookAsync("rb-scale", $"""
+        await RunCliAsync("kube", "add", "shop", "--kubeconfig", cluster.AdminKubeconfigFile, "--environment", "prod");
+        await client.PutRunbookAsync("rb-scale", $$"""
             runbook_id: rb-scale
             title: Scale
             cluster: shop
-            namespace: {name}
+            namespace: {{name}}
             steps:
               - name: Scale
                 command: [kubectl, scale, deployment, web, --replicas=3]
                 preview: auto
+                rollback: {command: [kubectl, scale, deployment, web, --replicas=2]}
               - name: Restart
                 command: [kubectl, rollout, restart, deployment, web]
+                rollback: {command: [kubectl, rollout, undo, deployment, web]}
             """);
-        var run = await client.StartSessionAsync("KUBE-1", "rb-scale", "staging-standard");
+        var run = await client.StartSessionAsync("KUBE-1", "rb-scale", "prod-standard");
+        await WaitForApprovalRequestAsync(1);
+        await client.ApproveStepAsync(run, 1);
         await WaitForApprovalRequestAsync(2);
 
         (await RunCliAsync("approvals")).ShouldMatch(@"\| update deployments.apps/web in namespace [^\n]*\s+\|   spec:\s+\| -   replicas: 2\s+\| \+   replicas: 3");

@@ -31,6 +31,7 @@ public static class KubernetesPrograms
         {
             WorkingDirectory = home,
             RedirectStandardInput = true,
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment = { ["KUBECONFIG"] = kubeconfigFile, ["HOME"] = home },
@@ -50,6 +51,7 @@ public static class KubernetesPrograms
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,
+            UseShellExecute = false,
             // Less garbage collection shortens the start.
             Environment = { ["GOGC"] = "300" },
         })!;

@@ -105,10 +105,10 @@ public sealed partial class RealKubernetesFixture
 
     private void StopServers()
     {
+        // The launch script kills a server when its standard input closes.
+        _servers.ForEach(server => server.StandardInput.Close());
         foreach (var server in _servers)
         {
-            server.Kill(entireProcessTree: true);
-            server.StandardInput.Close();
             server.WaitForExit();
             server.Dispose();
         }

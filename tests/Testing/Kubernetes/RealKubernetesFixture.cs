@@ -7,6 +7,7 @@ namespace Cavra.Actors.Testing.Kubernetes;
 /// so each test must work in its own namespace. Mark the tests with <see cref="RealKubernetesFactAttribute"/> and put them in the slow
 /// tier.
 /// </summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The only instance lives until the process exits.")]
 public sealed partial class RealKubernetesFixture
 {
     private static readonly Lazy<Task<RealKubernetesFixture>> Shared = new(StartAsync);

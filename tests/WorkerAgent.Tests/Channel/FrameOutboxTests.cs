@@ -11,6 +11,31 @@ public sealed class FrameOutboxTests
     private static readonly AssignmentId Assignment = AssignmentId.ForSession(Session, 1);
 
     [Fact]
+    public async Task EnqueueOutput_FrameDiscarded_IsNotReportedAsAcknowledged()
+    {
+        using var outbox = new FrameOutbox();
+        TaskCompletionSource[] acknowledged = [new(), new()];
+        foreach (var (index, signal) in acknowledged.Index())
+        {
+            var frame = new StepOutputFrame
+            {
+                SessionId = Session,
+                AssignmentId = Assignment,
+                StepNumber = 1,
+                StreamSeq = index + 1,
+                ChunkType = "kubernetes",
+                Data = "",
+            };
+            await outbox.EnqueueOutputAsync(new(Assignment, 1, 1, false), frame, CancellationToken.None, signal);
+        }
+
+        outbox.AcknowledgeOutput(new OutputAckFrame { SessionId = Session, StepNumber = 1, StreamSeq = 1 });
+        outbox.DiscardAssignmentFrames(Assignment);
+
+        acknowledged.Select(signal => signal.Task.IsCompleted).ShouldBe([true, false]);
+    }
+
+    [Fact]
     public async Task DiscardAssignmentFrames_FailedPreflightQueued_StillSendsIt()
     {
         using var outbox = new FrameOutbox();

@@ -1,4 +1,3 @@
-using System.Text;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Kubernetes;

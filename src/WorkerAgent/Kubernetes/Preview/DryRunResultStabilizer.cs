@@ -11,6 +11,7 @@ internal static partial class DryRunResultStabilizer
 {
     private const string RestartAnnotation = "kubectl.kubernetes.io/restartedAt";
     private const int RandomSuffixLength = 5;
+    private static readonly string[] TemplateAnnotationsPath = ["spec", "template", "metadata", "annotations"];
 
     /// <summary>Returns a copy of a dry run's result with placeholders.</summary>
     /// <param name="before">The live object, or null if the dry run creates it.</param>
@@ -38,7 +39,7 @@ internal static partial class DryRunResultStabilizer
     }
 
     private static JsonObject? FindTemplateAnnotations(JsonNode? node) =>
-        new[] { "spec", "template", "metadata", "annotations" }.Aggregate(node, (parent, name) => (parent as JsonObject)?[name]) as JsonObject;
+        TemplateAnnotationsPath.Aggregate(node, (parent, name) => (parent as JsonObject)?[name]) as JsonObject;
 
     private static void ReplaceStrings(JsonNode node, Func<string, string> replace)
     {

@@ -74,6 +74,12 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
             // Reset the connection, so that the client cannot take a partial response for a complete one.
             context.Abort();
         }
+        catch (Exception error) when (Preview is not null && info?.IsMutating == true)
+        {
+            // Kestrel answers with status 500. The message is left out because it could quote a Secret.
+            RefusedChange = $"the worker could not describe '{info}' ({error.GetType().Name})";
+            throw;
+        }
     }
 
     private static void CheckHeaders(HttpContext context, KubernetesRequestInfo info)
@@ -99,8 +105,8 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
             throw new KubernetesRefusalException($"the request body is larger than {KubernetesProxyServer.MaxRequestBodyBytes >> 20} MiB", error.StatusCode);
         }
 
-        return new(
-            info, context.Request.ContentType, body.GetBuffer().AsMemory(0, (int)body.Length)) { UserAgent = context.Request.Headers.UserAgent };
+        var content = body.GetBuffer().AsMemory(0, (int)body.Length);
+        return new(info, context.Request.ContentType, content) { UserAgent = context.Request.Headers.UserAgent };
     }
 
     private async Task ForwardAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
