@@ -24,6 +24,8 @@ public static class ApplicationServiceExtensions
         .AddSingleton<EvidenceExporter>()
         .AddSingleton<EvidenceReportBuilder>()
         .AddSingleton<InvestigationService>()
+        .AddSingleton<NotebookHistoryReader>()
+        .AddSingleton<NotebookService>()
         .AddSingleton<PolicyProposalService>()
         .AddSingleton<PolicyTrialRunner>()
         .AddSingleton<RetentionService>()

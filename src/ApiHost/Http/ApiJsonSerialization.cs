@@ -91,6 +91,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(RunbookLifeAnswer))]
 [JsonSerializable(typeof(Page<RunComment>))]
 [JsonSerializable(typeof(Page<Investigation>))]
+[JsonSerializable(typeof(Notebook))]
 [JsonSerializable(typeof(Page<PageFinding>))]
 [JsonSerializable(typeof(Page<FeatureFlagView>))]
 [JsonSerializable(typeof(Credential))]

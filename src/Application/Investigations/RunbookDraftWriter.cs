@@ -5,6 +5,7 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -16,9 +17,9 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
     /// <summary>The maximum number of commands in a draft. The run of each command is loaded in full.</summary>
     public const int MaxCommands = 200;
 
-    public async Task<string> BuildMarkdownDraftAsync(Actor actor, Investigation investigation, CancellationToken cancellationToken)
+    public async Task<string> BuildMarkdownDraftAsync(Actor actor, StoredInvestigation stored, CancellationToken cancellationToken)
     {
-        var tenant = actor.Tenant;
+        var (tenant, investigation) = (actor.Tenant, stored.Investigation);
         var timeline = new List<(DateTimeOffset At, object What)>();
         var filter = new SessionFilter { ParentId = investigation.InvestigationId, Limit = MaxCommands, IncludeSteps = false };
         foreach (var session in (await sessions.ListSessionsAsync(tenant, filter, cancellationToken)).Items)
@@ -35,6 +36,8 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
             InvestigationService.GetEnvironment(investigation).ToWireName(), [.. timeline.OrderBy(d => d.At).Select(d => d.What)])
         {
             Page = investigation.Page,
+            SecretVariables =
+                [.. stored.Notebook.Values.Where(v => v.SealedValue is not null).Select(v => NotebookPlaceholders.GetVariableName(v.Name))],
             AlertValues = await ReadAlertInputsAsync(actor, investigation.TicketId, cancellationToken),
         });
     }
@@ -77,6 +80,11 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
         {
             Runbook = isCommand ? null : session.RunbookId,
             Become = GetInput("become"),
+            Cluster = GetInput("cluster"),
+            Namespace = GetInput("namespace"),
+            Block = isCommand && GetInput(NotebookBlockRef.IdInput) is { } block
+                ? new(block, GetInput("shell") ?? "bash", GetInput("template") ?? commandText)
+                : null,
             Rollback = GetInput("rollback"),
             NoRollbackReason = GetInput("no_rollback"),
             Succeeded = session.State == SessionState.Completed || (isCommand && step.State == StepState.Succeeded),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations.Guided;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Investigations;
 
@@ -26,11 +27,7 @@ internal static class InvestigateCommand
         var environment = CreateEnvironmentOption();
         var profile = CreateProfileOption();
         var reason = new Option<string?>("--reason", "-r") { Description = "Description of the problem", HelpName = "TEXT" };
-        var page = new Option<string?>("--with")
-        {
-            Description = "Markdown runbook to attach for reference; its commands do not run automatically",
-            HelpName = "FILE",
-        };
+        var (page, cluster) = (CreatePageOption(), CreateClusterOption());
         var close = new Option<string?>("--close") { Description = "Close the investigation with this summary", HelpName = "TEXT" };
         var evidence = new Option<string?>("--evidence")
         {
@@ -43,14 +40,11 @@ internal static class InvestigateCommand
                 + "An investigation is a record of the ad hoc commands that you run to troubleshoot a ticket. To run a command in an investigation, "
                 + "use `cavra do`.")
         {
-            ticket, environment, profile, reason, page, close, evidence,
+            ticket, environment, profile, cluster, reason, page, close, evidence,
         };
-        command.Validators.Add(result =>
-        {
-            Option[] ticketOptions = [environment, profile, reason, page, close, evidence];
-            if (result.GetValue(ticket) is null && ticketOptions.Any(o => result.GetResult(o) is not null))
-                result.AddError("Specify a TICKET.");
-        });
+        var guided = new GuidedOptions();
+        guided.AddTo(command);
+        AddValidator(command, ticket, guided.Guided, [environment, profile, cluster, reason, page], [close, evidence]);
         return command.WithApiHandler(context, "operator", async call =>
         {
             if (call.GetValue(ticket) is not { Length: > 0 } ticketId)
@@ -61,9 +55,35 @@ internal static class InvestigateCommand
             if (outcome is not null) return await CloseInvestigationAsync(call, ticketId, outcome);
             var profileName = call.GetValue(profile)
                 ?? (call.GetValue(environment) is { } environmentName ? ProfilesByEnvironment[environmentName] : null);
-            return await OpenOrJoinInvestigationAsync(call, ticketId, profileName, call.GetValue(reason), call.GetValue(page));
+            var investigation = await OpenOrJoinInvestigationAsync(
+                call, ticketId, profileName, call.GetValue(cluster), call.GetValue(reason), call.GetValue(page));
+            return call.GetValue(guided.Guided)
+                ? await new GuidedWalkthrough(call, investigation).RunAsync(guided, usesCluster: call.GetValue(cluster) is not null)
+                : await PrintInvestigationAsync(call, investigation);
         });
     }
+
+    private static void AddValidator(Command command, Argument<string?> ticket, Option<bool> guided, Option[] openOptions, Option[] otherActions) =>
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(ticket) is null
+                && (result.GetValue(guided) || openOptions.Concat(otherActions).Any(o => result.GetResult(o) is not null)))
+                result.AddError("Specify a TICKET.");
+            if (result.GetValue(guided) && Array.Find(otherActions, o => result.GetResult(o) is not null) is { } other)
+                result.AddError($"--guided cannot be combined with {other.Name}.");
+        });
+
+    private static Option<string?> CreateClusterOption() => new("--cluster")
+    {
+        Description = "Kubernetes cluster for the investigation's kubectl, oc and helm commands. It also selects the default environment.",
+        HelpName = "NAME",
+    };
+
+    private static Option<string?> CreatePageOption() => new("--with")
+    {
+        Description = "Markdown document to attach. Its commands never run automatically; to walk through them, add --guided.",
+        HelpName = "FILE",
+    };
 
     private static Option<string?> CreateEnvironmentOption()
     {
@@ -97,17 +117,18 @@ internal static class InvestigateCommand
         new JsonTableColumn("PEOPLE", "people"),
         new JsonTableColumn("REASON", "reason"));
 
-    private static async Task<int> OpenOrJoinInvestigationAsync(ApiCommandContext call, string ticket, string? profile, string? reason, string? file)
+    private static async Task<JsonElement> OpenOrJoinInvestigationAsync(
+        ApiCommandContext call, string ticket, string? profile, string? cluster, string? reason, string? file)
     {
         var page = file is null ? null : Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, await UserTextFileReader.ReadBytesAsync(
             call.Context, file, Investigation.MaxPageLength, $"{Investigation.MaxPageLength / 1024} KiB", call.CancellationToken)));
-        JsonElement investigation;
         try
         {
-            investigation = await call.Api.PostAsync(InvestigationResolver.CollectionPath, json =>
+            return await call.Api.PostAsync(InvestigationResolver.CollectionPath, json =>
             {
                 json.WriteString("ticket_id", ticket);
                 if (profile is not null) json.WriteString("environment_profile", profile);
+                if (cluster is not null) json.WriteString("cluster", cluster);
                 if (reason is not null) json.WriteString("reason", reason);
                 if (page is null) return;
                 json.WriteString("page_name", Path.GetFileName(file));
@@ -118,14 +139,19 @@ internal static class InvestigateCommand
             when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
         {
             // No investigation is open, so show the most recent closed one.
-            investigation = await FindLatestInvestigationAsync(call, ticket) ?? throw new CliFailureException(
+            return await FindLatestInvestigationAsync(call, ticket) ?? throw new CliFailureException(
                 $"{ticket} has no investigation yet. To open one, add --environment dev, staging or prod", ExitCodes.Usage);
         }
+    }
 
+    private static async Task<int> PrintInvestigationAsync(ApiCommandContext call, JsonElement investigation)
+    {
         if (call.Printer.TryPrintJson(investigation)) return ExitCodes.Ok;
         await InvestigationTimelinePrinter.PrintTimelineAsync(call, investigation);
-        if (investigation.GetText("closed_at").Length == 0)
-            call.Printer.PrintStatus($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
+        if (investigation.GetText("closed_at").Length > 0) return ExitCodes.Ok;
+        call.Printer.PrintStatus($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
+        if (investigation.GetText("page_name") is { Length: > 0 } name)
+            call.Printer.PrintStatus($"to walk through {name}: {call.Context.CommandName} investigate {investigation.GetText("ticket_id")} --guided");
         return ExitCodes.Ok;
     }
 

@@ -266,6 +266,7 @@ internal sealed partial class RunbookCatalogGrain(
             IsReadOnly = request.OnlyReads,
             CanDeferReadChecks = key.CanDeferReadChecks,
             InputsJson = request.InputsJson,
+            SharedTerminal = request.Command?.Block?.Terminal,
             Policy = policyData,
             Credentials = _credentials,
             Hosts = _hosts,

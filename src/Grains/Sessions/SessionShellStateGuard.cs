@@ -11,7 +11,8 @@ namespace Cavra.Actors.Grains.Sessions;
 internal static class SessionShellStateGuard
 {
     /// <summary>Returns the scope of the key that workers lease for a step's shell state, or null if the step has no such state.</summary>
-    public static string? GetKeyScope(Session session, PlannedStep step) => step.Terminal is null ? null : $"run/{session.Id}";
+    public static string? GetKeyScope(Session session, PlannedStep step) =>
+        step.Terminal is null ? null : step.Terminal.Scope ?? $"run/{session.Id}";
 
     /// <summary>
     /// Decrypts the values that a worker recovered from its journal, and marks the values that this server cannot store as unavailable. The

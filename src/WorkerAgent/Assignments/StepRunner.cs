@@ -122,7 +122,10 @@ internal sealed partial class StepRunner(
     private async Task<StepExecutionResult> PrepareAndExecuteAsync(
         AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveStepExecution execution)
     {
-        var (prepared, refusal) = validator.ValidateAndPrepare(assignment, step, command, folders.GetWorkFolderPath(assignment.AssignmentId));
+        var workFolder = step is { Terminal.Scope: { } scope, Hosts.IsDefaultOrEmpty: true }
+            ? folders.OpenSharedFolder(assignment, scope)
+            : folders.GetWorkFolderPath(assignment.AssignmentId);
+        var (prepared, refusal) = validator.ValidateAndPrepare(assignment, step, command, workFolder);
         if (prepared is null)
             return refusal!;
         var (inputFiles, downloadError) = await files.DownloadInputFilesAsync(command, step!, execution.StopSource.Token);

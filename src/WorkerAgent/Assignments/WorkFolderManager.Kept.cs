@@ -64,6 +64,27 @@ internal sealed partial class WorkFolderManager
         }
     }
 
+    /// <summary>
+    /// Returns the path of the work folder that the blocks of one notebook share, which may not exist yet. It expires like a retained folder,
+    /// counted from its last use.
+    /// </summary>
+    internal string OpenSharedFolder(AssignFrame assignment, string scope)
+    {
+        var path = ToRetainedPath($"{assignment.TenantId}\n{assignment.TicketId}\n{assignment.EnvironmentProfile}\n{scope}");
+        try
+        {
+            if (Directory.Exists(path))
+                TouchFolder(path);
+            PruneRetainedFolders();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // Expired folders are pruned later.
+        }
+
+        return path;
+    }
+
     // Updates the folder's modification time and returns it. The time comes from the file system, like the timestamps it is compared with,
     // because the worker never reads the wall clock.
     private static DateTime TouchFolder(string folder)
@@ -86,9 +107,9 @@ internal sealed partial class WorkFolderManager
     /// Returns the path of the session's retained folder. The name hashes all values that are constant within a session, because another
     /// orchestrator may reuse the session ID.
     /// </summary>
-    private string GetRetainedFolderPath(AssignFrame frame)
-    {
-        var text = $"{frame.SessionId}\n{frame.TenantId}\n{frame.TicketId}\n{frame.RunbookDigest}\n{frame.PlanDigest}\n{frame.Traceparent}";
-        return Path.Combine(_root, RetainedPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..32]);
-    }
+    private string GetRetainedFolderPath(AssignFrame frame) =>
+        ToRetainedPath($"{frame.SessionId}\n{frame.TenantId}\n{frame.TicketId}\n{frame.RunbookDigest}\n{frame.PlanDigest}\n{frame.Traceparent}");
+
+    private string ToRetainedPath(string identity) =>
+        Path.Combine(_root, RetainedPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)))[..32]);
 }

@@ -103,7 +103,7 @@ internal sealed partial class StepCommandRunner
                 && !step.LaterSteps.Any(later => IsFileUsedByStep(later, f.Key)))
             .Select(f => (Name: f.Key, f.Value.Size))
             .ToList();
-        if (leftovers.Count == 0)
+        if (leftovers.Count == 0 || step.Planned?.Terminal?.Scope is not null)
             return Task.CompletedTask;
         var descriptions = leftovers.Take(MaxListedNames).Select(f => $"{f.Name} ({ArtifactUploader.FormatSize(f.Size)})");
         var names = string.Join(", ", descriptions) + (leftovers.Count > MaxListedNames ? ", ..." : "");

@@ -48,6 +48,8 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/investigations/{id}/evidence"] = null,
         ["GET /api/v1/investigations/{id}/draft"] = null,
         ["GET /api/v1/investigations/{id}/findings"] = null,
+        ["GET /api/v1/investigations/{id}/notebook"] = null,
+        ["POST /api/v1/investigations/{id}/notebook"] = """{"reset_shell":true}""",
         ["GET /api/v1/investigations/{id}/comments"] = null,
         ["POST /api/v1/investigations/{id}/comments"] = """{"text":"t"}""",
         ["DELETE /api/v1/investigations/{id}/comments/{comment}"] = null,

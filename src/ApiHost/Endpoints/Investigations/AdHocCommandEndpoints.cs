@@ -4,8 +4,10 @@ using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Investigations;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -20,7 +22,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 internal sealed class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions,
-    InvestigationService service, RedactionRules redaction)
+    InvestigationService service, NotebookService notebooks, RedactionRules redaction)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -31,7 +33,7 @@ internal sealed class AdHocCommandEndpoints(
         ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.ChangesHeldTargets, ApiError.RunbookNotFound, ApiError.InputsInvalid,
         ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied,
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
-        ApiError.SecretInCommand,
+        ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading,
     ];
 
     /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
@@ -42,10 +44,14 @@ internal sealed class AdHocCommandEndpoints(
 
         /// <summary>The Kubernetes clusters of the investigation or paused session.</summary>
         public ImmutableArray<string> Clusters { get; init; } = [];
+
+        /// <summary>The investigation. Null if the parent is a paused session.</summary>
+        public StoredInvestigation? Stored { get; init; }
     }
 
     private sealed record CommandRequestBody(
-        AdHocCommand? Command, string? RunbookId, ImmutableSortedDictionary<string, string> Inputs, string? Reason, string? IdempotencyKeyValue);
+        AdHocCommand? Command, string? RunbookId, ImmutableSortedDictionary<string, string> Inputs, string? Reason, string? IdempotencyKeyValue,
+        string? BlockId);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -73,6 +79,7 @@ internal sealed class AdHocCommandEndpoints(
             ErrorCodes =
             [
                 ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand,
+                ApiError.CommandsRunning, ApiError.ClusterUpgrading,
             ],
         }).RequireAuthorization(AccessPolicies.Operator);
     }
@@ -89,10 +96,14 @@ internal sealed class AdHocCommandEndpoints(
             "is required unless 'runbook_id' is set; specify only one of the two");
         if (runbookId is not null && (command.Cluster ?? command.Namespace) is not null)
             body.Fail("cluster", "cannot be combined with 'runbook_id', because a runbook selects its own cluster and namespace");
+        var blockId = body.ReadName(
+            "block", "The ID of the notebook block that the command is for. The command then runs in the block's shell, with the variables and "
+                + "working directory of earlier blocks", MaxNameLength);
+        if (blockId is not null && (runbookId is not null || !followUps.IsEmpty)) body.Fail("block", "cannot be combined with 'runbook_id' or 'then'");
         return new(
             runbookId is null ? command : null, runbookId, PlanRequestReader.ReadInputs(body),
             body.ReadMaskedString("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReasonLength),
-            IdempotencyKeyReader.ReadFromBody(body));
+            IdempotencyKeyReader.ReadFromBody(body), blockId);
     }
 
     private static AdHocCommand ReadFollowUpCommand(JsonBody body)
@@ -130,7 +141,7 @@ internal sealed class AdHocCommandEndpoints(
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)
             || await findParent(context, true) is not { } parent)
             return;
-        var planRequest = await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request);
+        var planRequest = await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request with { IdempotencyKeyValue = key });
         if (planRequest is null) return;
         var startRequest = new SessionStartRequest(planRequest)
         {
@@ -163,20 +174,27 @@ internal sealed class AdHocCommandEndpoints(
         return true;
     }
 
-    private static async ValueTask<PlanRequest?> BuildPlanRequestOrWriteProblemAsync(
+    private async ValueTask<PlanRequest?> BuildPlanRequestOrWriteProblemAsync(
         HttpContext context, Actor actor, CommandParent parent, CommandRequestBody request)
     {
         var command = parent.IsPausedSession ? request.Command : request.Command?.WithDefaultCluster(parent.Clusters.FirstOrDefault());
-        if (parent.IsPausedSession && command is not null)
+        if (command is not null)
         {
-            var restricted = PausedSessionCommandRules.RestrictToTargets(command, parent.SessionHosts, parent.Clusters);
-            if (restricted.Refusal is { } refusal)
+            var prepared = (parent.Stored, request.BlockId) switch
+            {
+                (null, null) => PausedSessionCommandRules.RestrictToTargets(command, parent.SessionHosts, parent.Clusters),
+                (null, _) => EditResult<AdHocCommand>.ForInvalidField("block", "is allowed only in an investigation"),
+                (_, null) => new(command),
+                var (stored, blockId) => await notebooks.AttachBlockAsync(
+                    actor.Tenant, stored, blockId, command, request.IdempotencyKeyValue, context.RequestAborted),
+            };
+            if (prepared.Refusal is { } refusal)
             {
                 await ProblemResponseWriter.WriteAsync(context, refusal);
                 return null;
             }
 
-            command = restricted.Item;
+            command = prepared.Item;
         }
 
         return new()
@@ -202,6 +220,7 @@ internal sealed class AdHocCommandEndpoints(
         return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default)
         {
             Clusters = investigation.Cluster is { } cluster ? [cluster] : [],
+            Stored = stored,
         };
     }
 

@@ -11,6 +11,7 @@ internal static class InvestigationEndpointExtensions
     {
         routes.GetOrCreateEndpoints<InvestigationEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<AdHocCommandEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<NotebookEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<RunbookDraftEndpoints>().Map(routes);
     }
 }

@@ -9,6 +9,7 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -25,6 +26,7 @@ internal sealed class InvestigationEndpoints(
     ISessionCommentStore comments,
     EvidenceReportEndpoints evidence,
     ServiceAccountAuthorizer accounts,
+    RedactionRules redaction,
     TimeProvider time
 )
 {
@@ -73,7 +75,7 @@ internal sealed class InvestigationEndpoints(
         body.ReadMaskedString("reason", "A description of the problem", Investigation.MaxReasonLength),
         body.MaskSecrets(
             body.ReadName("page_name", "The name of the Markdown runbook", Investigation.MaxPageNameLength), Investigation.MaxPageNameLength),
-        body.ReadMaskedString("page",
+        body.ReadString("page",
             "A Markdown runbook to follow during the investigation. Its commands never run automatically. Secrets that match a redaction "
                 + "rule are masked",
             Investigation.MaxPageLength))
@@ -121,6 +123,7 @@ internal sealed class InvestigationEndpoints(
         if (body is null) return;
         var request = ReadOpenRequest(body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        if (request.Page is { } page) request = request with { Page = DocumentSecretMasker.MaskSecrets(page, redaction) };
         var outcome = await service.OpenOrJoinAsync(NamedResourceHelper.GetAuthor(context), request, context.RequestAborted);
         if (outcome.IsNew) context.Response.Headers.Location = $"/api/v1/investigations/{outcome.Item!.InvestigationId}";
         await NamedResourceHelper.WriteEditResultAsync(context, outcome);

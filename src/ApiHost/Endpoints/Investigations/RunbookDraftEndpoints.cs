@@ -22,9 +22,9 @@ internal sealed class RunbookDraftEndpoints(InvestigationRouteResolver resolver,
 
     private async Task GetRunbookDraftAsync(HttpContext context)
     {
-        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation })
+        if (await resolver.FindOrWriteProblemAsync(context) is not { } stored)
             return;
-        var markdown = await writer.BuildMarkdownDraftAsync(AuthenticatedCaller.FromContext(context).Actor, investigation, context.RequestAborted);
+        var markdown = await writer.BuildMarkdownDraftAsync(AuthenticatedCaller.FromContext(context).Actor, stored, context.RequestAborted);
         await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "text/markdown; charset=utf-8", Encoding.UTF8.GetBytes(markdown));
     }
 }

@@ -16,7 +16,7 @@ interface FieldProps {
   lines?: boolean | number | undefined
   /** For names, addresses and expressions: every character counts. */
   mono?: boolean | undefined
-  type?: 'text' | 'date'
+  type?: 'text' | 'date' | 'password'
   /** Whether the dialog begins here. */
   first?: boolean
 }

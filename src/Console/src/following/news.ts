@@ -16,13 +16,16 @@ const words: Record<string, string> = {
   cancelled: 'was cancelled',
 }
 
-type Run = Pick<Session, 'session_id' | 'ticket_id' | 'title' | 'runbook_id' | 'state'>
+type Run = Pick<Session, 'session_id' | 'ticket_id' | 'title' | 'runbook_id' | 'state' | 'parent_id'>
+
+/** Names a run in a notice. One command ending does not end its ticket's investigation, so a command is not named after the ticket alone. */
+export const nameOf = (run: Pick<Run, 'ticket_id' | 'parent_id'>): string => (run.parent_id ? `A command for ${run.ticket_id}` : run.ticket_id)
 
 /** The run's news since it was last looked at; undefined when nothing happened that anybody waits for. A run seen for the first time is no news. */
 export function newsOf(run: Run, before: string | undefined): News | undefined {
   const said = words[run.state]
   if (!said || before === undefined || before === run.state) return undefined
-  return { tag: `run-${run.session_id}-${run.state}`, run: run.session_id, title: `${run.ticket_id} ${said}`, body: run.title ?? run.runbook_id }
+  return { tag: `run-${run.session_id}-${run.state}`, run: run.session_id, title: `${nameOf(run)} ${said}`, body: run.title ?? run.runbook_id }
 }
 
 export const approvalNews = (item: ApprovalItem): News => ({

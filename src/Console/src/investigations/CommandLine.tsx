@@ -5,22 +5,17 @@ import { Wrong } from '../design/Mark'
 import { outlookOf, runLabel } from './outlook'
 import { type HandCommand, useActing, useOutlook } from './useInvestigation'
 
-export interface Typed {
+interface Typed {
   command: string
   hosts: string
   rollback: string
 }
 
-export const nothing: Typed = { command: '', hosts: '', rollback: '' }
-
-interface Props {
-  id: number
-  typed: Typed
-  onType: (typed: Typed) => void
-}
+const nothing: Typed = { command: '', hosts: '', rollback: '' }
 
 /** Where a person gives a command. The line below says what would happen before anything does. */
-export function CommandLine({ id, typed, onType }: Props) {
+export function CommandLine({ id }: { id: number }) {
+  const [typed, onType] = useState(nothing)
   const { run, say } = useActing(id)
   const [words, setWords] = useState('')
   const body: HandCommand = {
@@ -82,7 +77,7 @@ export function CommandLine({ id, typed, onType }: Props) {
         <Icon name="comment" />
         <input className="input grow" aria-label="Comment" placeholder="Describe what you found" maxLength={4000} value={words} onChange={(e) => setWords(e.target.value)} />
         <button type="submit" className="button" disabled={!words.trim() || say.isPending}>
-          Comment
+          Add comment
         </button>
       </form>
     </section>

@@ -1,7 +1,4 @@
-import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { live } from '../api/queries'
-import { get } from '../api/request'
 import type { Session } from '../api/shapes'
 import { Command, Visible } from '../design/Command'
 import { Mark } from '../design/Mark'
@@ -9,6 +6,7 @@ import { sessionLooks } from '../design/states'
 import { timeOfDay } from '../design/Time'
 import { UserText } from '../workspace/UserText'
 import { useCommandsBelow, useTold } from './useInvestigation'
+import { useRun } from './useNotebook'
 
 const linesShown = 12
 
@@ -38,7 +36,7 @@ export function Done({ id }: { id: number }) {
       <header>
         <h2>Activity</h2>
       </header>
-      {entries.length === 0 && <p className="inside muted">No activity yet. Enter a command below to get started.</p>}
+      {entries.length === 0 && <p className="inside muted">No commands have run yet.</p>}
       <ol className="done">
         {entries.map(({ at, key, entry }) => (
           <li key={key}>
@@ -64,12 +62,7 @@ function shownOf({ steps, outputs }: Session): string[] {
 /** A list knows neither hosts nor output, so each run is read by itself: once, when it has ended. */
 function Run({ listed }: { listed: Session }) {
   const id = listed.session_id
-  const run = useQuery({
-    queryKey: ['session', id],
-    queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id } }, signal }),
-    staleTime: (query) => (query.state.data && !live(query.state.data) ? Infinity : 0),
-    refetchInterval: (query) => (query.state.data && live(query.state.data) ? 1500 : false),
-  }).data
+  const run = useRun(id)
   const lines = run ? shownOf(run) : []
   const look = sessionLooks[(run ?? listed).state]
   return (

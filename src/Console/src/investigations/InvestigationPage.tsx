@@ -1,5 +1,4 @@
 import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
-import { useState } from 'react'
 import { getFile } from '../api/request'
 import { useMe } from '../api/session'
 import { Chip } from '../design/Mark'
@@ -10,22 +9,21 @@ import { useSaving } from '../shell/save'
 import { ThingPage } from '../shell/ThingPage'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
-import { CommandLine, nothing, type Typed } from './CommandLine'
+import { CommandLine } from './CommandLine'
 import { Done } from './Done'
-import { TeamPage } from './TeamPage'
+import { Notebook } from './Notebook'
 import { useActing, useInvestigation } from './useInvestigation'
 import './investigations.css'
 
 const route = getRouteApi('/investigations/$id')
 
-/** One investigation: what was done, the team's page, and the command line. */
+/** One investigation: its document as a notebook, its activity, and the command line. */
 export function InvestigationPage() {
   const id = Number(route.useParams().id)
   const found = useInvestigation(id)
   const me = useMe()
   const navigate = useNavigate()
   const { close } = useActing(id)
-  const [typed, setTyped] = useState<Typed>(nothing)
   const params = { path: { id: String(id) } }
   const evidence = useSaving(`evidence-${id}.zip`, () => getFile('/api/v1/investigations/{id}/evidence', { params }))
   const draft = async () => {
@@ -57,7 +55,7 @@ export function InvestigationPage() {
           </button>
           {me.can('admin') && (
             <button type="button" className="button" onClick={() => void draft()}>
-              Create runbook
+              Draft a runbook
             </button>
           )}
           {!i.closed_at && me.can('operator') && (
@@ -68,12 +66,12 @@ export function InvestigationPage() {
                 confirm({
                   title: `Close ${i.ticket_id}?`,
                   effect: 'The activity history is kept. To run more commands, open a new investigation.',
-                  verb: 'Close',
+                  verb: 'Close investigation',
                   run: (outcome) => close.mutateAsync(outcome),
                 })
               }
             >
-              Close
+              Close investigation
             </button>
           )}
         </div>
@@ -81,6 +79,7 @@ export function InvestigationPage() {
     >
       {(i) => (
         <div className={i.page ? 'investigation with-page' : 'investigation'}>
+          {i.page && <Notebook id={id} name={i.page_name ?? 'Markdown document'} canRun={!i.closed_at && me.can('operator')} />}
           <div className="stack">
             <Done id={id} />
             {i.outcome && (
@@ -88,11 +87,8 @@ export function InvestigationPage() {
                 <UserText>{`${i.closed_by}: ${i.outcome}`}</UserText>
               </p>
             )}
-            {!i.closed_at && me.can('operator') && <CommandLine id={id} typed={typed} onType={setTyped} />}
+            {!i.closed_at && me.can('operator') && <CommandLine id={id} />}
           </div>
-          {i.page && (
-            <TeamPage id={id} name={i.page_name ?? 'Markdown runbook'} page={i.page} onTake={(f) => setTyped({ ...typed, command: f.text, hosts: f.hosts.join(' ') || typed.hosts })} />
-          )}
         </div>
       )}
     </ThingPage>

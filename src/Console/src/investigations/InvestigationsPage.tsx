@@ -55,7 +55,7 @@ function Begin({ onClose }: { onClose: () => void }) {
   const field = (name: keyof typeof form) => ({ value: form[name], onChange: (value: string) => setForm({ ...form, [name]: value }), problem: problem?.errors[name]?.join(' ') })
   const save = async () => {
     const { page, ...rest } = form
-    const opened = await post('/api/v1/investigations', { body: { ...rest, reason: rest.reason || undefined, ...(page.trim() && { page, page_name: 'Markdown runbook' }) } })
+    const opened = await post('/api/v1/investigations', { body: { ...rest, reason: rest.reason || undefined, ...(page.trim() && { page, page_name: 'Markdown document' }) } })
     await navigate({ to: '/investigations/$id', params: { id: String(opened.investigation_id) } })
   }
   return (
@@ -72,9 +72,9 @@ function Begin({ onClose }: { onClose: () => void }) {
       <Field label="Environment profile" choices={profiles} {...field('environment_profile')} />
       <Field label="Problem" {...field('reason')} />
       <Field
-        label="Markdown runbook (optional)"
+        label="Markdown document (optional)"
         lines={6}
-        hint="Paste Markdown from your wiki to use as a guide. Its commands do not run automatically."
+        hint="Paste a page from your wiki. Each command gets a Run button, and nothing runs automatically."
         {...field('page')}
       />
     </FormDialog>

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react'
 import { live } from '../api/queries'
 import { type BodyOf, byExample, get, post } from '../api/request'
 import type { Preview } from '../api/shapes'
+import { notebookKey } from './useNotebook'
 
 export type HandCommand = BodyOf<'post', '/api/v1/investigations/{id}/commands'>
 
@@ -10,16 +11,6 @@ const of = (id: number) => ({ path: { id: String(id) } })
 
 export const useInvestigation = (id: number) =>
   useQuery({ queryKey: ['investigation', id], queryFn: ({ signal }) => get('/api/v1/investigations/{id}', { params: of(id), signal }), refetchInterval: 10_000 })
-
-/** What its page has for those who work with it. */
-export const useFindings = (id: number, page: string | null | undefined) =>
-  useQuery({
-    queryKey: ['investigation', id, 'findings', page?.length],
-    queryFn: ({ signal }) => get('/api/v1/investigations/{id}/findings', { params: of(id), signal }),
-    enabled: !!page,
-    staleTime: Infinity,
-    select: (found) => found.items,
-  })
 
 /** Its commands, the newest first. */
 export const useCommandsBelow = (id: number) =>
@@ -38,8 +29,8 @@ export const useTold = (id: number) =>
     select: (page) => page.items,
   })
 
-/** What a command would do, once the typing pauses. */
-export function useOutlook(id: number, body: HandCommand) {
+/** What a command would do, once the typing pauses. A block is checked again whenever the shell state changes. */
+export function useOutlook(id: number, body: HandCommand, shellState: readonly string[] = []) {
   const [asked, setAsked] = useState(body)
   const text = JSON.stringify(body)
   useEffect(() => {
@@ -47,7 +38,7 @@ export function useOutlook(id: number, body: HandCommand) {
     return () => clearTimeout(timer)
   }, [text])
   const answer = useQuery({
-    queryKey: ['investigation', id, 'outlook', asked],
+    queryKey: ['investigation', id, 'outlook', asked, shellState],
     queryFn: ({ signal }) => byExample<Preview>(post('/api/v1/investigations/{id}/commands/preview', { params: of(id), body: asked, signal })),
     enabled: !!asked.command?.trim(),
     placeholderData: keepPreviousData,
@@ -59,7 +50,7 @@ export function useOutlook(id: number, body: HandCommand) {
 
 export function useActing(id: number) {
   const queries = useQueryClient()
-  const below = () => queries.invalidateQueries({ queryKey: ['sessions', 'below', id] })
+  const below = () => Promise.all([['sessions', 'below', id], notebookKey(id)].map((queryKey) => queries.invalidateQueries({ queryKey })))
   const whole = () => queries.invalidateQueries({ queryKey: ['investigation', id] })
   return {
     run: useMutation({ mutationFn: (body: HandCommand) => post('/api/v1/investigations/{id}/commands', { params: of(id), body }), onSuccess: below }),

@@ -4,6 +4,7 @@ import { at } from '../api/base'
 import { live, useSessions } from '../api/queries'
 import { useMe } from '../api/session'
 import { lookOf, sessionLooks } from '../design/states'
+import { nameOf } from '../following/news'
 import { UserText } from '../workspace/UserText'
 import { toast } from './toasts'
 
@@ -18,14 +19,14 @@ export function useFinished(): void {
       const was = before.current?.get(session.session_id)
       const news = was !== undefined && was !== session.state && (!live(session) || session.state === 'paused')
       // The person has the run in view.
-      if (!news || location.pathname === at(`/executions/${session.session_id}`)) continue
+      if (!news || [at(`/executions/${session.session_id}`), at(`/investigations/${session.parent_id}`)].includes(location.pathname)) continue
       const look = lookOf(sessionLooks, session.state)
       toast(
         look.tone,
         look.icon,
         <>
           <Link to="/executions/$id" params={{ id: String(session.session_id) }}>
-            <UserText>{session.ticket_id}</UserText>
+            <UserText>{nameOf(session)}</UserText>
           </Link>
           : {look.word}. <span className="muted">{session.title && <UserText>{session.title}</UserText>}</span>
         </>,

@@ -66,7 +66,11 @@ public sealed record Investigation
 
 /// <summary>An investigation with its row version.</summary>
 /// <param name="Version">The version that an update must supply for optimistic concurrency.</param>
-public sealed record StoredInvestigation(Investigation Investigation, int Version);
+public sealed record StoredInvestigation(Investigation Investigation, int Version)
+{
+    /// <summary>What users have entered in guided mode.</summary>
+    public NotebookProgress Notebook { get; init; } = new();
+}
 
 /// <summary>Persists investigations. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
 public interface IInvestigationStore

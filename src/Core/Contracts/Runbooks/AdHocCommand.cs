@@ -35,6 +35,9 @@ public sealed record AdHocCommand(string Text)
     /// </summary>
     [Id(6)] public ImmutableArray<AdHocCommand> Then { get; init; } = [];
 
+    /// <summary>The notebook block that the command runs for, if any.</summary>
+    [Id(115)] public NotebookBlockRef? Block { get; init; }
+
     /// <summary>The Kubernetes cluster that the command uses.</summary>
     [Id(100)] public string? Cluster { get; init; }
 
@@ -64,6 +67,8 @@ public sealed record AdHocCommand(string Text)
         if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);
         if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(ToJsonString))}]";
+        if (Block is not null) (inputs[NotebookBlockRef.IdInput], inputs["shell"]) = (ToJsonString(Block.Id), ToJsonString(Block.Shell));
+        if (Block?.Template is { } template) inputs["template"] = ToJsonString(template);
         if (!Then.IsDefaultOrEmpty) inputs["then"] = $"[{string.Join(',', Then.Select(t => t.ToJson()))}]";
         return inputs.ToImmutable();
     }

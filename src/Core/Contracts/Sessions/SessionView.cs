@@ -205,6 +205,9 @@ public sealed record StepView
 
     /// <summary>The step's artifacts. Artifacts collected from a host are listed with that host instead (additive).</summary>
     [Id(34), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptFile> KeptFiles { get; init; }
+
+    /// <summary>The step's changes to shell variables, for the next block of a notebook. Not part of the API.</summary>
+    [Id(115), JsonIgnore] public ImmutableArray<ShellState> ShellChanges { get; init; }
 }
 
 /// <summary>The execution settings of a command.</summary>

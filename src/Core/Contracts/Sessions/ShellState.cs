@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Sessions;
 
@@ -113,4 +114,12 @@ public sealed record PlannedTerminal
     /// <summary>The step's own variables that its rollback receives. Omitted until the step has run.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> Changes { get; init; }
+
+    /// <summary>Identifies the runs that share this state and the worker's <c>/work</c> folder. Omitted if the state stays within one run.</summary>
+    [Id(115), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Scope { get; init; }
+
+    /// <summary>The preferred worker, which has the files of the scope's earlier runs.</summary>
+    [Id(116), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WorkerId? Worker { get; init; }
 }

@@ -93,6 +93,7 @@ public static class WireJson
 [JsonSerializable(typeof(ImmutableArray<CredentialLease>))]
 [JsonSerializable(typeof(RunComment))]
 [JsonSerializable(typeof(Investigation))]
+[JsonSerializable(typeof(NotebookProgress))]
 [JsonSerializable(typeof(Hook))]
 [JsonSerializable(typeof(HookDelivery))]
 [JsonSerializable(typeof(RoutedAlert))]

@@ -14,6 +14,12 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
     /// <summary>The stored runbook that ran instead of a command.</summary>
     public string? Runbook { get; init; }
 
+    /// <summary>The Kubernetes cluster that the command used.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>The namespace that the command was limited to.</summary>
+    public string? Namespace { get; init; }
+
     /// <summary>The user that the command ran as.</summary>
     public string? Become { get; init; }
 
@@ -23,11 +29,18 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
     /// <summary>The reason why the command has no rollback.</summary>
     public string? NoRollbackReason { get; init; }
 
+    /// <summary>The notebook block that the command ran for, if any.</summary>
+    public DraftBlock? Block { get; init; }
+
     public bool Succeeded { get; init; } = true;
 
     /// <summary>The tail of the command's output.</summary>
     public string Output { get; init; } = "";
 }
+
+/// <summary>The notebook block behind a command.</summary>
+/// <param name="Template">The command with placeholders instead of the incident's values.</param>
+public sealed record DraftBlock(string Id, string Shell, string Template);
 
 /// <summary>A comment that a user wrote between the commands of an investigation.</summary>
 public sealed record DraftComment(string Author, string Text);
@@ -43,6 +56,9 @@ public sealed record RunbookDraftSource(string Id, string Title, string Environm
 
     /// <summary>The Markdown runbook that was attached to the investigation, if any.</summary>
     public string? Page { get; init; }
+
+    /// <summary>The variables that delivered secret values to the blocks of a notebook.</summary>
+    public ImmutableArray<string> SecretVariables { get; init; } = [];
 }
 
 /// <summary>
@@ -76,16 +92,19 @@ public static partial class RunbookDraftGenerator
         page.Append(CultureInfo.InvariantCulture, $"\n# {ToSingleLine(source.Title).TrimEnd('?', ' ')}\n");
         var seen = new HashSet<(string?, string?, string)>();
         var comments = new List<DraftComment>();
+        var blocks = new DraftBlockCatalog(source);
         foreach (var entry in source.Entries)
         {
             if (entry is DraftComment comment)
                 comments.Add(comment);
             if (entry is not DraftCommand command)
                 continue;
-            if (command.Succeeded && seen.Add((command.Text, command.Runbook, string.Join(' ', command.Hosts))))
+            if (command.Succeeded && seen.Add(GetIdentity(command)))
             {
-                AppendStep(page, command, comments, extractor, singleHost,
-                    pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, command.Text)));
+                // A block that ran several times keeps its first position and its last wording.
+                var latest = command.Block is null ? command : succeeded.FindLast(c => GetIdentity(c) == GetIdentity(command))!;
+                AppendStep(page, latest, comments, extractor, singleHost, blocks.Describe(latest, extractor)
+                    ?? DescribeTypedCommand(latest, extractor, pageCommands));
                 comments.Clear();
             }
 
@@ -94,8 +113,19 @@ public static partial class RunbookDraftGenerator
 
         foreach (var comment in comments)
             AppendComment(page, comment);
-        AppendOtherCommands(page, commands.Where(c => !c.Succeeded && !seen.Contains((c.Text, c.Runbook, string.Join(' ', c.Hosts)))));
+        AppendOtherCommands(page, commands.Where(c => !c.Succeeded && !seen.Contains(GetIdentity(c))));
         return MarkCommandsAsSteps(page.ToString());
+    }
+
+    private static (string?, string?, string) GetIdentity(DraftCommand command) =>
+        (command.Block?.Id ?? command.Text, command.Runbook, string.Join(' ', command.Hosts));
+
+    private static DraftStep DescribeTypedCommand(DraftCommand command, DraftPlaceholderExtractor extractor, List<PageFinding> pageCommands)
+    {
+        var text = command.Text ?? "";
+        return pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, text)) is { } pageCommand
+            ? new(pageCommand.Heading, "sh", extractor.ApplyTemplate(pageCommand.Text, text))
+            : new("", "sh", extractor.ParameterizeCommand(text));
     }
 
     /// <summary>Adds <c>run</c> to each block that would otherwise not be a plain step. These commands are known to have run as written.</summary>
@@ -104,7 +134,8 @@ public static partial class RunbookDraftGenerator
         var lines = page.Split('\n');
         foreach (var block in MarkdownPageReader.Read(page)?.Blocks ?? [])
         {
-            var isPlainStep = block is { Kind: not (MarkdownBlockKind.Ignored or MarkdownBlockKind.Unclear), Conditions.IsEmpty: true };
+            var isPlainStep = block is { Kind: not (MarkdownBlockKind.Ignored or MarkdownBlockKind.Unclear), Conditions.IsEmpty: true }
+                && !block.Placeholders.Any(p => p.IsGuessed);
             if (!isPlainStep && block.CodeBlockLine is { } line && line <= lines.Length && lines[line - 1] is ['`', .., 's', 'h'])
                 lines[line - 1] += " run";
         }
@@ -132,7 +163,7 @@ public static partial class RunbookDraftGenerator
 
     private static void AppendStep(
         StringBuilder page, DraftCommand command, IEnumerable<DraftComment> comments, DraftPlaceholderExtractor extractor, string? singleHost,
-        PageFinding? pageCommand)
+        DraftStep step)
     {
         if (command.Text is not { } text)
         {
@@ -142,49 +173,54 @@ public static partial class RunbookDraftGenerator
             return;
         }
 
-        var script = pageCommand is null ? extractor.ParameterizeCommand(text) : extractor.ApplyTemplate(pageCommand.Text, text);
-        page.Append(CultureInfo.InvariantCulture,
-            $"\n## {(pageCommand is { Heading.Length: > 0 } ? ToSingleLine(pageCommand.Heading) : FormatHeading(script))}\n");
+        var (script, heading) = (step.Script, ToSingleLine(step.Heading).TrimEnd('?', ' '));
+        page.Append(CultureInfo.InvariantCulture, $"\n## {(heading.Length > 0 ? heading : FormatHeading(script))}\n");
+        if (step.Introduction is { } introduction)
+            page.Append(CultureInfo.InvariantCulture, $"\n> {introduction.Replace("\n", "\n> ", StringComparison.Ordinal)}\n");
         AppendComments(page, comments);
-        var options = new List<string>();
+        var options = step.Options.ToList();
         if (command.Hosts is { IsDefaultOrEmpty: false } hosts)
             options.Add("# hosts: " + (hosts is [var only] ? FormatHost(only) : $"[{string.Join(", ", hosts.Select(FormatHost))}]"));
+        if (command.Cluster is { } cluster)
+            options.Add("# cluster: " + cluster);
+        if (command.Namespace is { } kubeNamespace)
+            options.Add("# namespace: " + kubeNamespace);
         if (command.Become is { } account)
             options.Add("# become: " + account);
         if (command.NoRollbackReason is not null)
             options.Add("# irreversible: true");
-        AppendCodeBlock(page, options, script);
+        AppendCodeBlock(page, step.Shell, options, script);
         if (command.NoRollbackReason is { } reason)
             page.Append(CultureInfo.InvariantCulture, $"\n> No rollback: {ToSingleLine(reason)}\n");
         else if (command.Rollback is { } rollback)
-            AppendRollback(page, extractor.ParameterizeCommand(rollback), text.Split().Except(script.Split(), StringComparer.Ordinal));
-        else if (!ReadOnlyStepAnalyzer.IsCommandReadOnly(AdHocRunbookBuilder.ToStepCommand(text), PolicyData.Default))
-            AppendCodeBlock(page, ["# rollback"], "");
+            AppendRollback(page, step.Shell, extractor.ParameterizeCommand(rollback), text.Split().Except(script.Split(), StringComparer.Ordinal));
+        else if (!ReadOnlyStepAnalyzer.AppearsReadOnly(MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default))
+            AppendCodeBlock(page, step.Shell, ["# rollback"], "");
 
         string FormatHost(string host) => host == singleHost ? "<server>" : host;
     }
 
     /// <summary>Appends a rollback block, which is left empty if the rollback refers to a value that was replaced by a placeholder.</summary>
     /// <param name="replacedWords">The words of the command that were replaced by placeholders.</param>
-    private static void AppendRollback(StringBuilder page, string rollback, IEnumerable<string> replacedWords)
+    private static void AppendRollback(StringBuilder page, string shell, string rollback, IEnumerable<string> replacedWords)
     {
         // A rollback with incident-specific values would revert the original change instead of the next run's change.
         var isIncidentSpecific = replacedWords.Select(word => word.TrimEnd('/').Split('/')[^1])
             .Any(name => name.Length > 0 && rollback.Contains(name, StringComparison.Ordinal));
         if (isIncidentSpecific)
             page.Append(CultureInfo.InvariantCulture, $"\n> Rollback used in the investigation: {string.Join("\n> ", rollback.Split('\n'))}\n");
-        AppendCodeBlock(page, ["# rollback"], isIncidentSpecific ? "" : rollback);
+        AppendCodeBlock(page, shell, ["# rollback"], isIncidentSpecific ? "" : rollback);
     }
 
-    private static void AppendCodeBlock(StringBuilder page, IReadOnlyList<string> options, string script)
+    private static void AppendCodeBlock(StringBuilder page, string shell, IReadOnlyList<string> options, string script)
     {
         var maxBackticks = BackticksRegex().Matches(script).Select(m => m.Length).DefaultIfEmpty(2).Max();
         var fence = new string('`', Math.Max(3, maxBackticks + 1));
-        page.Append(CultureInfo.InvariantCulture, $"\n{fence}sh\n");
+        page.Append(CultureInfo.InvariantCulture, $"\n{fence}{shell}\n");
         foreach (var option in options)
             page.Append(option).Append('\n');
         // Add a blank line so that the script's leading comment is not parsed as a step option.
-        if (script.StartsWith('#'))
+        if (script is ['#', not '!', ..])
             page.Append('\n');
         if (script.Length > 0)
             page.Append(script.Trim('\n')).Append('\n');

@@ -48,6 +48,9 @@ public sealed record CompileRequest
     /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
+    /// <summary>The shell state that earlier runs left for a notebook's block. Plans that have one must not be cached.</summary>
+    public SharedTerminal? SharedTerminal { get; init; }
+
     /// <summary>The active policy.</summary>
     public required PolicyData Policy { get; init; }
 

@@ -95,10 +95,25 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
 
     private PlannedStep AddShellState(PlannedStep planned, RunbookStep step)
     {
-        planned = _terminalPlanner.AddExpectedState(planned, step, out var problem);
+        planned = SharedTerminalBinder.AttachState(_terminalPlanner.AddExpectedState(planned, step, out var problem), request.SharedTerminal);
+        problem ??= SharedTerminalBinder.ValidateState(planned) ?? FindHostStateConflict(planned);
         if (problem is not null)
             ValueProblems.TryAdd(planned.Number, problem);
         return planned;
+    }
+
+    /// <summary>A block is planned with the shell state of its first host, so the other hosts' state must not make it riskier.</summary>
+    private string? FindHostStateConflict(PlannedStep planned)
+    {
+        if (planned.Terminal is not { Scope: not null, State.Length: > 1 })
+            return null;
+        int GetStrictness(PolicyQuestion? question) =>
+            question is null ? 0 : DecisionStrictnessComparer.GetStrictnessLevel(PolicyEvaluator.Evaluate(question, request.Policy));
+        var levels = TerminalStepBinder.SplitByState(planned)
+            .Select(s => (GetStrictness(PolicyQuestion.ForStep(s, request.Profile)), GetStrictness(PolicyQuestion.ForRollback(s, request.Profile))));
+        return levels.Distinct().Count() > 1 || ShellStateVerifier.FindDenial(planned, request.Profile, request.Policy) is not null
+            ? "Earlier blocks left different variables on these hosts, and policy treats them differently. Run the block on each host separately."
+            : null;
     }
 
     private PlannedStep CreatePlannedStep(
@@ -234,7 +249,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     /// <summary>Adds the blast radius and the policy decision to a step. Call this after all steps are planned.</summary>
     public PlannedStep ApplyPolicyDecision(PlannedStep planned, RunbookStep step)
     {
-        planned = _terminalPlanner.AddSavedNames(planned) with { BlastRadius = ComputeBlastRadius(planned, step) };
+        planned = request.SharedTerminal is null ? _terminalPlanner.AddSavedNames(planned) : planned;
+        planned = planned with { BlastRadius = ComputeBlastRadius(planned, step) };
         var builtInDecision = PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(planned, request.Profile), request.Policy);
         var decision = builtInDecision;
         var rollbackQuestion = PolicyQuestion.ForRollback(planned, request.Profile);
@@ -260,12 +276,20 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Destructive = destructive,
             EnforceReadOnly = planned.EnforceReadOnly
                 || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
-            Decision = decision,
-            RollbackDecision = rollbackDecision,
+            Decision = HideShellValues(planned, decision),
+            RollbackDecision = rollbackDecision is null ? null : HideShellValues(planned, rollbackDecision),
             MaxRetries = StepFailureRules.GetMaxRetries(step, planned.Phase, destructive),
             Quorum = (decision.TwoKey ? quorum?.WithTwoKeys() ?? QuorumExpression.TwoKeys : quorum ?? QuorumExpression.OneApprover).Text,
         };
     }
+
+    /// <summary>Policy rules can quote a value from a notebook's earlier blocks, but their reasons are stored unencrypted.</summary>
+    private static PolicyDecision HideShellValues(PlannedStep planned, PolicyDecision decision) =>
+        planned.Terminal is not { Scope: not null } terminal ? decision : decision with
+        {
+            Reason = ShellStateFormatter.HideValues(terminal, decision.Reason),
+            Rules = [.. decision.Rules.Select(rule => rule with { Reason = ShellStateFormatter.HideValues(terminal, rule.Reason) })],
+        };
 
     /// <summary>Combines the step's own quorum with the quorums that requirements demand.</summary>
     private QuorumExpression? CombineQuorums(int number, RunbookStep step)

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -31,7 +32,8 @@ public sealed class ExternalPolicyDecisions
         IExternalPolicyEngine engine, SessionPlan plan, PolicyData policy, CancellationToken cancellationToken)
     {
         var questions = ImmutableArray.CreateBuilder<((int Step, bool IsRollback) Key, PolicyQuestion Question)>();
-        foreach (var step in plan.Steps)
+        // The block of a notebook can start with different variables on each host.
+        foreach (var step in plan.Steps.SelectMany(TerminalStepBinder.SplitByState))
         {
             questions.Add(((step.Number, false), PolicyQuestion.ForStep(step, plan.EnvironmentProfile)));
             if (PolicyQuestion.ForRollback(step, plan.EnvironmentProfile) is { } rollback)
@@ -40,7 +42,8 @@ public sealed class ExternalPolicyDecisions
 
         var decisions = await engine.EvaluateAsync([.. questions.Select(a => a.Question with { ToolDeclarations = policy })], cancellationToken);
         return new ExternalPolicyDecisions(
-            questions.Zip(decisions).ToImmutableDictionary(p => p.First.Key, p => p.Second),
+            questions.Zip(decisions).GroupBy(p => p.First.Key, p => p.Second)
+                .ToImmutableDictionary(g => g.Key, g => g.MaxBy(DecisionStrictnessComparer.GetStrictnessLevel)!),
             decisions.Select(d => d.Revision).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).LastOrDefault() ?? "");
     }
 

@@ -36,7 +36,9 @@ public static class ReadOnlyStepAnalyzer
         // Artifacts are copied off the machine, so a step that has any is never read-only.
         || (step.Keep.IsDefaultOrEmpty
             && ProveStepReadOnly(step, profile, data) is { } facts
-            && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program)));
+            // A notebook's block that only sets variables is not an instruction. Policy evaluates the values with each block that receives them.
+            && (step.Terminal is { Scope: not null, Saves.IsEmpty: false }
+                || facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program))));
 
     /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
     public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>

@@ -17,7 +17,9 @@ public static class ShellStateVerifier
     {
         if (step.Terminal is not { } terminal || (terminal.State.IsDefault && terminal.Changes.IsDefault))
             return null;
-        var planned = Classify(step with { Terminal = terminal with { State = default, Changes = default } }, profile, data);
+        // A notebook's block is planned with the real state of its first machine instead of a prediction.
+        var baseline = terminal with { State = terminal.Scope is null ? default : terminal.State, Changes = default };
+        var planned = Classify(step with { Terminal = baseline }, profile, data);
         foreach (var actual in TerminalStepBinder.SplitByState(step).Select(variant => Classify(variant, profile, data)))
         {
             var change = planned.Proofs.Zip(actual.Proofs).Any(proof => proof.First && !proof.Second) ? "is no longer proven to be read-only"

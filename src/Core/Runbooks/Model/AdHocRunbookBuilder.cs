@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -23,7 +24,10 @@ public static class AdHocRunbookBuilder
     {
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.
-        if (MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(c => c.Text))) is { } placeholder)
+        var placeholder = command.Block is null
+            ? MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(c => c.Text)))
+            : NotebookPlaceholders.FindUnfilled(command.Text) ?? NotebookPlaceholders.FindUnfilled(command.Rollback ?? "");
+        if (placeholder is not null)
             return FailValidation("command",
                 $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
         var loaded = RunbookLoader.Load(BuildRunbookJson(command), RunbookFormat.Json);
@@ -66,9 +70,9 @@ public static class AdHocRunbookBuilder
 
     private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command)
     {
-        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text) };
+        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text, command.Block) };
         return command.Rollback is { } rollback && InputTemplateParser.HasTemplate(rollback)
-            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback) } }
+            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command.Block) } }
             : step;
     }
 
@@ -108,6 +112,17 @@ public static class AdHocRunbookBuilder
         return words is null ? new() { Argv = [script], Shell = true } : new() { Argv = [.. words] };
     }
 
+    /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
+    private static StepCommand ToStepCommand(string text, NotebookBlockRef? block)
+    {
+        if (block is null)
+            return ToStepCommand(text);
+        if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
+            return plain;
+        var shebang = block.Shell == "sh" || text.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {block.Shell}\n";
+        return new() { Argv = [shebang + text], Shell = true };
+    }
+
     /// <summary>Formats the command as a single-line display name, truncated if necessary.</summary>
     public static string FormatStepName(string text)
     {
@@ -140,7 +155,8 @@ public static class AdHocRunbookBuilder
     {
         json.WriteStartObject();
         json.WriteString("name", FormatStepName(command.Text) is { Length: > 0 } line ? line : "empty");
-        WriteCommand(json, command.Text);
+        WriteCommand(json, command.Text, command.Block);
+        WriteOptionalString(json, "terminal", command.Block is null ? null : "notebook");
         if (!command.Hosts.IsDefaultOrEmpty)
         {
             json.WriteStartArray("hosts");
@@ -156,7 +172,7 @@ public static class AdHocRunbookBuilder
         if (command.Rollback is { } rollback)
         {
             json.WriteStartObject("rollback");
-            WriteCommand(json, rollback);
+            WriteCommand(json, rollback, command.Block);
             json.WriteEndObject();
         }
 
@@ -169,18 +185,18 @@ public static class AdHocRunbookBuilder
         json.WriteEndObject();
     }
 
-    private static void WriteCommand(Utf8JsonWriter json, string text)
+    private static void WriteCommand(Utf8JsonWriter json, string text, NotebookBlockRef? block)
     {
-        var (words, script) = ParseCommandText(HideForeignTemplates(text));
-        if (words is null)
+        var command = ToStepCommand(HideForeignTemplates(text), block);
+        if (command.Shell)
         {
-            json.WriteString("command", script);
+            json.WriteString("command", command.Argv[0]);
             json.WriteBoolean("shell", true);
             return;
         }
 
         json.WriteStartArray("command");
-        foreach (var word in words)
+        foreach (var word in command.Argv)
             json.WriteStringValue(word);
         json.WriteEndArray();
     }

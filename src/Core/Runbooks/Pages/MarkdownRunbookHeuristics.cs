@@ -36,6 +36,13 @@ internal static partial class MarkdownRunbookHeuristics
         return null;
     }
 
+    /// <summary>Returns whether a command keeps running until it is interrupted.</summary>
+    public static bool NeverExits(string line) =>
+        NonTerminatingCommandRegex().IsMatch(line) || NonTerminatingCommandRegex().IsMatch(ContainerCommandRegex().Match(line).Groups["command"].Value);
+
+    /// <summary>Returns whether a command is known to print secrets.</summary>
+    public static bool PrintsSecret(string line) => PrintsSecretRegex().IsMatch(line);
+
     /// <summary>Returns whether the text before a command makes it conditional, or introduces it as an example or a rollback.</summary>
     public static bool NeedsConfirmation(string precedingText) =>
         ConditionalPhraseRegex().IsMatch(precedingText) || ExamplePhraseRegex().IsMatch(precedingText) || DescribesRollback(precedingText);

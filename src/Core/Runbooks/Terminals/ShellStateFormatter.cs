@@ -41,6 +41,14 @@ internal static class ShellStateFormatter
         _ => [],
     };
 
+    /// <summary>Returns the state of the worker and of each host, as shell commands with secrets masked.</summary>
+    public static ImmutableArray<string> FormatMachines(ImmutableArray<ShellState> states) =>
+    [
+        .. states.Where(state => !state.Variables.IsEmpty).SelectMany(state => state.Variables
+            .Where(v => v.Name != ShellVariableRules.PreviousDirectory).Select(v => v.Problem is null ? FormatVariable(v) : $"# {DescribeName(v.Name)} is not available")
+            .Prepend(state.Hosts.IsEmpty ? null : $"# on {RangeListFormatter.FormatNames(state.Hosts)}").OfType<string>()),
+    ];
+
     /// <summary>Returns everything that determines how the step's state is restored and saved, including the encrypted values.</summary>
     public static ImmutableArray<string> FormatForDigest(PlannedStep step) => step.Terminal is not { } terminal ? [] :
     [
@@ -49,6 +57,7 @@ internal static class ShellStateFormatter
         string.Join(' ', terminal.FromWorker),
         .. FormatForDigest([new ShellState { Variables = terminal.Expected }, new ShellState { Variables = terminal.ExpectedChanges }]),
         .. FormatForDigest(terminal.State),
+        .. terminal.Scope is { } scope ? [scope] : Array.Empty<string>(),
     ];
 
     /// <summary>Encodes states as a list in which every part has a count or a prefix, so that different states give different lists.</summary>

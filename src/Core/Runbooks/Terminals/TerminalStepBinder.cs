@@ -75,8 +75,9 @@ public static class TerminalStepBinder
                 return $"{ShellStateFormatter.DescribeName(variable.Name)} is not available{place}: {problem}";
         }
 
-        // A predicted value is a constant that the author wrote.
-        var predicted = terminal.Expected.Concat(terminal.ExpectedChanges).Select(v => (v.Name, v.Value)).ToHashSet();
+        // A predicted value is a constant that the author wrote. In a notebook, policy evaluated the real values when the run was planned.
+        var known = terminal.Scope is null ? terminal.Expected : GetVariables(step, machine, isRollback: false);
+        var predicted = known.Concat(terminal.ExpectedChanges).Select(v => (v.Name, v.Value)).ToHashSet();
         return ValidateOperands(command, variables.Where(v => !predicted.Contains((v.Name, v.Value))));
     }
 

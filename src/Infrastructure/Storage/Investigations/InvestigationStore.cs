@@ -14,10 +14,10 @@ namespace Cavra.Actors.Storage.Investigations;
 /// </summary>
 internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestigationStore
 {
-    private const string SelectSql = "SELECT version, investigation::text FROM investigations WHERE tenant_id = $1";
+    private const string SelectSql = "SELECT version, investigation::text, notebook::text FROM investigations WHERE tenant_id = $1";
 
     private const string SelectPageSql = """
-        SELECT version, (investigation - 'page')::text FROM investigations
+        SELECT version, (investigation - 'page')::text, NULL::text FROM investigations
         WHERE tenant_id = $1 AND ($2::text IS NULL OR ticket_id = $2) AND ($3::boolean IS NULL OR is_open = $3)
             AND ($4::bigint IS NULL OR investigation_id < $4)
         ORDER BY investigation_id DESC LIMIT $5
@@ -29,7 +29,7 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
         """;
 
     private const string UpdateSql = """
-        UPDATE investigations SET is_open = $4, version = version + 1, investigation = $5::jsonb
+        UPDATE investigations SET is_open = $4, version = version + 1, investigation = $5::jsonb, notebook = $6::jsonb
         WHERE tenant_id = $1 AND investigation_id = $2 AND version = $3 AND is_open RETURNING 1
         """;
 
@@ -63,7 +63,10 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
         return _write.TrySaveAsync(
             tenant.Value,
             UpdateSql,
-            [tenant.Value, investigation.InvestigationId.Value, updated.Version, investigation.ClosedAt is null, ToJson(investigation)],
+            [
+                tenant.Value, investigation.InvestigationId.Value, updated.Version, investigation.ClosedAt is null, ToJson(investigation),
+                JsonSerializer.Serialize(updated.Notebook, WireJson.Options),
+            ],
             audit is null ? [] : [audit]);
     }
 
@@ -75,5 +78,8 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
     private static string ToJson(Investigation investigation) => JsonSerializer.Serialize(investigation, WireJson.Options);
 
     private static StoredInvestigation ReadInvestigation(NpgsqlDataReader row) =>
-        new(JsonSerializer.Deserialize<Investigation>(row.GetString(1), WireJson.Options)!, row.GetInt32(0));
+        new(JsonSerializer.Deserialize<Investigation>(row.GetString(1), WireJson.Options)!, row.GetInt32(0))
+        {
+            Notebook = row.IsDBNull(2) ? new() : JsonSerializer.Deserialize<NotebookProgress>(row.GetString(2), WireJson.Options)!,
+        };
 }

@@ -50,22 +50,30 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
     internal void RecordSnapshots(string machine, byte[]? first, byte[]? last, bool isSuccess)
     {
         var saves = step.Terminal!.Saves;
-        var savesAll = saves.Contains(ShellVariable.Any);
+        var (savesAll, isNotebook) = (saves.Contains(ShellVariable.Any), step.Terminal.Scope is not null);
         if (ShellSnapshotParser.ParseSnapshot(first) is not { } before || ShellSnapshotParser.ParseSnapshot(last) is not { } after
-            || (savesAll && !isSuccess))
+            || (savesAll && !isSuccess && !isNotebook))
+            return;
+        var restored = TerminalStepBinder.GetVariables(step, machine, isRollback: false);
+        // Any successful `cd` sets OLDPWD. Without it, the script stopped because the directory to restore no longer exists.
+        if (isNotebook && !isSuccess && (savesAll || saves.Contains(ShellVariable.Directory)) && restored.Any(v => v.Name == ShellVariable.Directory)
+            && after.GetValueOrDefault("OLDPWD")?.Value is null)
             return;
         // The first snapshot precedes the assignments that restore the state.
-        foreach (var variable in TerminalStepBinder.GetVariables(step, machine, isRollback: false))
+        foreach (var variable in restored)
             before[variable.Name] = Reveal(variable);
         var changed = new List<ShellVariable>();
         foreach (var name in savesAll ? before.Keys.Union(after.Keys, StringComparer.Ordinal) : saves)
         {
             var variable = after.GetValueOrDefault(name) ?? new(name);
+            // As in a terminal, a notebook keeps what a failed block did set. The script may have stopped before it restored the rest.
+            if (isNotebook && !isSuccess && variable is { Value: null, Items.IsDefault: true, Problem: null })
+                continue;
             // A step that starts with an absolute `cd` does not receive the directory, so report it even if it equals the default.
             if (!variable.Equals(before.GetValueOrDefault(name) ?? new(name))
                 || (name == ShellVariable.Directory && isSuccess && saves.Contains(name)))
                 changed.Add(variable);
-            else if (!isSuccess)
+            else if (!isSuccess && !isNotebook)
                 changed.Add(ShellStates.CreateMissing(name, $"step {step.Number} failed before setting it"));
         }
 

@@ -127,8 +127,12 @@ internal static class SessionFrameFactory
         InProcess = !session.UseWorkers,
         Avoid = session.Avoid,
         QueuedAt = session.Placement.Since,
-        ApprovedFor = ApprovalGateEvaluator.GetApprovedWorker(session),
+        ApprovedFor = ApprovalGateEvaluator.GetApprovedWorker(session) ?? FindWorkerWithFiles(session),
     };
+
+    /// <summary>Returns the worker that has the files of a notebook's earlier blocks, unless it has already failed this session.</summary>
+    private static WorkerId? FindWorkerWithFiles(Session session) =>
+        session.Plan.Steps is [{ Terminal.Worker: { } worker }] && !session.Avoid.Contains(worker) ? worker : null;
 
     /// <summary>Returns the grain key of the session's dispatcher.</summary>
     public static string GetDispatcherKey(Session session) => DispatchKeys.ForEnvironment(session.Tenant, session.Plan.Environment);

@@ -90,6 +90,7 @@ internal static class SessionViewBuilder
             Hosts = StepHostFold.GetAllHostProgress(planned, step.Hosts),
             Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
             KeptFiles = step.KeptFiles.IsEmpty ? default : step.KeptFiles,
+            ShellChanges = planned.Terminal?.Scope is null ? default : step.ShellChanges,
             Rollback = view.Rollback is not { } rollback ? null : rollback with
             {
                 State = step.RollbackState,

@@ -1,0 +1,229 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Runs.Watching;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Investigations.Guided;
+
+/// <summary>Where guided mode continues after a block. If neither value is set, it continues with the next open block.</summary>
+internal sealed record BlockOutcome(int? GoTo = null, int? ExitCode = null);
+
+/// <summary>Shows one block and carries out the user's choices until the block succeeds, is skipped or is left.</summary>
+internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client, NotebookPrinter printer, AnswerReader answers, string blockId)
+{
+    private BlockOverrides _overrides = new();
+
+    private JsonElement Block => client.Blocks.FirstOrDefault(b => b.GetText("id") == blockId) is { ValueKind: JsonValueKind.Object } block
+        ? block
+        : throw new InvalidDataException("someone replaced the investigation's document, and this block is no longer in it. Start guided mode again");
+
+    // An edited command no longer takes its values from the placeholders, but it can still read variables.
+    private List<JsonElement> OpenPlaceholders =>
+        [.. Block.GetItems("placeholders").Where(p => !p.IsTrue("is_answered") && _overrides.Command?.Contains(p.GetText("text"), StringComparison.Ordinal) != false)];
+
+    internal async Task<BlockOutcome> RunAsync()
+    {
+        try
+        {
+            printer.PrintBlock(Block);
+            if (Block.GetText("state") == "running" && await ResumeWatchingAsync() is { } resumed) return resumed;
+            await AskForValuesAsync(OpenPlaceholders, "Enter to decide later", keepsEmpty: false);
+            await ShowCommandAsync(isAfterSource: true);
+            while (true)
+            {
+                if (await HandleNextAnswerAsync() is { } outcome) return outcome;
+            }
+        }
+        catch (InvalidDataException error)
+        {
+            throw new CliFailureException(error.Message);
+        }
+    }
+
+    private async Task<BlockOutcome?> HandleNextAnswerAsync()
+    {
+        var answer = await answers.AskAsync("[r]un, [e]dit, [s]kip, [t]arget, [q]uit, or ? for more: ");
+        try
+        {
+            return await HandleAnswerAsync(answer.Trim().ToLowerInvariant());
+        }
+        catch (CliFailureException error) when (answers.IsInteractive && error.Code != ApiError.InvestigationClosed)
+        {
+            printer.PrintProblem(error.Message);
+            return null;
+        }
+    }
+
+    private async Task<BlockOutcome?> HandleAnswerAsync(string answer)
+    {
+        switch (answer.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            case []:
+                return null;
+            case ["r" or "run"]:
+                return await RunBlockAsync();
+            case ["s" or "skip"]:
+                await client.SkipAsync(Block);
+                return new();
+            case ["q" or "quit"]:
+                return new(ExitCode: ExitCodes.Ok);
+            case ["g" or "go", var text]:
+                return int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= client.Blocks.Count()
+                    ? new(GoTo: number)
+                    : throw new CliFailureException($"block '{text}' does not exist; enter a number from 1 to {client.Blocks.Count()}", ExitCodes.Usage);
+            case ["l" or "list"]:
+                printer.PrintList();
+                return null;
+            case ["state"]:
+                printer.PrintShellState();
+                return null;
+            case ["?" or "h" or "help"]:
+                printer.PrintHelp();
+                return null;
+            default:
+                await ChangeBlockAsync(answer);
+                await ShowCommandAsync(isAfterSource: false);
+                return null;
+        }
+    }
+
+    private async Task ChangeBlockAsync(string answer)
+    {
+        switch (answer)
+        {
+            case "e" or "edit":
+                _overrides = _overrides with { Command = await answers.EditAsync(_overrides.Command ?? Block.GetText("command")) ?? _overrides.Command };
+                break;
+            case "v" or "values":
+                if (_overrides.Command is not null) call.Printer.PrintStatus("The command is edited, so new values replace only its variables.");
+                await AskForValuesAsync([.. Block.GetItems("placeholders")], "Enter to keep it", keepsEmpty: false);
+                break;
+            case "t" or "target":
+                await AskForTargetAsync();
+                break;
+            case "o" or "options":
+                _overrides = _overrides with
+                {
+                    Become = await AskOptionalAsync("User to run as on the hosts (Enter to keep): ") ?? _overrides.Become,
+                    Timeout = await AskOptionalAsync("Timeout, such as 10m (Enter to keep): ") ?? _overrides.Timeout,
+                };
+                if (await AskOptionalAsync("Rollback command (Enter to keep): ") is { } rollback)
+                    _overrides = _overrides with { Rollback = rollback, NoRollback = null };
+                break;
+            case "reset":
+                await client.ResetShellAsync();
+                break;
+            default:
+                // The answer is not repeated, because a misplaced line of piped input could be a secret.
+                throw new CliFailureException(
+                    $"unknown answer for block {Block.GetText("number")}; enter r (run), e (edit), s (skip), q (quit) or ? (help)", ExitCodes.Usage);
+        }
+    }
+
+    private async Task AskForTargetAsync()
+    {
+        call.Printer.PrintStatus("Enter hosts (web-1, role=web) or 'worker' for this and later blocks, or 'cluster NAME' for this block only.");
+        if (await AskOptionalAsync("Target (Enter to keep): ") is not { } target) return;
+        var words = target.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var cluster = words is ["cluster", var name] ? name : null;
+        if (cluster is null) await client.SetHostsAsync(words is ["worker"] ? [] : words);
+        _overrides = _overrides with { IgnoresOwnTarget = true, Cluster = cluster };
+    }
+
+    /// <param name="keepsEmpty">Whether an empty answer is saved, which leaves the placeholder as written from then on.</param>
+    private async Task AskForValuesAsync(List<JsonElement> placeholders, string emptyHint, bool keepsEmpty)
+    {
+        foreach (var placeholder in placeholders)
+        {
+            var isSecret = placeholder.IsTrue("is_secret");
+            string?[] hints =
+            [
+                placeholder.GetText("value") is { Length: > 0 } current ? $"currently {current}" : null,
+                placeholder.GetText("set_by_block") is { Length: > 0 } setter ? $"normally set by block {setter}" : null,
+                isSecret ? "secret, stored encrypted" : null, emptyHint,
+            ];
+            var label = placeholder.GetText("text") == "***" ? placeholder.GetText("name") : placeholder.GetText("text");
+            var value = await answers.AskAsync($"Value for {label} ({string.Join("; ", hints.OfType<string>())}): ", isSecret);
+            if (value.Length > 0 || keepsEmpty) await client.SaveValuesAsync([(placeholder.GetText("name"), isSecret ? value : value.Trim())]);
+        }
+    }
+
+    private async Task<string?> AskOptionalAsync(string prompt) => (await answers.AskAsync(prompt)).Trim() is { Length: > 0 } text ? text : null;
+
+    private async Task ShowCommandAsync(bool isAfterSource)
+    {
+        printer.PrintCommand(Block, _overrides, isAfterSource);
+        if (OpenPlaceholders.Count > 0) return;
+        try
+        {
+            printer.PrintPreview(await client.PreviewAsync(Block, _overrides));
+        }
+        catch (CliFailureException error) when (error.Code is not null && error.Code != ApiError.InvestigationClosed)
+        {
+            printer.PrintProblem("Cannot run: " + error.Message.Split("\n  trace ")[0]);
+        }
+    }
+
+    private async Task<BlockOutcome?> RunBlockAsync()
+    {
+        if (OpenPlaceholders is { Count: > 0 } open)
+        {
+            await AskForValuesAsync(open, "Enter to leave it as written", keepsEmpty: true);
+            await ShowCommandAsync(isAfterSource: false);
+            return null;
+        }
+
+        JsonElement session;
+        try
+        {
+            session = await client.StartAsync(Block, _overrides);
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.RollbackRequired)
+        {
+            _overrides = await AskOptionalAsync("Rollback command (Enter if there is none): ") is { } rollback
+                ? _overrides with { Rollback = rollback, NoRollback = null }
+                : _overrides with { NoRollback = await AskOptionalAsync("Reason why the change cannot be rolled back: ") };
+            session = await client.StartAsync(Block, _overrides);
+        }
+
+        return await WatchAsync(session);
+    }
+
+    private async Task<BlockOutcome?> ResumeWatchingAsync()
+    {
+        var id = Block.GetInt64OrNull("session_id") ?? 0;
+        call.Printer.PrintStatus($"This block is already in progress as run {id}.");
+        return await WatchAsync(await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken));
+    }
+
+    /// <summary>Streams the run's output. Returns null if the block failed and the user can choose again.</summary>
+    private async Task<BlockOutcome?> WatchAsync(JsonElement session)
+    {
+        var watched = new WatchedSession(session, 0);
+        await using var view = new RemoteCommandView(call, watched);
+        try
+        {
+            await new SessionEventWatcher(call, watched, view, stopWhenPaused: true).WatchAsync();
+        }
+        catch (OperationCanceledException) when (call.Context.CancellationToken.IsCancellationRequested)
+        {
+            call.Printer.PrintStatus(
+                $"Stopped watching; run {watched.Id} is still active. To cancel it: {call.Context.CommandName} run cancel {watched.Id} --reason TEXT");
+            return new(ExitCode: ExitCodes.StillRunning);
+        }
+
+        await view.CloseAsync();
+        await client.LoadAsync();
+        if (watched.State == "completed")
+        {
+            call.Printer.PrintStatus($"Block {Block.GetText("number")} succeeded (run {watched.Id}).");
+            return new();
+        }
+
+        call.Printer.PrintStatus(watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code && watched.HasEnded
+            ? $"Block {Block.GetText("number")} failed with exit code {code} (run {watched.Id})."
+            : watched.FormatSummary());
+        return answers.IsInteractive ? null : new(ExitCode: ExitCodes.FromSessionState(watched.State));
+    }
+}

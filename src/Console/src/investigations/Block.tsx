@@ -1,0 +1,143 @@
+import { useState } from 'react'
+import { Problem } from '../api/request'
+import type { CommandBlock, Notebook } from '../api/wire'
+import { Command, Visible } from '../design/Command'
+import { Field } from '../design/Form'
+import { Chip, Note, Wrong } from '../design/Mark'
+import { UserText } from '../workspace/UserText'
+import { BlockOutput } from './BlockOutput'
+import { BlockValues } from './BlockValues'
+import { outlookOf, runLabel } from './outlook'
+import { type HandCommand, useActing, useOutlook } from './useInvestigation'
+import { splitHosts, useNotebookChange } from './useNotebook'
+
+interface Props {
+  id: number
+  block: CommandBlock
+  /** The block as the document shows it, including prompts and sample output. */
+  source: string
+  notebook: Notebook
+  canRun: boolean
+  /** Only the active block is checked against policy in advance, because a document can have hundreds of blocks. */
+  isActive: boolean
+  onFocus: () => void
+}
+
+type Edits = Partial<Record<'command' | 'hosts' | 'cluster' | 'namespace' | 'become' | 'timeout' | 'rollback' | 'no_rollback', string>>
+
+const describeError = (error: Error | null): string | undefined => (error instanceof Problem ? (Object.values(error.errors)[0]?.[0] ?? error.message) : error?.message)
+
+/** One command block of a notebook, with its values, its buttons and the output of its latest run. */
+export function Block({ id, block, source, notebook, canRun, isActive, onFocus }: Props) {
+  const [edits, setEdits] = useState<Edits>({})
+  const [isEditing, setEditing] = useState(false)
+  const [hasUnsavedValues, setUnsavedValues] = useState(false)
+  const { run } = useActing(id)
+  const skip = useNotebookChange(id)
+  const form: Required<Edits> = {
+    command: block.command,
+    hosts: (block.hosts.length > 0 || block.cluster ? block.hosts : notebook.hosts).join(' '),
+    cluster: block.cluster ?? '',
+    namespace: block.namespace ?? '',
+    become: block.become ?? '',
+    timeout: block.timeout ?? '',
+    rollback: block.rollback ?? '',
+    no_rollback: '',
+    ...edits,
+  }
+  const { hosts, ...texts } = form
+  const body: HandCommand = { block: block.id, hosts: splitHosts(hosts), ...Object.fromEntries(Object.entries(texts).filter(([, text]) => text.trim())) }
+  const cluster = form.cluster.trim() || notebook.cluster
+  const target = hosts.trim() || (cluster ? `cluster ${cluster}` : 'worker sandbox')
+  const isRunning = block.state === 'running'
+  const needsValues = hasUnsavedValues || block.placeholders.some((p) => !p.is_answered && (edits.command === undefined || form.command.includes(p.text)))
+  const isChecked = canRun && isActive && !needsValues && !isRunning
+  const plan = useOutlook(id, isChecked ? body : {}, notebook.shell_state)
+  const outlook = isChecked && plan.isOf && plan.data && !plan.error ? outlookOf(plan.data) : undefined
+  const problem = describeError(run.error) ?? describeError(skip.error) ?? (isChecked && plan.isOf ? describeError(plan.error) : undefined)
+  const showsRollback = isEditing || !!outlook?.lacksRollback || edits.rollback !== undefined || edits.no_rollback !== undefined
+  const field = (name: keyof Edits) => ({
+    value: form[name],
+    onChange: (value: string) => {
+      setEdits({ ...edits, [name]: value })
+      run.reset()
+    },
+  })
+  return (
+    <section className={`block ${block.state}`} aria-label={`Block ${block.number}`} onFocus={onFocus}>
+      <div className="row wrap small muted">
+        <span className="grow">
+          Block {block.number} · {block.shell} · <UserText>{[target, form.become && `as ${form.become}`].filter(Boolean).join(' ')}</UserText>
+        </span>
+        {form.command !== block.command && <Chip tone="wait">edited</Chip>}
+        {block.state === 'skipped' && <Chip>skipped</Chip>}
+      </div>
+      {isEditing ? <Field label="Command" lines={Math.min(16, form.command.split('\n').length + 1)} {...field('command')} /> : <Command command={form.command} />}
+      {source.trim() !== block.template.trim() && (
+        <details className="small">
+          <summary>Show the block as written in the document</summary>
+          <pre className="done-output">
+            <Visible>{source}</Visible>
+          </pre>
+        </details>
+      )}
+      {block.notes.map((note) => (
+        <Note key={note} tone="wait">
+          {note}
+        </Note>
+      ))}
+      {canRun && block.placeholders.length > 0 && <BlockValues id={id} placeholders={block.placeholders} onDirty={setUnsavedValues} />}
+      {isEditing && (
+        <div className="notebook-form">
+          <Field label="Hosts for this block" mono {...field('hosts')} />
+          <Field label="Cluster for this block" mono {...field('cluster')} />
+          <Field label="Run as user" mono {...field('become')} />
+          <Field label="Timeout" mono hint="The default is 5m." {...field('timeout')} />
+        </div>
+      )}
+      {canRun && showsRollback ? (
+        <div className="notebook-form">
+          <Field label="Rollback command" lines={Math.min(8, form.rollback.split('\n').length)} {...field('rollback')} />
+          <Field label="Or the reason why there is no rollback" {...field('no_rollback')} />
+        </div>
+      ) : (
+        form.rollback && (
+          <div className="stack tight">
+            <span className="small muted">Rollback</span>
+            <Command command={form.rollback} />
+          </div>
+        )
+      )}
+      {canRun && (
+        <div className="row wrap">
+          <button
+            type="button"
+            className={`button small ${isActive ? 'primary' : ''}`}
+            disabled={needsValues || isRunning || run.isPending || !form.command.trim()}
+            onClick={() => run.mutate(body, { onSuccess: () => setEditing(false) })}
+          >
+            {runLabel(outlook)}
+          </button>
+          <button type="button" className="button small" aria-expanded={isEditing} disabled={isRunning} onClick={() => setEditing(!isEditing)}>
+            {isEditing ? 'Close editor' : 'Edit'}
+          </button>
+          {Object.keys(edits).length > 0 && (
+            <button type="button" className="button small" onClick={() => setEdits({})}>
+              Discard edits
+            </button>
+          )}
+          {(block.state === 'pending' || block.state === 'failed') && (
+            <button type="button" className="button small" disabled={skip.isPending} onClick={() => skip.mutate({ skip: block.id })}>
+              Skip
+            </button>
+          )}
+          <span className={`small ${outlook ? `tone-${outlook.tone}` : 'muted'}`} role="status">
+            {needsValues ? 'Save the values to run this block.' : !problem && outlook?.words}
+          </span>
+        </div>
+      )}
+      <Wrong>{problem}</Wrong>
+      {typeof block.session_id === 'number' && <BlockOutput id={block.session_id} canCancel={canRun} />}
+    </section>
+  )
+}

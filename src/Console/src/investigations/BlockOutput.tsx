@@ -1,0 +1,50 @@
+import { Link } from '@tanstack/react-router'
+import { live } from '../api/queries'
+import { post } from '../api/request'
+import { Visible } from '../design/Command'
+import { Mark } from '../design/Mark'
+import { lookOf, sessionLooks } from '../design/states'
+import { confirm } from '../shell/confirm'
+import { UserText } from '../workspace/UserText'
+import { useRun } from './useNotebook'
+
+/** The state and output of a block's latest run. */
+export function BlockOutput({ id, canCancel }: { id: number; canCancel: boolean }) {
+  const run = useRun(id)
+  if (!run) return null
+  const step = run.steps[0]
+  const output = run.outputs['1']
+  const text = [output?.stdout_tail, output?.stderr_tail].map((tail) => tail?.trimEnd()).filter(Boolean).join('\n')
+  const detail = step?.exit_code ? `Exit code ${step.exit_code}` : run.state !== 'completed' && (step?.detail ?? run.detail)
+  const cancel = () =>
+    confirm({
+      title: `Cancel run ${id}?`,
+      effect: 'The command is stopped. If it has started and has a rollback, the rollback runs.',
+      verb: 'Cancel run',
+      run: (reason) => post('/api/v1/executions/{id}/cancel', { params: { path: { id } }, body: { reason } }),
+    })
+  return (
+    <div className="block-output stack tight">
+      <div className="row wrap small">
+        <Mark look={lookOf(sessionLooks, run.state)} />
+        <span className="grow muted">
+          <UserText>{[detail, `Started by ${run.requested_by}`].filter(Boolean).join(' · ')}</UserText>
+        </span>
+        {canCancel && live(run) && (
+          <button type="button" className="button small" onClick={cancel}>
+            Cancel run
+          </button>
+        )}
+        <Link to="/executions/$id" params={{ id: String(id) }}>
+          {run.state === 'waiting_for_approval' ? `Review run ${id}` : `Open run ${id}`}
+        </Link>
+      </div>
+      {text && (
+        <pre className="done-output small" tabIndex={0} aria-label="Output">
+          <Visible>{text}</Visible>
+        </pre>
+      )}
+      {output && output.bytes > 8192 && <span className="small muted">Only the end of the output may be shown here. Open the run to see all of it.</span>}
+    </div>
+  )
+}

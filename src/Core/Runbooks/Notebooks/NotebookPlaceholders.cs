@@ -1,0 +1,116 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Investigations;
+using Cavra.Actors.Runbooks.Pages;
+using Cavra.Actors.Runbooks.Terminals;
+
+namespace Cavra.Actors.Runbooks.Notebooks;
+
+/// <summary>Finds the placeholders in a notebook's commands and fills them in as a person would, by typing the value in their place.</summary>
+public static partial class NotebookPlaceholders
+{
+    /// <summary>Returns whether text can be the name of a placeholder.</summary>
+    public static bool IsValidName(string name) => NameRegex().IsMatch(name) && ShellVariableRules.CanCarry(GetVariableName(name));
+
+    /// <summary>Returns whether a placeholder's name suggests that its value is a secret.</summary>
+    public static bool IsSecretName(string name) => name.StartsWith("masked_", StringComparison.Ordinal) || ShellVariableRules.IsSecretName(name);
+
+    /// <summary>Returns the shell variable that delivers a secret value, or the value of a <c>$NAME</c> placeholder.</summary>
+    public static string GetVariableName(string name) => name is ['$', .. var variable] ? variable : "input_" + name;
+
+    /// <summary>Returns a placeholder that the shell would parse as two redirections, or null.</summary>
+    public static string? FindUnfilled(string command)
+    {
+        var found = MarkdownPlaceholderParser.FindBracketed(command).ToList();
+        var contexts = GetContexts(command, found);
+        return found.Find(p => contexts[p.Index] == ShellQuotingContext.Unquoted)?.Text;
+    }
+
+    /// <summary>Returns the placeholders in order. Names are lowercase, so that different spellings share one value.</summary>
+    internal static List<MarkdownPlaceholder> Find(string command)
+    {
+        var found = new List<MarkdownPlaceholder>();
+        var others = TemplateOrMaskRegex().Matches(command).Where(m => m.Groups["text"].Success).Select(m => CreatePlaceholder(command, m));
+        foreach (var placeholder in MarkdownPlaceholderParser.FindAll(command).Concat(others).OrderBy(p => p.Index))
+        {
+            if (found is not [.., var last] || last.Index + last.Text.Length <= placeholder.Index)
+                found.Add(placeholder with { Name = ChooseName(command, placeholder).ToLowerInvariant() });
+        }
+
+        return found;
+    }
+
+    /// <summary>Replaces each placeholder for which <paramref name="getText"/> returns text.</summary>
+    internal static string Replace(string command, Func<MarkdownPlaceholder, string?> getText)
+    {
+        var result = new StringBuilder(command);
+        foreach (var placeholder in Find(command).AsEnumerable().Reverse())
+        {
+            if (getText(placeholder) is { } text)
+                result.Remove(placeholder.Index, placeholder.Text.Length).Insert(placeholder.Index, text);
+        }
+
+        return result.ToString();
+    }
+
+    /// <summary>Fills in the saved values. A secret becomes a reference to the variable that delivers it.</summary>
+    internal static string Fill(string command, IReadOnlyDictionary<string, SavedValue> values)
+    {
+        var contexts = values.Values.Any(v => v.SealedValue is not null) ? GetContexts(command, Find(command)) : null;
+        return Replace(command, placeholder => values.GetValueOrDefault(placeholder.Name) switch
+        {
+            { SealedValue: not null } => QuoteReference($"${{{GetVariableName(placeholder.Name)}}}", contexts![placeholder.Index]),
+            { Value: { Length: > 0 } value } => value,
+            _ => null,
+        });
+    }
+
+    // In `PGPASSWORD=<value>`, only the variable's name shows that the value is a secret.
+    private static string ChooseName(string command, MarkdownPlaceholder placeholder) =>
+        AssignmentRegex().Match(command[Math.Max(0, placeholder.Index - 80)..placeholder.Index]).Groups["name"].Value is var variable
+        && ShellVariableRules.IsSecretName(variable) && !IsSecretName(placeholder.Name) && variable is not ("SECRET" or "secret")
+            ? variable
+            : placeholder.Name;
+
+    private static string QuoteReference(string reference, ShellQuotingContext context) => context switch
+    {
+        ShellQuotingContext.Unquoted => $"\"{reference}\"",
+        ShellQuotingContext.SingleQuoted => $"'\"{reference}\"'",
+        _ => reference,
+    };
+
+    // The parser accepts a script only after its placeholders are replaced, so it gets words of the same length.
+    private static IReadOnlyDictionary<int, ShellQuotingContext> GetContexts(string command, List<MarkdownPlaceholder> placeholders)
+    {
+        var script = command.ToCharArray();
+        foreach (var placeholder in placeholders)
+            Array.Fill(script, 'x', placeholder.Index, placeholder.Text.Length);
+        return ShellScriptParser.GetQuotingContexts(new(script), placeholders.Select(p => p.Index), isBash: true);
+    }
+
+    private static MarkdownPlaceholder CreatePlaceholder(string command, Match match)
+    {
+        if (match.Groups["name"].Success)
+            return new(string.Concat(match.Groups["name"].Value.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_')), match.Index, match.Value);
+        // Masked values look alike, so each is named after the word before it.
+        var key = LastWordRegex().Match(command[Math.Max(0, match.Index - 100)..match.Index]).Value;
+        return new("masked_" + (key.Length == 0 ? "value" : key), match.Index, match.Value);
+    }
+
+    [GeneratedRegex(@"\A\$?\w{1,100}\z", RegexOptions.ECMAScript, 1000)]
+    private static partial Regex NameRegex();
+
+    [GeneratedRegex("[A-Za-z0-9_]{1,40}", RegexOptions.RightToLeft, 1000)]
+    private static partial Regex LastWordRegex();
+
+    [GeneratedRegex(@"(?<name>[A-Za-z0-9_]+)=[""']?\z", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex AssignmentRegex();
+
+    // Matches an alert template such as `{{ $labels.pod }}`, a plain `{{ name }}` that is not a Go template keyword, a masked secret,
+    // `</path/to/file>`, `[SERVICE_NAME]` and `[the process ID]`.
+    [GeneratedRegex(
+        @"^[ \t]*#.*|(?<text>\{\{ ?(\$labels\.|\.Labels\.)?(?!(end|else|break|continue|print|printf|println|if|range|with|json|len|index)\b)(?<name>[A-Za-z][A-Za-z0-9_-]{0,40}( [a-z]{1,15}){0,3}) ?\}\}|(?<=[=:'"" p])\*\*\*(?![* ]*\*| [A-Za-z]+.*\*\*\*)"
+            + @"|(?<=[ =])(</(?<name>[\w.-]{1,20}(/[\w.-]{1,20}){1,3})>|\[(?<name>[A-Z]{2,20}([_-][A-Z]{2,20}){1,3}|[a-z]{2,12}( [A-Za-z]{1,10}){1,7})\](?!\S)))",
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    private static partial Regex TemplateOrMaskRegex();
+}

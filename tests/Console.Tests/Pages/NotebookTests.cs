@@ -1,0 +1,47 @@
+using System.Net.Http.Json;
+using Cavra.Actors.ConsoleTests.Browser;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Pages;
+
+/// <summary>Verifies that an investigation's document works as a notebook.</summary>
+[Collection(ConsoleCollection.Name)]
+public sealed class NotebookTests(ConsoleFixture fixture)
+{
+    private const string Markdown =
+        "# Disk is full\n\n1. Choose the folder:\n\n   ```bash\n   folder=<folder>\n   ```\n\n2. Follow the log with `tail -f /var/log/app.log`.\n\n"
+        + "## Look\n\n```console\n$ ls -d $folder/<folder>\n/data/data\n```\n";
+
+    [Fact]
+    public async Task Notebook_RunsEditsAndSkipsBlocks_AndShowsOutputBelowThem()
+    {
+        using var http = fixture.Installation.CreateClient();
+        using var response = await http.PostAsJsonAsync(
+            "/api/v1/investigations", new { ticket_id = "INC-NOTEBOOK", environment_profile = "dev-flex", page = Markdown, page_name = "disk.md" });
+        var id = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("investigation_id");
+        await using var user = await fixture.SignInAsync("operator");
+        var page = user.Page;
+        await page.GotoAsync($"/investigations/{id}");
+        ILocator GetBlock(int number) => page.GetByRole(AriaRole.Region, new() { Name = $"Block {number}" });
+        ILocator GetButton(int number, string name) => GetBlock(number).GetByRole(AriaRole.Button, new() { Name = name }).First;
+
+        await Assertions.Expect(GetButton(1, "Run")).ToBeDisabledAsync();
+        await GetBlock(1).GetByLabel("<folder>").FillAsync("/usr");
+        await GetButton(1, "Save values").ClickAsync();
+        await GetButton(1, "Run (read-only)").ClickAsync();
+        await GetBlock(1).GetByText("Completed").WaitForAsync();
+        await GetBlock(2).GetByText("does not exit by itself").WaitForAsync();
+        await GetButton(2, "Skip").ClickAsync();
+        await GetBlock(3).GetByText("ls -d $folder//usr").WaitForAsync();
+        await GetButton(3, "Edit").ClickAsync();
+        await GetBlock(3).GetByLabel("Command", new() { Exact = true }).FillAsync("ls -d $folder/bin");
+        await GetButton(3, "Run (read-only)").ClickAsync();
+
+        await Assertions.Expect(GetBlock(3).GetByLabel("Output")).ToHaveTextAsync("/usr/bin");
+        await page.GetByText("3 of 3 blocks done").WaitForAsync();
+        (await page.Locator(".toasts").InnerTextAsync()).ShouldNotContain("INC-NOTEBOOK");
+        (await PageQualityChecker.FindProblemsAsync(user, "console-notebook")).ShouldBeEmpty();
+        await page.ReloadAsync();
+        await Assertions.Expect(GetBlock(3).GetByLabel("Output")).ToHaveTextAsync("/usr/bin");
+    }
+}
