@@ -15,7 +15,7 @@ internal static class ApprovalChooser
         if (requests.Count == 0)
         {
             call.Printer.PrintStatus(page.GetItems("items").Any()
-                ? $"You cannot approve or reject any of the pending requests. To see why: {CliExecutable.Name} approvals"
+                ? $"You cannot approve or reject any of the pending requests. To see why: {CliExecutable.Name} approvals -o wide"
                 : "no pending approvals");
             return null;
         }

@@ -57,14 +57,18 @@ internal static class ApprovalListCommand
         new JsonTableColumn("NEEDS", "quorum") { IsOptional = true },
         new JsonTableColumn("STATE", "state") { IsOptional = isOpen },
         new JsonTableColumn("TIME LEFT", FormatTimeLeft),
-        new JsonTableColumn("YOU", item => item.IsTrue("eligible") ? "can approve" : item.GetText("ineligible_reason")) { IsOptional = !isOpen });
+        new JsonTableColumn("YOU", item => item.IsTrue("eligible") ? "can approve" : item.GetText("ineligible_reason")) { IsOptional = true });
 
     // No ready-made `approve` command is printed here, because a summary may not show everything that the approval covers.
     private static void PrintSummaries(ApiCommandContext call, List<JsonElement> requests)
     {
         call.Printer.PrintLine("");
         foreach (var request in requests)
-            call.Printer.PrintTruncated($"run {request.GetText("session_id")} by {request.GetText("requested_by")}: {ApprovalRequestPrinter.FormatSummary(request)}");
+        {
+            var note = ApprovalCommands.IsPending(request) && !request.IsTrue("eligible") ? " (you cannot approve it)" : "";
+            call.Printer.PrintTruncated(
+                $"run {request.GetText("session_id")} by {request.GetText("requested_by")}{note}: {ApprovalRequestPrinter.FormatSummary(request)}");
+        }
         call.Printer.PrintLine("");
         call.Printer.PrintFields(
             ("full request", $"{CliExecutable.Name} approvals RUN"),

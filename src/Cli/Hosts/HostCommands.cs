@@ -17,6 +17,7 @@ internal static class HostCommands
         Resource.CreateShowCommand(context, "Show a host, its SSH key fingerprints and the steps that recently ran on it", PrintHostWithHistoryAsync),
         Resource.CreateRemoveCommand(context, "admin", "Remove a host from the inventory"),
         HostScanCommand.Create(context),
+        HostTestCommand.Create(context),
         HostCheckCommand.Create(context),
         HostLoginAuditCommands.CreateHostAuditCommand(context),
         HostCaCommand.Create(context),

@@ -43,7 +43,8 @@ internal static class PlanSummaryPrinter
         foreach (var group in reasons.Take(MaxReasonsShown))
         {
             var numbers = RangeListFormatter.FormatNames(group.Select(s => s.GetText("step_number")));
-            printer.PrintWrapped(group.Key, $"{(group.Count() > 1 ? "steps" : "step")} {numbers}: ");
+            var label = $"{(group.Count() > 1 ? "Steps" : "Step")} {numbers}";
+            printer.PrintWrapped(group.Key, group.Key.StartsWith(label + " ", StringComparison.Ordinal) ? "" : label + ": ");
         }
         if (reasons.Count > MaxReasonsShown) printer.PrintLine($"Reasons not shown: {reasons.Count - MaxReasonsShown}.");
     }

@@ -58,7 +58,11 @@ internal static class RunListCommand
             ? [.. first, new("PROFILE", "environment_profile"), state, reason, new("STEP", "current_step"), new("WORKER", "worker_id"),
                 new("BY", "requested_by"), created]
             : [.. first, new("ENV", "environment") { IsOptional = true }, state, created, new("BY", "requested_by") { IsOptional = true },
-                reason with { IsOptional = true, IsFreeText = true }]);
+                new("REASON", run => run.GetText("reason").Length > 0 ? run.GetText("reason").Replace('_', ' ') : reason.GetCellText(run))
+                {
+                    IsOptional = true,
+                    IsFreeText = true,
+                }]);
     }
 
     /// <summary>Converts an age or date to a timestamp, and a state's display name to its API name.</summary>

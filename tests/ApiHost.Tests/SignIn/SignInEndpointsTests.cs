@@ -77,6 +77,16 @@ public sealed class SignInEndpointsTests(ApiFixture fixture)
     public async Task IssuerRedirect_NoIssuerConfigured_Returns404() => (await Host.CreateClient(null).GetAsync("/auth/issuer")).ShouldBeProblem(404, "not_found");
 
     [Fact]
+    public async Task CliLogin_DevelopmentInstance_Returns404WithExplanation()
+    {
+        var response = await Host.CreateClient(null).GetAsync("/auth/cli");
+
+        response.ShouldBeProblem(404, "not_found");
+        // The CLI recognizes this phrase.
+        response.Text.ShouldContain("development instance");
+    }
+
+    [Fact]
     public async Task LoopbackPeerResolver_LocalConnection_IdentifiesUser()
     {
         using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);

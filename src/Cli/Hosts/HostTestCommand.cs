@@ -1,0 +1,30 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Hosts;
+
+/// <summary>Implements <c>cavra host test</c>, which checks that a worker can log in to a host.</summary>
+internal static class HostTestCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var name = HostCommands.Resource.CreateNameArgument();
+        var command = new Command(
+            "test",
+            "Test the connection to a host\nStarts a run in which a worker logs in to the host and runs `true`. The exit code is 0 only if the run completes.")
+        {
+            name,
+        };
+        return command.WithApiHandler(context, "admin", async call =>
+        {
+            var session = await call.Api.PostAsync(
+                HostCommands.Resource.GetResourcePath(call.GetValue(name)) + "/test", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            var id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
+            var exitCode = await RunWatchCommand.WatchSessionAsync(call, id, useExitStatus: true);
+            if (exitCode == ExitCodes.Ok && !call.Printer.IsJson) call.Printer.PrintLine($"Connected to {call.GetValue(name)}.");
+            return exitCode;
+        });
+    }
+}

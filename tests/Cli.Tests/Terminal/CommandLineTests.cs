@@ -1,0 +1,159 @@
+using Cavra.Actors.Cli.Parsing;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Tests.StandIn;
+using YamlDotNet.RepresentationModel;
+
+namespace Cavra.Actors.Cli.Tests.Terminal;
+
+/// <summary>Tests aliases, typo suggestions and output formats.</summary>
+public sealed class CommandLineTests
+{
+    [Theory]
+    [InlineData("run view 7", "run show")]
+    [InlineData("run ls --status failed --user ann --env prod --since 24h --server http://a", "run list")]
+    [InlineData("run start rb-x --approval-mode once", "run start")]
+    [InlineData("host rm web-1", "host remove")]
+    [InlineData("host describe web-1", "host show")]
+    [InlineData("credential set cred-a --env dev", "credential put")]
+    [InlineData("repo sync ops", "source look")]
+    [InlineData("webhook delete alerts", "hook remove")]
+    [InlineData("service-account ls", "account list")]
+    [InlineData("policy simulate p.yaml", "policy try")]
+    [InlineData("policy validate p.yaml", "policy check")]
+    [InlineData("evidence download INC-1 --file e.zip", "evidence get")]
+    [InlineData("evidence export --since 30d -o e.zip", "evidence archive")]
+    [InlineData("retention release --run 7", "retention lift")]
+    [InlineData("selftest", "verify")]
+    [InlineData("runbook apply -f a.yaml -f b.yaml", "runbook apply")]
+    [InlineData("approval reject 7 --comment no", "approval reject")]
+    [InlineData("investigation close INC-1 --summary done", "investigation close")]
+    [InlineData("schedule create s --runbook rb-x -t T-1 --every 1h --timezone UTC --blackout x --read-only --env prod", "schedule add")]
+    [InlineData("exec ls -la --color", "do")]
+    [InlineData("do -- grep --hsots x", "do")]
+    [InlineData("run cancel 7 --reason --oops", "run cancel")]
+    public void Parse_AliasOrDashedValue_SelectsCommandWithoutErrors(string line, string path)
+    {
+        using var cli = new CliTestHarness();
+
+        var result = CliApplication.Parse(CliApplication.CreateRootCommand(cli.CreateContext()), line.Split(' '));
+
+        UsageErrorFormatter.GetErrors(result).ShouldBeEmpty();
+        CommandPaths.GetPath(result.CommandResult).ShouldBe(path);
+    }
+
+    [Theory]
+    [InlineData("do --hsots web-1 -- uptime", "unknown option '--hsots'. Did you mean --hosts?")]
+    [InlineData("do uptime --hsots web-1", "unknown option '--hsots'. Did you mean --hosts?")]
+    [InlineData("run start --wacth", "unknown option '--wacth'. Did you mean --watch?")]
+    [InlineData("run start rb-x -i a=1 --tiket=T-1", "unknown option '--tiket'. Did you mean --ticket?")]
+    [InlineData("rnu list", "unknown command 'rnu' for 'cavra'. Did you mean cavra run?")]
+    [InlineData("run lsit", "Did you mean cavra run list?")]
+    [InlineData("run start rb-x --profile prod", "Valid values: prod-critical, prod-standard, staging-standard, dev-flex. Did you mean --env prod?")]
+    [InlineData("run show 1 2", "unexpected argument '2'.")]
+    public async Task Typo_IsReportedOnceWithoutRequest(string line, string expected)
+    {
+        await using var api = await StandInApi.StartAsync();
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync(line.Split(' '))).ShouldBe(2);
+
+        var lines = cli.Error.TrimEnd().Split('\n');
+        lines.Length.ShouldBe(2, cli.Error);
+        lines[0].ShouldContain(expected);
+        api.Requests.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void CreateRootCommand_NamedCommand_BuildsOnlyThatCommand()
+    {
+        using var cli = new CliTestHarness();
+        foreach (var name in CliApplication.CreateRootCommand(cli.CreateContext()).Subcommands.Select(c => c.Name))
+            CliApplication.CreateRootCommand(cli.CreateContext(), name).Subcommands.Select(c => c.Name).ShouldBe([name]);
+    }
+
+    [Theory]
+    [InlineData("create", true)]
+    [InlineData("update", false)]
+    public async Task HostAddAlias_OnlyUpdateReplaces(string verb, bool mustBeNew)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/hosts/web-1", """{"name":"web-1"}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("host", verb, "web-1", "--address", "a", "--user", "u", "--env", "dev", "--key", "cred-a")).ShouldBe(0, cli.Error);
+
+        (JsonElement.Parse(api.GetSingleRequest("PUT", "/api/v1/hosts/web-1").Body).GetInt64OrNull("version") == 0).ShouldBe(mustBeNew);
+    }
+
+    [Fact]
+    public async Task RunStart_MisspelledRunbook_SuggestsClosest()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST /api/v1/executions", """{"code":"runbook_not_found","detail":"Runbook rb-disk-presure not found."}""", 404)
+            .AddResponse("GET /api/v1/runbooks", """{"items":[{"runbook_id":"rb-disk-full"},{"runbook_id":"rb-disk-pressure"}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "start", "rb-disk-presure")).ShouldBe(1);
+
+        cli.Error.ShouldEndWith("not found.\n  Did you mean rb-disk-pressure?\n");
+    }
+
+    [Theory]
+    [InlineData(422, "")]
+    [InlineData(500, "  trace t-1\n")]
+    public async Task ApiError_IsPrintedOnce_WithTraceOnlyForServerErrors(int status, string trace)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions",
+            """{"code":"inputs_invalid","detail":"The input path is required.","errors":{"inputs.path":["is required."]},"trace_id":"t-1"}""", status);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "start", "rb-x")).ShouldBe(1);
+
+        cli.Error.ShouldBe("cavra: error: inputs_invalid: The input path is required.\n" + trace);
+    }
+
+    [Theory]
+    [InlineData("run show 7 --web", "/executions/7")]
+    [InlineData("runbook view rb-x --web", "/runbooks/rb-x")]
+    [InlineData("approvals --web", "/approvals")]
+    [InlineData("console", "/")]
+    public async Task Web_OpensConsolePageWithoutRequest(string line, string path)
+    {
+        await using var api = await StandInApi.StartAsync();
+        List<string> opened = [];
+        using var cli = new CliTestHarness(api) { OpenBrowser = url => { opened.Add(url); return true; } };
+
+        (await cli.RunAsync(line.Split(' '))).ShouldBe(0, cli.Error);
+
+        opened.ShouldBe([api.Address + path]);
+        api.Requests.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Yaml_AwkwardStrings_AreReadBackByYamlDotNet()
+    {
+        string[] values = ["plain text", "no", "007", "a: b # c", "- x", "", " pad ", "two\nlines\t\"q\" \\n", "\u001b[31m é \u202e 😀"];
+        var json = JsonSerializer.SerializeToElement(new { items = new[] { new { values, empty = Array.Empty<int>() } } });
+
+        var yaml = new YamlStream();
+        yaml.Load(new StringReader(string.Join('\n', YamlOutputFormatter.FormatLines(json))));
+
+        var read = ((YamlSequenceNode)yaml.Documents[0].RootNode["items"][0]["values"]).Cast<YamlScalarNode>().ToList();
+        read.Select(node => node.Value).ShouldBe(values);
+        read.Where(node => node.Style == YamlDotNet.Core.ScalarStyle.Plain).Select(node => node.Value).ShouldBe(["plain text"]);
+    }
+
+    [Theory]
+    [InlineData(".ticket_id", 0, "INC-1\n", 1)]
+    [InlineData(".[", 2, "", 0)]
+    public async Task Jq_FiltersOutput_OrFailsBeforeAnyRequest(string expression, int exitCode, string output, int requests)
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/jq"), "jq is not installed");
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions", ApiResponseSamples.BuildSession());
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "start", "rb-x", "--jq", expression)).ShouldBe(exitCode, cli.Error);
+
+        cli.Out.ShouldBe(output);
+        api.Requests.Count.ShouldBe(requests);
+    }
+}
