@@ -8,6 +8,9 @@
 ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0.401-noble
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0.12-noble
 ARG NODE=docker.io/library/node:22.20.0-slim
+ARG KUBECTL=registry.k8s.io/kubectl:v1.34.3
+
+FROM ${KUBECTL} AS kubectl
 
 FROM ${NODE} AS console
 WORKDIR /source
@@ -61,10 +64,11 @@ EXPOSE 8080 8443 11111 30000
 ENTRYPOINT ["dotnet", "Cavra.Actors.ApiHost.dll"]
 
 FROM base AS sandbox
-# What the sandbox is made of, and what runbooks may expect of a worker with the capabilities openssl and postgres.
+# The sandbox, and the programs that steps need for hosts, playbooks, PostgreSQL and Kubernetes.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends bubblewrap libseccomp2 openssl postgresql-client \
+ && apt-get install -y --no-install-recommends ansible-core bubblewrap git libseccomp2 openssh-client openssl postgresql-client \
  && rm -rf /var/lib/apt/lists/*
+COPY --from=kubectl /bin/kubectl /usr/local/bin/kubectl
 
 FROM sandbox AS engine
 COPY --from=build /published/host .

@@ -16,7 +16,7 @@ public partial class ContainerTests
         var text = File.ReadAllText(DeployFiles.GetPath("Dockerfile"));
         var stages = FromInstructionRegex().Matches(text).ToDictionary(m => m.Groups["name"].Value, m => m);
 
-        foreach (var argument in ArgInstructionRegex().Matches(text).Select(m => m.Groups["image"].Value)) argument.ShouldMatch(@":\d+\.\d+\.\d+-[a-z]+$");
+        foreach (var argument in ArgInstructionRegex().Matches(text).Select(m => m.Groups["image"].Value)) argument.ShouldMatch(@":v?\d+\.\d+\.\d+(-[a-z]+)?$");
         stages.Values.Select(m => m.Groups["from"].Value).Where(f => !f.StartsWith("${", StringComparison.Ordinal)).ShouldBeSubsetOf(stages.Keys);
         CopyFromStageRegex().Matches(text).Select(m => m.Groups["stage"].Value).ShouldBeSubsetOf(stages.Keys);
         foreach (var final in new[] { "silo", "host", "worker", "engine" })

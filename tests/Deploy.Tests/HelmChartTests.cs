@@ -52,6 +52,23 @@ public sealed class HelmChartTests : IDisposable
     }
 
     [HelmFact]
+    public async Task Render_NumericSettings_KeepsEveryDigit()
+    {
+        const string values = """
+            settings: {CAVRA_API__BURST: 1000000, CAVRA_A: 0.25, CAVRA_B: 0, CAVRA_C: false}
+            silo: {settings: {CAVRA_D: 10995116277760, CAVRA_CLUSTER__SILO_PORT: 1000000}}
+            """;
+        var objects = (await _helm.RenderChartAsync(values)).ToDictionary(GetObjectId);
+
+        ((string[])["API__BURST", "A", "B", "C"]).Select(name => objects["ConfigMap cavra-hosts"].GetText("data/CAVRA_" + name))
+            .ShouldBe(["1000000", "0.25", "0", "false"]);
+        var variables = objects["StatefulSet cavra-silo"].GetItems("spec/template/spec/containers/0/env")
+            .ToDictionary(e => e.GetText("name"), e => e.GetText("value"));
+        variables["CAVRA_D"].ShouldBe("10995116277760");
+        variables["CAVRA_CLUSTER__SILO_PORT"].ShouldBe("1000000");
+    }
+
+    [HelmFact]
     public async Task Render_OrleansTransport_ConnectsWorkersToGatewayPortOnly()
     {
         const string values = "{worker: {transport: orleans}, secrets: {agents: own-agents}, settings: {CAVRA_CLUSTER__ID: blue}}";

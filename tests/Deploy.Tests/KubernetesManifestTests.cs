@@ -125,6 +125,13 @@ public class KubernetesManifestTests
             Manifests.ShouldContain(o => o.GetText("kind") == "Service" && o.GetText("metadata/name") == set.GetText("spec/serviceName"));
     }
 
+    [Theory]
+    [InlineData("cavra-silo", "22", "443")]
+    [InlineData("cavra-worker", "22", "443", "6443")]
+    public void Manifests_NetworkPolicy_AllowsGitHostsAndClusters(string name, params string[] ports) =>
+        ports.ShouldBeSubsetOf(Manifests.Single(o => o.GetText("kind") == "NetworkPolicy" && o.GetText("metadata/name") == name)
+            .GetItems("spec/egress").Where(rule => rule.GetNode("to") is null).SelectMany(rule => rule.GetItems("ports")).Select(p => p.GetText("port")));
+
     /// <summary>PostgreSQL and Vault may run in the same namespace, and the policies must not isolate them.</summary>
     [Fact]
     public void Manifests_EveryNetworkPolicy_SelectsOnlyCavraPods() =>

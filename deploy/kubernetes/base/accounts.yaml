@@ -1,4 +1,4 @@
-# Nobody here talks to Kubernetes: the accounts exist so that nothing runs under the namespace's default one.
+# These accounts have no permissions. They exist so that no pod runs under the namespace's default account.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -37,8 +37,8 @@ spec:
   egress:
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: cavra-silo } } }]
       ports: [{ port: 11111 }, { port: 30000 }]
-    # PostgreSQL, Redis where it is the membership, Vault, and https for connectors.
-    - ports: [{ port: 5432 }, { port: 6379 }, { port: 8200 }, { port: 443 }]
+    # PostgreSQL, Redis, Vault, HTTPS for notifications and Git, and SSH for Git.
+    - ports: [{ port: 5432 }, { port: 6379 }, { port: 8200 }, { port: 443 }, { port: 22 }]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -57,10 +57,10 @@ spec:
   egress:
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: cavra-silo } } }]
       ports: [{ port: 30000 }]
-    # The same, and the issuer's keys.
+    # PostgreSQL, Redis, Vault, and HTTPS for the identity provider.
     - ports: [{ port: 5432 }, { port: 6379 }, { port: 8200 }, { port: 443 }]
 ---
-# A worker reaches its orchestrator and Vault; the targets that runbooks list are added per overlay.
+# Add the other destinations that your runbooks list under `network` in an overlay, or in the Helm value networkPolicy.workers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -71,4 +71,5 @@ spec:
   egress:
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: cavra-api } } }]
       ports: [{ port: 8443 }]
-    - ports: [{ port: 8200 }]
+    # Vault, SSH for hosts and Ansible, and the usual ports of Kubernetes API servers.
+    - ports: [{ port: 8200 }, { port: 22 }, { port: 443 }, { port: 6443 }]

@@ -15,6 +15,11 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
+{{- /* Formats a setting. Helm reads every number as a float, which toString would print as 1e+06 for a million. */}}
+{{- define "cavra.text" -}}
+{{ if kindIs "float64" . }}{{ toJson . }}{{ else }}{{ toString . }}{{ end }}
+{{- end }}
+
 {{- /* The variables of all hosts: those of the manifests, then the values'. */}}
 {{- define "cavra.settings" -}}
 {{- $settings := dict }}
@@ -26,7 +31,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- $_ := set $settings "CAVRA_PUBLIC_URL" (printf "http%s://%s" (ternary "s" "" (ne .Values.ingress.tlsSecret "")) .Values.ingress.host) }}
 {{- end }}
 {{- range $name, $value := .Values.settings }}
-{{- $_ := set $settings $name (toString $value) }}
+{{- $_ := set $settings $name (include "cavra.text" $value) }}
 {{- end }}
 {{- toYaml $settings }}
 {{- end }}
@@ -42,14 +47,14 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- $left := deepCopy .settings }}
 {{- range .env }}
 {{- if hasKey $left .name }}
-- {{ dict "name" .name "value" (get $left .name | toString) | toJson }}
+- {{ dict "name" .name "value" (include "cavra.text" (get $left .name)) | toJson }}
 {{- $_ := unset $left .name }}
 {{- else }}
 - {{ toJson . }}
 {{- end }}
 {{- end }}
 {{- range $name, $value := $left }}
-- {{ dict "name" $name "value" (toString $value) | toJson }}
+- {{ dict "name" $name "value" (include "cavra.text" $value) | toJson }}
 {{- end }}
 {{- end }}
 
