@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Domain.Workers;
@@ -23,7 +24,8 @@ namespace Cavra.Actors.WorkerGateway;
 /// </summary>
 internal sealed partial class BuiltInWorkerService(
     WorkerGrainClientFactory clients, CredentialLeaseService leases, LoginCertificateIssuer certifier,
-    SessionFileTransferService files, EmbeddedWorkerServerInfo serverInfo, WorkerTimingOptions timing, RedactionRules redaction,
+    SessionFileTransferService files, SavedObjectService savedObjects,
+    EmbeddedWorkerServerInfo serverInfo, WorkerTimingOptions timing, RedactionRules redaction,
     IConfiguration configuration,
     PolicyDataProvider policy, TimeProvider time, ILoggerFactory loggers) : BackgroundService
 {
@@ -41,7 +43,8 @@ internal sealed partial class BuiltInWorkerService(
         try
         {
             var server = new InProcessOrchestratorClient(
-                EmbeddedWorkerKind.BuiltIn, clients.CreateForInProcessEngine(_name), leases, certifier, files, timing, redaction, time, _logger);
+                EmbeddedWorkerKind.BuiltIn, clients.CreateForInProcessEngine(_name), leases, certifier, files, savedObjects, timing,
+                redaction, time, _logger);
             await using var worker = await WorkerRuntime.StartAsync(
                 BuildWorkerOptions(),
                 server,

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Installation.Files;
@@ -22,7 +23,8 @@ namespace Cavra.Actors.WorkerGateway;
 /// </summary>
 public sealed partial class ClusterWorkerService(
     WorkerGrainClientFactory clients, CredentialLeaseService leases, LoginCertificateIssuer certifier,
-    SessionFileTransferService files, EmbeddedWorkerServerInfo serverInfo, WorkerTimingOptions timing, RedactionRules redaction,
+    SessionFileTransferService files, SavedObjectService savedObjects,
+    EmbeddedWorkerServerInfo serverInfo, WorkerTimingOptions timing, RedactionRules redaction,
     IConfiguration configuration,
     PolicyDataProvider policy, IHostApplicationLifetime lifetime, TimeProvider time, ILoggerFactory loggers) : IHostedService
 {
@@ -39,7 +41,7 @@ public sealed partial class ClusterWorkerService(
         PrivateFile.CreateFolder(options.DataFolder);
         var key = PrivateFile.ReadOrCreate(Path.Combine(options.DataFolder, "identity"), static () => "cluster-" + Guid.NewGuid().ToString("N"));
         var server = new InProcessOrchestratorClient(
-            EmbeddedWorkerKind.ForClusterWorker(key), clients.CreateForInProcessEngine(options.Name), leases, certifier, files, timing,
+            EmbeddedWorkerKind.ForClusterWorker(key), clients.CreateForInProcessEngine(options.Name), leases, certifier, files, savedObjects, timing,
             redaction, time, _logger);
         _worker = await WorkerRuntime.StartAsync(options, server, new WorkerStepPolicyEvaluator(policy), time, loggers);
         LogWorkerStarted(options.Name, string.Join(',', _worker.Profiles));

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials;
@@ -7,6 +8,7 @@ using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Wire;
@@ -27,6 +29,7 @@ internal sealed class InProcessOrchestratorClient(
     CredentialLeaseService leases,
     LoginCertificateIssuer certifier,
     SessionFileTransferService files,
+    SavedObjectService savedObjects,
     WorkerTimingOptions timing,
     RedactionRules redaction,
     TimeProvider time,
@@ -113,6 +116,13 @@ internal sealed class InProcessOrchestratorClient(
         var chunk = new KeptFileChunk(piece.Sha256, piece.Size, piece.Offset, piece.Content);
         var (status, refusal) = await CallOrchestratorAsync(() => files.StoreArtifactChunkAsync(client, session, chunk, cancellationToken));
         return status ?? throw new OrchestratorClientException(refusal!.Code, refusal.Detail);
+    }
+
+    /// <inheritdoc/>
+    public async Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        var (found, refusal) = await CallOrchestratorAsync(() => savedObjects.HandleRequestAsync(client.Worker, request, cancellationToken));
+        return refusal is null ? found : throw new OrchestratorClientException(refusal.Code, refusal.Detail);
     }
 
     /// <inheritdoc/>

@@ -89,7 +89,7 @@ internal sealed record CommandToRun
     [JsonPropertyName("cluster"), Description("The Kubernetes cluster for kubectl, oc and helm (see list_kube_clusters). Use instead of hosts.")]
     public string? Cluster { get; init; }
 
-    [JsonPropertyName("rollback"), Description("If the command makes a change, the shell command that rolls it back.")]
+    [JsonPropertyName("rollback"), Description("If the command makes a change, the shell command that rolls it back. With a cluster, 'auto' restores the changed Kubernetes objects.")]
     public string? Rollback { get; init; }
 
     [JsonPropertyName("no_rollback"), Description("If the change is irreversible, the reason why it cannot be rolled back.")]

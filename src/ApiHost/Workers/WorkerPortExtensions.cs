@@ -13,6 +13,7 @@ internal static class WorkerPortExtensions
         .AddSingleton<WorkerRegistrationEndpoints>()
         .AddSingleton<StepResultEndpoints>()
         .AddSingleton<WorkerFileEndpoints>()
+        .AddSingleton<SavedObjectEndpoints>()
         .AddSingleton<SessionFileTransferService>()
         .AddSingleton<WorkerSocketEndpoints>()
         .AddSingleton<LongPollEndpoints>()

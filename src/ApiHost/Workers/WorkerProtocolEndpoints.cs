@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <summary>Maps the worker protocol endpoints. They are available only on the worker port.</summary>
 internal sealed class WorkerProtocolEndpoints(
     WorkerRegistrationEndpoints registrations, StepResultEndpoints stepResults, WorkerCredentialEndpoints credentials, WorkerSocketEndpoints sockets,
-    LongPollEndpoints polls, WorkerFileEndpoints files)
+    LongPollEndpoints polls, WorkerFileEndpoints files, SavedObjectEndpoints savedObjects)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -20,6 +20,7 @@ internal sealed class WorkerProtocolEndpoints(
         MapStepResultEndpoint(group);
         MapCredentialEndpoints(group);
         MapFileEndpoints(group);
+        savedObjects.Map(group);
         MapLongPollEndpoint(group);
         MapShutdownEndpoints(group);
         routes

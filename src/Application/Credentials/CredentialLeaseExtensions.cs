@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Kubernetes;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Application.Credentials;
@@ -6,7 +7,7 @@ namespace Cavra.Actors.Application.Credentials;
 public static class CredentialLeaseExtensions
 {
     public static IServiceCollection AddCredentialLeases(this IServiceCollection services) =>
-        services.AddSingleton<LeaseMetrics>().AddSingleton<CredentialLeaseService>();
+        services.AddSingleton<LeaseMetrics>().AddSingleton<CredentialLeaseService>().AddSingleton<SavedObjectService>();
 
     /// <summary>Registers the cleanup of abandoned leases and the services that report lease gaps and Vault health.</summary>
     public static IServiceCollection AddLeaseCleanup(this IServiceCollection services) => services

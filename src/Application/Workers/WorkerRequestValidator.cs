@@ -2,6 +2,7 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
@@ -67,6 +68,12 @@ public static class WorkerRequestValidator
         && IsValidName(request.AssignmentId.Value, MaxIdLength)
             ? null
             : $"the step must have a session_id, an assignment_id, and a step_number and attempt from 1 to {MaxNumber}";
+
+    public static string? FindInvalidField(SavedObjectRequest? request) =>
+        request is { Session.Value: > 0, StepNumber: >= 1 and <= MaxNumber, Position: > 0, Content.Length: <= SavedObject.MaxBytes }
+        && Enum.IsDefined(request.Action)
+            ? null
+            : $"a saved object must have an action, a run ID, a step number, a position, and at most {SavedObject.MaxBytes} bytes of content";
 
     public static string? FindInvalidField(LoginRequest? request) => request switch
     {

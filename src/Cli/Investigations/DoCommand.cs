@@ -47,7 +47,7 @@ internal sealed class DoCommand
     private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
     private readonly Option<string?> _rollback = new("--rollback")
     {
-        Description = "Command that undoes the change. It runs automatically if the main command fails, and is included in any runbook that you "
+        Description = "Command that undoes the change, or auto to restore the Kubernetes objects that it changed. It runs automatically if the main command fails, and is included in any runbook that you "
             + "draft from the investigation.",
         HelpName = "COMMAND",
     };

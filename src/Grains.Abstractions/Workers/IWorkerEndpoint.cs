@@ -1,6 +1,7 @@
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
 using Orleans.CodeGeneration;
 
@@ -61,6 +62,10 @@ public interface IWorkerEndpoint : IGrainWithStringKey
     /// <summary>Stores a chunk of an artifact. The last call reads the whole file again to verify its digest. Idempotent.</summary>
     [Alias("KeepFile"), ResponseTimeout("02:00:00")]
     Task<EndpointReply<(long Stored, bool IsWhole)>> StoreArtifactChunkAsync(SessionId session, KeptFileChunk chunk);
+
+    /// <summary>Saves, loads or removes a Kubernetes object for a step's automatic rollback. Idempotent.</summary>
+    [Alias("SavedObject"), ResponseTimeout("00:02:00")]
+    Task<EndpointReply<SavedObject?>> AccessSavedObjectAsync(SavedObjectRequest request);
 
     /// <summary>Stops the assignment of new runs to this worker.</summary>
     [Alias("Drain")]

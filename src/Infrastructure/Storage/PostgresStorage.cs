@@ -34,6 +34,7 @@ using Cavra.Actors.Storage.Hosts;
 using Cavra.Actors.Storage.Inputs;
 using Cavra.Actors.Storage.Investigations;
 using Cavra.Actors.Storage.Journal;
+using Cavra.Actors.Storage.Kubernetes;
 using Cavra.Actors.Storage.LocalServer;
 using Cavra.Actors.Storage.Notifications;
 using Cavra.Actors.Storage.Operations;
@@ -107,6 +108,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         Hooks = new HookStore(Database);
         InputFiles = new InputFileStore(Database, time);
         KeptFiles = new ArtifactStore(Database, time);
+        SavedObjects = new SavedObjectStore(Database);
         Retention = new RetentionStore(Database);
         var breakGlass = new BreakGlassStore(Database);
         BreakGlass = breakGlass;
@@ -212,6 +214,8 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     /// <summary>Stores the artifacts that steps produce.</summary>
     public IArtifactStore KeptFiles { get; }
+
+    public ISavedObjectStore SavedObjects { get; }
 
     /// <summary>Manages archives, retention holds and deletion of old sessions.</summary>
     public IRetentionStore Retention { get; }

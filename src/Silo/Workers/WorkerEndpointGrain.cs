@@ -1,11 +1,13 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -20,7 +22,7 @@ namespace Cavra.Actors.Silo.Workers;
 [GrainType("workerendpoint"), StatelessWorker(1), Reentrant]
 internal sealed partial class WorkerEndpointGrain(
     WorkerConnectionRegistry connections, CredentialLeaseService leases, LoginCertificateIssuer certifier, SessionFileTransferService files,
-    WorkerTimingOptions timing,
+    SavedObjectService savedObjects, WorkerTimingOptions timing,
     ILogger<WorkerEndpointGrain> log) : Grain, IWorkerEndpoint, IIncomingGrainCallFilter
 {
     private const int MaxNotesBytes = 256 * 1024;
@@ -111,6 +113,13 @@ internal sealed partial class WorkerEndpointGrain(
         {
             var (progress, refusal) = await files.StoreArtifactChunkAsync(worker.Client, session, chunk, worker.Closed);
             return new((progress?.StoredBytes ?? 0, progress?.IsComplete ?? false), refusal);
+        });
+
+    public Task<EndpointReply<SavedObject?>> AccessSavedObjectAsync(SavedObjectRequest request) =>
+        HandleWorkerCallAsync<SavedObject?>(WorkerRequestValidator.FindInvalidField(request), async worker =>
+        {
+            var (found, refusal) = await savedObjects.HandleRequestAsync(worker.Identity.Worker, request, worker.Closed);
+            return new(found, refusal);
         });
 
     public Task<EndpointReply<bool>> DrainAsync() =>

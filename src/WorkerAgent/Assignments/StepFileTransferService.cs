@@ -3,6 +3,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
@@ -47,6 +48,10 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             ? null
             : new ArtifactUploader(
                 server, command.SessionId, step.Keep, Path.Combine(folders.GetFilesFolderPath(command.AssignmentId), "kept"), time);
+
+    /// <summary>Creates the client for the Kubernetes objects that a step saves. Returns null unless the step has <c>rollback: auto</c>.</summary>
+    internal SavedObjectClient? CreateSavedObjectClient(CommandFrame command, PlannedStep step, TimeProvider time) =>
+        step.Rollback is { Automatic: true } ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time) : null;
 
     private async Task<string> DownloadInputFileAsync(CommandFrame command, InputFile file, CancellationToken cancellationToken)
     {

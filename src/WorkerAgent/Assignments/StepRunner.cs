@@ -6,6 +6,7 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Journal;
+using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
@@ -138,9 +139,12 @@ internal sealed partial class StepRunner(
             using var logins = credentials.CreateCertificateProvider(command, prepared.Hosts);
             if (logins is not null)
                 prepared = prepared with { Certificates = logins, Credentials = [logins.PrivateKeyFile] };
+            var savedObjects = files.CreateSavedObjectClient(command, step!, time);
             prepared = prepared with
             {
                 Files = inputFiles,
+                SavedObjects = savedObjects,
+                KubeInterceptor = savedObjects is null ? null : new ObjectSavingInterceptor(savedObjects),
                 Uploader = files.CreateArtifactUploader(
                 command, step!, time),
                 LaterSteps = execution.LaterSteps,

@@ -5,6 +5,7 @@ using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.GrainClient;
@@ -86,6 +87,10 @@ internal sealed class GrainOrchestratorClient(GatewayClient client, TimeSpan pin
             client.UploadArtifactChunkAsync(session, piece.Sha256, piece.Size, piece.Offset, piece.Content, cancellationToken));
         return new ArtifactUploadStatus(stored, isWhole);
     }
+
+    /// <inheritdoc/>
+    public Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken) =>
+        TranslateErrorAsync(client.AccessSavedObjectAsync(request, cancellationToken));
 
     /// <inheritdoc/>
     public Task DrainWorkerAsync(CancellationToken cancellationToken) => TranslateErrorAsync(client.DrainWorkerAsync(cancellationToken));

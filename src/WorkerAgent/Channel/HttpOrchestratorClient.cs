@@ -8,6 +8,7 @@ using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -252,6 +253,23 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
     }
 
     /// <inheritdoc/>
+    public async Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        var path = string.Create(CultureInfo.InvariantCulture,
+            $"/api/v1/agent/{Uri.EscapeDataString(_name)}/sessions/{request.Session}/saved-objects?step={request.StepNumber}&position={request.Position}");
+        using var message = new HttpRequestMessage(request.Action == SavedObjectAction.Remove ? HttpMethod.Delete : HttpMethod.Get, path);
+        if (request.Action == SavedObjectAction.Save)
+        {
+            message.Method = HttpMethod.Put;
+            message.Content = new ByteArrayContent(request.Content) { Headers = { ContentType = new("application/octet-stream") } };
+        }
+
+        using var response = await SendRequestAsync(() => _http.SendAsync(message, cancellationToken));
+        await EnsureSuccessStatusAsync(response, cancellationToken);
+        return await response.Content.ReadFromJsonAsync(AnswerJson.Default.SavedObject, cancellationToken) is { Position: > 0 } found ? found : null;
+    }
+
+    /// <inheritdoc/>
     public async Task DrainWorkerAsync(CancellationToken cancellationToken)
     {
         using var response = await SendRequestAsync(() =>
@@ -344,5 +362,6 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
     [JsonSerializable(typeof(CertificatesAnswer))]
     [JsonSerializable(typeof(KeepAnswer))]
     [JsonSerializable(typeof(KeptFileRoom))]
+    [JsonSerializable(typeof(SavedObject))]
     private sealed partial class AnswerJson : JsonSerializerContext;
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -51,6 +52,9 @@ public interface IOrchestratorClient : IAsyncDisposable
 
     /// <summary>Uploads one chunk of an artifact. The response indicates where to continue. Idempotent.</summary>
     Task<ArtifactUploadStatus> UploadArtifactChunkAsync(SessionId session, ArtifactUploadChunk piece, CancellationToken cancellationToken);
+
+    /// <summary>Saves, loads or removes a Kubernetes object for a step's automatic rollback. Only a load returns an object. Idempotent.</summary>
+    Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken);
 
     /// <summary>Tells the orchestrator to stop assigning new work to this worker.</summary>
     Task DrainWorkerAsync(CancellationToken cancellationToken);

@@ -43,7 +43,9 @@ internal sealed class SandboxStepExecutor(
         step = step with { ShellState = shellState };
         await using var pump = new StepOutputPump(observer.OnOutputAsync, time, outputLimitBytes, cancellationToken, step.Hosts.Length);
         var driftChecker = new PreviewDriftChecker(commands, step, observer, pump, time);
-        var result = !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
+        var result = step is { IsRollback: true, SavedObjects: not null }
+            ? await commands.RestoreObjectsAsync(step, observer, pump, cancellationToken)
+            : !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
             : await driftChecker.CheckForDriftAsync(observer.OnStartingAsync, cancellationToken)
                 ?? await commands.RunAsync(step, null, observer.OnStartingAsync, observer.WaitForLeaseAsync, pump, cancellationToken);
         var shellChanges = shellState?.GetChanges() ?? default;

@@ -6,6 +6,7 @@ using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -57,6 +58,9 @@ internal sealed record StepExecution
 
     /// <summary>Runs around each change that the step makes in its Kubernetes cluster. Null if changes are only forwarded.</summary>
     internal IKubernetesMutationInterceptor? KubeInterceptor { get; init; }
+
+    /// <summary>The Kubernetes objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
+    internal SavedObjectClient? SavedObjects { get; init; }
 
     /// <summary>The proxy through which the step reaches its Kubernetes cluster. Set only while the command runs.</summary>
     internal KubernetesProxy? KubeProxy { get; init; }

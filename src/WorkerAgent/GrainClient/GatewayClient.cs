@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
@@ -94,6 +95,10 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
             ? DigestTimeout
             : TransferTimeout, cancellationToken);
     }
+
+    /// <inheritdoc cref="IWorkerEndpoint.AccessSavedObjectAsync"/>
+    public Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken) =>
+        _caller.InvokeEndpointAsync(e => e.AccessSavedObjectAsync(request), TransferTimeout, cancellationToken);
 
     /// <inheritdoc cref="IWorkerEndpoint.DrainAsync"/>
     public Task DrainWorkerAsync(CancellationToken cancellationToken) =>

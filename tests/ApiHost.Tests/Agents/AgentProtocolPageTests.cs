@@ -45,6 +45,9 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             "A worker calls this endpoint to upload an artifact (a file that a step produced) in chunks of up to 1 MiB. In the path, `{id}` "
             + "is the run ID and `{sha256}` is the SHA-256 digest of the whole file. Send an empty request body to start the upload, and then "
             + "send each chunk as a request body. After all bytes are stored, send another empty body to complete the upload.",
+        ["saved-objects"] =
+            "A worker calls this endpoint before a step with `rollback: auto` changes a Kubernetes object. The request body is the worker's "
+            + "record of the object, up to 2.5 MiB, which the server encrypts and stores. In the path, `{id}` is the run ID.",
         ["frames"] =
             "A worker that cannot use a WebSocket calls this endpoint to exchange JSON messages (frames) with the server by long polling. A "
             + "series of these requests forms one logical connection, called a channel. Send outgoing messages as a JSON array in the request "
@@ -86,6 +89,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         ["notes"] = "The response is the same even if a lease has already ended, so you can safely retry the request.",
         ["certificates"] = "The response contains the certificates in OpenSSH format.",
         ["kept-files"] = "In the response, `stored` is the number of bytes stored so far, and `whole` is true when the upload is complete.",
+        ["saved-objects"] = "The server responds after the object is stored durably. You can safely retry the request.",
         ["frames"] = "The response contains the server's messages in `frames`, and the `channel` and `next` values to use in your next request.",
     };
 

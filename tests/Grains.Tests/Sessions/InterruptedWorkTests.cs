@@ -18,6 +18,7 @@ public class InterruptedWorkTests
     [InlineData("ansible", "it is no longer running on web-1")]
     [InlineData("systemctl", "shows no job for nginx")]
     [InlineData("network", "its requests at api:443 have finished")]
+    [InlineData("cluster", "cluster shop has finished its last request")]
     public void RemoteWork_WorkerCrashes_PausesUntilAnOperatorRollsBack(string kind, string expectedCheck)
     {
         foreach (var restartsInTime in new[] { true, false })
@@ -34,6 +35,19 @@ public class InterruptedWorkTests
             scenario.ExecuteCommand(new RollBackSession(null, "checked") { Actor = Operator });
             scenario.State.ShouldBe(SessionState.Rollback);
         }
+    }
+
+    [Fact]
+    public void ReadOnlyClusterStep_RunIsRolledBack_IsNotReportedAsRemainingChange()
+    {
+        var read = Step(1) with { Cluster = new() { Name = "shop", Server = "https://k8s.example" }, EnforceReadOnly = true };
+        var scenario = new SessionScenario(Plan(read, WithRollback(Step(2)))).AssignWorker();
+
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Succeeded, 0, null));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, 1, StepReason.ExitCode));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Succeeded, 0, null));
+
+        scenario.Current.Detail.ShouldBe("rolled back step 2");
     }
 
     [Theory]
@@ -124,6 +138,7 @@ public class InterruptedWorkTests
             "host" => step with { Connector = "host" },
             "systemctl" => step with { Connector = "host", Services = ["nginx"] },
             "network" => step with { Network = ["api:443"] },
+            "cluster" => step with { Cluster = new() { Name = "shop", Server = "https://k8s.example" } },
             "ssh" or "ansible" => WithThreeHosts(step) with { Connector = kind },
             _ => step with { Connector = kind, Network = ["api:443"] },
         };

@@ -3,6 +3,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Digests;
@@ -313,6 +314,9 @@ internal sealed class InMemoryOrchestratorClient(OrchestratorStandIn standIn) : 
 
     public Task<ImmutableArray<string>> RequestSshCertificatesAsync(CertificateRequest request, CancellationToken cancellationToken) =>
         throw new OrchestratorClientException("not_found", "no host takes certificates here");
+
+    public Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken)
     {

@@ -124,7 +124,7 @@ internal sealed class AdHocCommandEndpoints(
             Namespace = body.ReadName("namespace", "The default namespace in the cluster. The command cannot change anything outside it", MaxNameLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
-            Rollback = body.ReadString("rollback", "The shell command that rolls back the change", AdHocCommand.MaxTextLength),
+            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the Kubernetes objects that it changed", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");

@@ -11,7 +11,7 @@ export interface RunbookStep {
   irreversible?: boolean
   approval?: { quorum: string }
   /** A step that asks has what a person does to undo it. */
-  rollback?: { command?: CommandText; ask?: string; conditions?: string[] }
+  rollback?: 'auto' | { command?: CommandText; ask?: string; conditions?: string[] }
   connector?: string
   hosts?: string[]
   when?: string
@@ -49,7 +49,8 @@ export function phasesOf(runbook: RunbookParts): { title: string; steps: Numbere
 }
 
 /** What undoes a step, as plans show it: of what a person does, the question. */
-export const undoOf = ({ command, ask }: NonNullable<RunbookStep['rollback']>): CommandText => command ?? ['ask', ask ?? '']
+export const undoOf = (rollback: NonNullable<RunbookStep['rollback']>): CommandText =>
+  rollback === 'auto' ? ['auto'] : (rollback.command ?? ['ask', rollback.ask ?? ''])
 
 /** Who has to agree to a step wherever it runs; null when that is left to the environment's policy. */
 export function approvalOf(step: RunbookStep): string | null {

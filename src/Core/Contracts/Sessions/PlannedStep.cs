@@ -233,6 +233,13 @@ public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, Imm
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepQuestion? Ask { get; init; }
 
+    /// <summary>
+    /// Whether the worker restores the Kubernetes objects that the step changed, instead of running a command. The command is then
+    /// <c>auto</c>. Default: false.
+    /// </summary>
+    [Id(110), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Automatic { get; init; }
+
     /// <summary>The manual rollback's question, with the currently known values substituted.</summary>
     [JsonIgnore]
     public StepQuestion? Question => Ask is null ? null : Ask with { Text = Command.Argv[^1] };

@@ -239,6 +239,9 @@ public sealed record RollbackView
     /// For a manual rollback, the task that replaces the command. While the state is pending, the run waits for the answer (additive).
     /// </summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepQuestion? Ask { get; init; }
+
+    /// <summary>Whether the rollback restores the Kubernetes objects that the step changed, instead of running a command. Default: false.</summary>
+    [Id(110), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Automatic { get; init; }
 }
 
 /// <summary>The last part of a step's output.</summary>

@@ -189,7 +189,11 @@ public static partial class RunbookDraftGenerator
             options.Add("# become: " + account);
         if (command.NoRollbackReason is not null)
             options.Add("# irreversible: true");
+        if (command.Rollback == AutomaticRollback.Keyword)
+            options.Add("# rollback: auto");
         AppendCodeBlock(page, step.Shell, options, script);
+        if (command.Rollback == AutomaticRollback.Keyword)
+            return;
         if (command.NoRollbackReason is { } reason)
             page.Append(CultureInfo.InvariantCulture, $"\n> No rollback: {ToSingleLine(reason)}\n");
         else if (command.Rollback is { } rollback)

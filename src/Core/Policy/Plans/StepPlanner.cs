@@ -143,6 +143,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                 {
                     Become = rollback.Become,
                     Ask = rollback.Ask,
+                    Automatic = rollback.IsAutomatic,
                 }
                 : null,
             RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
@@ -277,7 +278,9 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             EnforceReadOnly = planned.EnforceReadOnly
                 || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, decision),
-            RollbackDecision = rollbackDecision is null ? null : HideShellValues(planned, rollbackDecision),
+            RollbackDecision = planned.Rollback is { Automatic: true } ? AutomaticRollbackRule.Evaluate(planned, request)
+                : rollbackDecision is null ? null
+                : HideShellValues(planned, rollbackDecision),
             MaxRetries = StepFailureRules.GetMaxRetries(step, planned.Phase, destructive),
             Quorum = (decision.TwoKey ? quorum?.WithTwoKeys() ?? QuorumExpression.TwoKeys : quorum ?? QuorumExpression.OneApprover).Text,
         };

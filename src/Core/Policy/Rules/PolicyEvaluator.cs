@@ -83,8 +83,8 @@ public sealed record PolicyQuestion
         IsDryRun = step.IsDryRun,
     };
 
-    /// <summary>Creates the policy question for a step's rollback, or returns null if the step has none.</summary>
-    public static PolicyQuestion? ForRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback is null ? null : new()
+    /// <summary>Creates the policy question for a step's rollback command, or returns null if the step has none.</summary>
+    public static PolicyQuestion? ForRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback?.Automatic != false ? null : new()
     {
         Profile = profile,
         Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: true)),

@@ -32,6 +32,9 @@ public static class WorkerPolicyChecker
         var planned = isRollback ? step.RollbackDecision ?? step.Decision : step.Decision;
         if (planned.Verdict == Verdict.Deny)
             return planned.Reason;
+        // An automatic rollback runs no command. It can only restore what the step was allowed to change.
+        if (isRollback && step.Rollback is { Automatic: true })
+            return null;
         var question = isRollback ? PolicyQuestion.ForRollback(step, profile) : PolicyQuestion.ForStep(step, profile);
         if (question is null)
             return $"step {step.Number} has no rollback";

@@ -131,5 +131,8 @@ public static class StepDigest
     {
         WriteCommand(digest, rollback.Command, rollback.TimeoutSeconds);
         digest.WriteStrings(rollback.Conditions);
+        // Write nothing for a rollback command, so its digest matches the one from earlier releases.
+        if (rollback.Automatic)
+            digest.WriteString("automatic");
     }
 }

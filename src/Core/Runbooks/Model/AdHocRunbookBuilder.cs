@@ -169,7 +169,11 @@ public static class AdHocRunbookBuilder
         WriteOptionalString(json, "namespace", command.Namespace);
         WriteOptionalString(json, "become", command.Become);
         WriteOptionalString(json, "timeout", command.Timeout);
-        if (command.Rollback is { } rollback)
+        if (command.Rollback == AutomaticRollback.Keyword)
+        {
+            json.WriteString("rollback", AutomaticRollback.Keyword);
+        }
+        else if (command.Rollback is { } rollback)
         {
             json.WriteStartObject("rollback");
             WriteCommand(json, rollback, command.Block);

@@ -99,6 +99,9 @@ public sealed record RollbackCommand(StepCommand Command, TimeSpan Timeout, Immu
     /// stored in the command.
     /// </summary>
     public StepQuestion? Ask { get; init; }
+
+    /// <summary>Whether the rollback is <c>auto</c>: the worker restores the Kubernetes objects that the step changed.</summary>
+    public bool IsAutomatic { get; init; }
 }
 
 /// <summary>A credential that a step requests.</summary>

@@ -55,6 +55,13 @@ internal sealed partial class RunbookValidator
     {
         if (step.Rollback is not { } rollback)
             return;
+        if (rollback.IsAutomatic)
+        {
+            if (AutomaticRollback.FindProblem(step) is { } problem)
+                AddError(path + ".rollback", problem);
+            return;
+        }
+
         if (step.Ask is null != rollback.Ask is null)
             AddError(path + ".rollback", step.Ask is null ? "The rollback of a command step must be a command. Only a manual step can have a manual "
                 + "rollback."

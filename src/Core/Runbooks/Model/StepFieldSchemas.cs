@@ -75,7 +75,7 @@ internal static class StepFieldSchemas
     public static readonly TextShape AnswererShape = new("The group or role that can complete this manual step. Default: anyone who "
         + "can operate the run.", 128);
 
-    public static readonly ValueShape RollbackShape = new ObjectShape("How to roll back the step.",
+    private static readonly ValueShape RollbackCommandShape = new ObjectShape("How to roll back the step.",
         new FieldShape("command", CommandShape, true),
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
         new FieldShape("become", UserNameShape with { Description = "The user to run the rollback as on the hosts. Default: the step's user." })
@@ -103,7 +103,16 @@ internal static class StepFieldSchemas
             [new("ask", "command", ExclusiveFields: ["by"], SharedFields: ["timeout", "conditions"], "A manual rollback does not run a command.")],
     };
 
-    public static RollbackCommand? ReadRollback(RawMapReader step) => step.GetMap("rollback") is not { } reader ? null : new(
+    public static readonly ValueShape RollbackShape = new UnionShape(
+        "How to roll back the step: a mapping with a command, or 'auto' for a step with a Kubernetes cluster.",
+        RollbackCommandShape,
+        AutomaticRollback.Shape);
+
+    public static RollbackCommand? ReadRollback(RawMapReader step) => step.GetMap("rollback") is { } reader ? ReadRollbackCommand(step, reader)
+        : step.GetString("rollback") == AutomaticRollback.Keyword ? AutomaticRollback.Command
+        : null;
+
+    private static RollbackCommand ReadRollbackCommand(RawMapReader step, RawMapReader reader) => new(
         reader.GetString("ask") is { } instructions ? StepQuestion.CreatePlaceholderCommand(instructions) : ReadCommand(reader),
         reader.GetDuration("timeout") ?? RunbookStep.DefaultTimeout,
         reader.GetStringList("conditions") is { IsEmpty: false } conditions ? conditions : ["failure"])
@@ -121,7 +130,9 @@ internal static class StepFieldSchemas
 
     public static void WriteRollback(NormalFormWriter json, RunbookStep step)
     {
-        if (step.Rollback is not null)
+        if (step.Rollback is { IsAutomatic: true })
+            json.WriteString("rollback", AutomaticRollback.Keyword);
+        else if (step.Rollback is not null)
             json.WriteObject("rollback", step, static (json, step) =>
             {
                 var rollback = step.Rollback!;

@@ -31,7 +31,8 @@ internal static class InterruptedStepAnalyzer
 
     /// <summary>Returns whether the step does all of its work in processes on the worker, so that the work ends when they exit.</summary>
     public static bool RunsOnlyOnWorker(PlannedStep step) =>
-        step.Connector is null or "command" or "host" && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty;
+        step.Connector is null or "command" or "host" && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty
+        && (step.Cluster is null || step.EnforceReadOnly);
 
     /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
     public static string DescribeRollbackPrecheck(PlannedStep step, StepProgress progress, string worker)
@@ -44,6 +45,8 @@ internal static class InterruptedStepAnalyzer
 
         if (!step.Services.IsDefaultOrEmpty)
             return $"'systemctl list-jobs' on worker {worker} shows no job for {PauseMessages.FormatNameList([.. step.Services])}";
+        if (step.Cluster is { } cluster)
+            return $"its processes on worker {worker} have ended and cluster {cluster.Name} has finished its last request";
         var location = step.Network.IsDefaultOrEmpty ? "" : $" at {PauseMessages.FormatNameList([.. step.Network])}";
         return step.Connector switch
         {

@@ -7,7 +7,8 @@ internal static class RollbackSummaryFormatter
 {
     internal static string FormatSummary(Session session)
     {
-        var remaining = FormatMatchingSteps(session, s => s.MayHaveActed && s.Outcome != StepOutcome.Unknown);
+        var remaining = FormatMatchingSteps(
+            session, s => s.MayHaveActed && s.Outcome != StepOutcome.Unknown && !session.Plan.Steps[s.Number - 1].EnforceReadOnly);
         var unknown = FormatMatchingSteps(session, s => s.Outcome == StepOutcome.Unknown);
         return $"rolled back {FormatMatchingSteps(session, s => s.State == StepState.RolledBack)}"
             + (remaining is null ? "" : $"; changes made by {remaining} remain")

@@ -45,6 +45,7 @@ public static class StepViewBuilder
             Outcome = row.State == StepState.RolledBack ? StepOutcome.Succeeded : null,
             Digest = planned.RollbackDigest,
             Become = rollback.Become,
+            Automatic = rollback.Automatic,
         },
         Targets = planned.Targets,
         ActionBudget = planned.ActionBudget,

@@ -1,0 +1,84 @@
+using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Kubernetes;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Workers;
+
+/// <summary>Endpoints on the worker port for the Kubernetes objects that steps with <c>rollback: auto</c> save.</summary>
+internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
+{
+    private const string Path = "/{worker_id}/sessions/{id}/saved-objects";
+
+    public void Map(IEndpointRouteBuilder group)
+    {
+        group.MapPut(Path, context => HandleRequestAsync(context, SavedObjectAction.Save),
+            CreateDoc("Save a Kubernetes object before the worker's current step changes it", ApiError.FileTooLarge, ApiError.FilesFull) with
+            {
+                BodyMediaTypes = ["application/octet-stream"],
+            });
+        group.MapGet(Path, context => HandleRequestAsync(context, SavedObjectAction.LoadPrevious),
+            CreateDoc("During a rollback, get the last Kubernetes object that a step saved before a position", ApiError.DigestMismatch) with
+            {
+                ResponseExample = """{"position":1000001,"content":"H4sI"}""",
+            });
+        group.MapDelete(Path, context => HandleRequestAsync(context, SavedObjectAction.Remove),
+            CreateDoc("Delete a saved Kubernetes object that was restored or was never changed"));
+    }
+
+    private static RouteDoc CreateDoc(string summary, params ApiError[] errors) => new(summary)
+    {
+        QueryParameters =
+        [
+            new("step", "The step's number in the run", true, QueryParameterDoc.IntegerSchema),
+            new("position", "The step's attempt number multiplied by 1,000,000, plus the number of the change within the attempt",
+                true, QueryParameterDoc.IntegerSchema),
+        ],
+        ResponseExample = "{}",
+        ErrorCodes = [ApiError.WorkerMismatch, ApiError.NotFound, ApiError.StaleAssignment, ApiError.CredentialError, .. errors],
+    };
+
+    private async Task HandleRequestAsync(HttpContext context, SavedObjectAction action)
+    {
+        var identity = WorkerConnectionIdentity.FromHttpContext(context);
+        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return;
+        var query = new QueryParameterReader(context);
+        var step = query.GetInteger("step", null, 1, WorkerRequestValidator.MaxNumber) ?? ReportMissing(query, "step");
+        var position = query.GetInteger("position", null, 1, long.MaxValue) ?? ReportMissing(query, "position");
+        if (!await query.ValidateOrWriteProblemAsync() || await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } session)
+            return;
+        var content = action == SavedObjectAction.Save
+            ? await FileUploadReader.ReadOrWriteProblemAsync(context, SavedObject.MaxBytes, ApiError.FileTooLarge)
+            : [];
+        if (content is null) return;
+        var (found, refusal) = await savedObjects.HandleRequestAsync(
+            identity.Worker, new(action, session, (int)step, position, content), context.RequestAborted);
+        if (refusal is not null)
+        {
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+            return;
+        }
+
+        context.Response.Headers.CacheControl = "no-store";
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            if (found is not null)
+            {
+                json.WriteNumber("position", found.Position);
+                json.WriteBase64String("content", found.Content);
+            }
+
+            json.WriteEndObject();
+        });
+    }
+
+    private static long ReportMissing(QueryParameterReader query, string name)
+    {
+        query.Fail(name, "is required");
+        return 0;
+    }
+}

@@ -1,0 +1,126 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Kubernetes;
+
+/// <summary>
+/// Keeps the Kubernetes objects that steps with <c>rollback: auto</c> save. A worker can save objects only while it runs the step, and can
+/// load them only while it rolls the run back. The objects may be Secrets, so they are encrypted with a key that is derived for the run.
+/// </summary>
+public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore store, SealedValueService values, IAuditLog audit, TimeProvider time)
+{
+    private const int NonceBytes = 12;
+    private const int TagBytes = 16;
+    private const int HeaderBytes = NonceBytes + TagBytes;
+
+    /// <summary>Performs a worker's request. Only <see cref="SavedObjectAction.LoadPrevious"/> returns an object.</summary>
+    public async Task<(SavedObject? Found, Refusal? Refusal)> HandleRequestAsync(
+        WorkerId worker, SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        var view = await grains.GetGrain<IExecutionSession>(request.Session.Value).GetViewAsync();
+        if (view is null || view.WorkerId != worker)
+            return (null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker."));
+        var id = new SavedObjectId(view.TenantId, request.Session, request.StepNumber, request.Position);
+        var (found, refusal) = FindRefusal(view, request) is { } refused
+            ? (null, refused)
+            : await PerformAsync(worker, id, request, cancellationToken);
+        // One entry for each attempt or rollback is enough. The run's evidence lists the individual changes.
+        if (refusal is not null || IsFirstRequest(request))
+            await audit.WriteEntryAsync(
+                new(time.GetUtcNow(), "worker:" + worker.Value, view.TenantId, GetAuditAction(request.Action),
+                    FormattableString.Invariant($"{request.Session}/{request.StepNumber}"), refusal?.Code ?? "ok", null, null),
+                CancellationToken.None);
+        return (found, refusal);
+    }
+
+    private static bool IsFirstRequest(SavedObjectRequest request) => request.Action == SavedObjectAction.Save
+        ? request.Position % SavedObject.PositionsPerAttempt == 1
+        : request is { Action: SavedObjectAction.LoadPrevious, Position: long.MaxValue };
+
+    private static string GetAuditAction(SavedObjectAction action) => action switch
+    {
+        SavedObjectAction.Save => "saved_objects.save",
+        SavedObjectAction.LoadPrevious => "saved_objects.load",
+        _ => "saved_objects.remove",
+    };
+
+    /// <summary>A worker changes an object only after saving it, so this check also stops a worker that the run has given up on.</summary>
+    private static Refusal? FindRefusal(SessionView view, SavedObjectRequest request)
+    {
+        if (view.Steps.FirstOrDefault(s => s.StepNumber == request.StepNumber) is not { Rollback.Automatic: true } step)
+            return Refusal.Create(ApiError.NotFound, $"Step {request.StepNumber} of this run does not have 'rollback: auto'.");
+        var isRunning = view.State == SessionState.Executing && view.CurrentStep == step.StepNumber
+            && SavedObject.GetAttempt(request.Position) == step.Attempt;
+        var isRollingBack = view.State == SessionState.Rollback;
+        return request.Action switch
+        {
+            SavedObjectAction.LoadPrevious when !isRollingBack => Refusal.Create(ApiError.StaleAssignment, "The run is not being rolled back."),
+            SavedObjectAction.LoadPrevious => null,
+            SavedObjectAction.Remove when isRollingBack => null,
+            _ => isRunning ? null : Refusal.Create(ApiError.StaleAssignment, $"This attempt of step {step.StepNumber} is no longer running."),
+        };
+    }
+
+    private async Task<(SavedObject?, Refusal?)> PerformAsync(
+        WorkerId worker, SavedObjectId id, SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            switch (request.Action)
+            {
+                case SavedObjectAction.Save:
+                    return (null, await store.TrySaveAsync(id, worker, await EncryptAsync(id, request.Content)) ? null : Refusal.Create(
+                        ApiError.FilesFull,
+                        $"A run can save at most {SavedObject.MaxPerRun} objects and {SavedObject.MaxBytesPerRun >> 20} MiB. Split the change into several runs."));
+                case SavedObjectAction.LoadPrevious:
+                    return (await store.FindPreviousAsync(id, cancellationToken) is { } found ? await DecryptAsync(id, found) : null, null);
+                default:
+                    await store.RemoveAsync(id, cancellationToken);
+                    return (null, null);
+            }
+        }
+        catch (Exception e) when (e is SealedValueException or SecretMemoryException)
+        {
+            return (null, Refusal.Create(ApiError.CredentialError, e.Message));
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return (null, Refusal.Create(ApiError.DigestMismatch, "A saved object cannot be decrypted because it was modified in the database."));
+        }
+    }
+
+    private async Task<byte[]> EncryptAsync(SavedObjectId id, byte[] content)
+    {
+        using var cipher = await CreateCipherAsync(id);
+        var stored = new byte[HeaderBytes + content.Length];
+        RandomNumberGenerator.Fill(stored.AsSpan(0, NonceBytes));
+        cipher.Encrypt(stored.AsSpan(0, NonceBytes), content, stored.AsSpan(HeaderBytes), stored.AsSpan(NonceBytes, TagBytes), GetAssociatedData(id));
+        return stored;
+    }
+
+    private async Task<SavedObject> DecryptAsync(SavedObjectId id, SavedObject found)
+    {
+        var stored = found.Content.Length >= HeaderBytes ? found.Content : throw new AuthenticationTagMismatchException();
+        using var cipher = await CreateCipherAsync(id);
+        var content = new byte[stored.Length - HeaderBytes];
+        cipher.Decrypt(stored.AsSpan(0, NonceBytes), stored.AsSpan(HeaderBytes), stored.AsSpan(NonceBytes, TagBytes), content,
+            GetAssociatedData(id with { Position = found.Position }));
+        return found with { Content = content };
+    }
+
+    // No worker ever receives the key of this scope.
+    private async Task<AesGcm> CreateCipherAsync(SavedObjectId id)
+    {
+        using var key = await ShellStateKeyProvider.DeriveKeyAsync(values, id.Tenant, $"saved-objects/{id.Session}");
+        return new AesGcm(key.GetSpan(), TagBytes);
+    }
+
+    private static byte[] GetAssociatedData(SavedObjectId id) => Encoding.UTF8.GetBytes(FormattableString.Invariant($"{id.StepNumber}/{id.Position}"));
+}

@@ -1,0 +1,53 @@
+using Cavra.Actors.Identity;
+
+namespace Cavra.Actors.Kubernetes;
+
+/// <summary>A Kubernetes object that a step with <c>rollback: auto</c> saved before changing it.</summary>
+/// <param name="Position">Orders the step's changes. See <see cref="GetPosition"/>.</param>
+/// <param name="Content">The worker's record of the change. The server does not interpret it.</param>
+[GenerateSerializer, Alias("cavra.saved-object"), Immutable]
+public sealed record SavedObject(long Position, byte[] Content)
+{
+    /// <summary>The maximum size of one record. It holds two compressed versions of the largest object that Kubernetes accepts by default.</summary>
+    public const int MaxBytes = 2560 * 1024;
+
+    /// <summary>The maximum number of records in one run.</summary>
+    public const int MaxPerRun = 5000;
+
+    /// <summary>The maximum total size of the records in one run.</summary>
+    public const long MaxBytesPerRun = 64 * 1024 * 1024;
+
+    /// <summary>The number of positions that are reserved for each attempt of a step.</summary>
+    public const int PositionsPerAttempt = 1_000_000;
+
+    /// <summary>Returns the position of an attempt's change. Changes are numbered from 1.</summary>
+    public static long GetPosition(int attempt, int change) => ((long)attempt * PositionsPerAttempt) + change;
+
+    /// <summary>Returns the attempt that a position belongs to.</summary>
+    public static long GetAttempt(long position) => position / PositionsPerAttempt;
+
+    /// <summary>Omits the content, which may hold a Secret.</summary>
+    public override string ToString() => $"{nameof(SavedObject)} {Position}";
+}
+
+/// <summary>What a worker does with the saved objects of a step.</summary>
+public enum SavedObjectAction
+{
+    /// <summary>Stores or replaces the object at the position.</summary>
+    Save,
+
+    /// <summary>Returns the last object before the position, if there is one.</summary>
+    LoadPrevious,
+
+    /// <summary>Deletes the object at the position, because it was restored or was never changed.</summary>
+    Remove,
+}
+
+/// <summary>A worker's request to save, load or remove a saved object. Every action is idempotent.</summary>
+/// <param name="Content">The record to save. Empty for the other actions.</param>
+[GenerateSerializer, Alias("cavra.saved-object-request"), Immutable]
+public sealed record SavedObjectRequest(SavedObjectAction Action, SessionId Session, int StepNumber, long Position, byte[] Content)
+{
+    /// <summary>Omits the content, which may hold a Secret.</summary>
+    public override string ToString() => $"{Action} {Session}/{StepNumber}/{Position}";
+}

@@ -1,0 +1,31 @@
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Model;
+
+/// <summary>Defines <c>rollback: auto</c>, which restores the Kubernetes objects that a step changed.</summary>
+public static class AutomaticRollback
+{
+    /// <summary>The value of a step's <c>rollback</c> field. It is also displayed in place of a rollback command.</summary>
+    public const string Keyword = "auto";
+
+    internal static readonly TextShape Shape = new(
+        "Set to 'auto' to restore the Kubernetes objects that the step changed. Requires 'cluster'.",
+        32 * 1024, $"^{Keyword}$", "'auto', or a mapping such as {command: [...]}");
+
+    internal static readonly RollbackCommand Command =
+        new(new StepCommand { Argv = [Keyword] }, RunbookStep.DefaultTimeout, ["failure"]) { IsAutomatic = true };
+
+    /// <summary>Returns why the step cannot be rolled back automatically. The step must be unable to change anything outside its cluster.</summary>
+    internal static string? FindProblem(RunbookStep step)
+    {
+        if (step.Ask is not null)
+            return "A manual step cannot use 'rollback: auto'. Describe its rollback with 'rollback: {ask: TEXT}'.";
+        if (step.Cluster is null)
+            return "'rollback: auto' restores Kubernetes objects, so the step needs a cluster. Add 'cluster: NAME', or write a rollback command.";
+        var field = !step.Network.IsEmpty ? "network" : !step.Writable.IsEmpty ? "writable" : !step.Services.IsEmpty ? "services" : null;
+        return field is null
+            ? null
+            : $"'rollback: auto' cannot undo changes outside the cluster, which '{field}' allows. Move that work to a separate step, or write a rollback command.";
+    }
+}

@@ -1,0 +1,63 @@
+using System.IO.Compression;
+using System.Text.Json.Nodes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+
+/// <summary>One change that a step made to a Kubernetes object, or was about to make when its worker stopped.</summary>
+/// <param name="CollectionPath">The API path of the collection that contains the object.</param>
+/// <param name="Name">The object's name. Empty if the step creates the object and the API server has not reported its name yet.</param>
+/// <param name="Before">The object before the change, or null if it did not exist.</param>
+/// <param name="After">
+/// The object after the change. Until the API server responds, this is the result of a dry run. Null for a deletion, or if unknown.
+/// </param>
+internal sealed record ObjectChange(string CollectionPath, string Name, JsonObject? Before, JsonObject? After)
+{
+    internal bool IsDeletion { get; init; }
+
+    /// <summary>The previous replica count if the step used the <c>scale</c> subresource. The rollback then uses it too.</summary>
+    internal int? PreviousScale { get; init; }
+
+    internal string Path => $"{CollectionPath}/{Name}";
+
+    /// <summary>Reads a record that <see cref="Serialize"/> wrote.</summary>
+    internal static ObjectChange Deserialize(byte[] content)
+    {
+        using var text = new GZipStream(new MemoryStream(content), CompressionMode.Decompress);
+        var json = JsonNode.Parse(text, documentOptions: new() { MaxDepth = KubernetesResponse.MaxJsonDepth + 1 })!;
+        return new((string)json["collection"]!, (string)json["name"]!, json["before"] as JsonObject, json["after"] as JsonObject)
+        {
+            IsDeletion = (bool)json["deletion"]!,
+            PreviousScale = (int?)json["previous_scale"],
+        };
+    }
+
+    /// <summary>Returns the record as compressed JSON. A worker of a later release may read it, so only add fields.</summary>
+    internal byte[] Serialize()
+    {
+        var content = new MemoryStream();
+        using (var compressed = new GZipStream(content, CompressionLevel.Optimal))
+        using (var writer = new Utf8JsonWriter(compressed, new() { Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            new JsonObject
+            {
+                ["collection"] = CollectionPath,
+                ["name"] = Name,
+                ["before"] = Before?.DeepClone(),
+                ["after"] = After?.DeepClone(),
+                ["deletion"] = IsDeletion,
+                ["previous_scale"] = PreviousScale,
+            }.WriteTo(writer);
+        }
+
+        return content.ToArray();
+    }
+
+    /// <summary>Names the object for messages, such as <c>deployments.apps/web in namespace shop</c>.</summary>
+    public override string ToString()
+    {
+        var collection = KubernetesRequestParser.Parse("GET", CollectionPath);
+        return collection.QualifiedResource + (Name.Length == 0 ? "" : $"/{Name}")
+            + (collection.Namespace.Length == 0 ? "" : $" in namespace {collection.Namespace}");
+    }
+}

@@ -1,0 +1,197 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+
+/// <summary>
+/// Saves each object on the Cavra server before a step with <c>rollback: auto</c> changes it (ADR 37). The record includes the result of a
+/// dry run, so a rollback can recognize the step's change even if this worker dies before the API server responds.
+/// </summary>
+internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubernetesMutationInterceptor
+{
+    /// <summary>The maximum number of objects that one <c>deletecollection</c> request can delete.</summary>
+    internal const int MaxCollectionSize = 500;
+
+    public void CheckConnect(KubernetesRequestInfo request) => ReversibilityRules.CheckRequest(request);
+
+    public async Task<KubernetesResponse> InterceptAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        // Reviews are sent as POST requests, but they store nothing.
+        if (request.Info.Group is "authorization.k8s.io" or "authentication.k8s.io")
+            return await client.SendAsync(request, cancellationToken);
+        ReversibilityRules.CheckRequest(request.Info);
+        return request.Info.Verb switch
+        {
+            "delete" => await DeleteAsync(request, client, cancellationToken),
+            "deletecollection" => await DeleteCollectionAsync(request, client, cancellationToken),
+            _ => await WriteAsync(request, client, cancellationToken),
+        };
+    }
+
+    private static async Task<JsonObject?> ReadAsync(KubernetesApiClient client, string path, CancellationToken cancellationToken) =>
+        await client.GetAsync(path, cancellationToken) switch
+        {
+            { StatusCode: 404 } => null,
+            { IsSuccess: true } response when response.ParseObject() is { } found => found,
+            var response => throw new KubernetesRefusalException(
+                $"'rollback: auto' must read an object before the step changes it, but the read failed: {response.GetErrorMessage()}",
+                response.IsSuccess ? 502 : response.StatusCode),
+        };
+
+    private static string GetName(JsonObject? item) => item?["metadata"]?["name"]?.ToString() ?? "";
+
+    private static long? GetGeneration(JsonObject? item) => (long?)item?["metadata"]?["generation"];
+
+    private static JsonObject CreateDeleteOptions(KubernetesRequestInfo request) => new()
+    {
+        ["propagationPolicy"] = request.GetParameter("propagationPolicy") ?? (request.GetParameter("orphanDependents") == "true" ? "Orphan" : null),
+        ["gracePeriodSeconds"] = long.TryParse(request.GetParameter("gracePeriodSeconds"), CultureInfo.InvariantCulture, out var seconds) ? seconds : null,
+    };
+
+    // After any other error, such as a timeout, the API server may still have applied the request.
+    private static bool IsRejected(KubernetesResponse response) => response.StatusCode is >= 400 and < 500;
+
+    private static async Task<bool> CanDryRunAsync(KubernetesRequestInfo request, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await new KubernetesApiInspector(client).EnsureDryRunIsHonoredAsync(request, cancellationToken);
+            return true;
+        }
+        catch (KubernetesRefusalException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Reads the object that a create, update or patch is about to change.</summary>
+    private static async Task<ObjectChange> DescribeWriteAsync(
+        KubernetesRequestInfo request, JsonObject? predicted, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        // A generated name differs between the dry run and the real request.
+        if (request.ObjectPath is not { } path)
+            return new(request.CollectionPath, predicted?["metadata"]?["generateName"] is null ? GetName(predicted) : "", null, predicted);
+        var before = await ReadAsync(client, path, cancellationToken);
+        if (request.Subresource != "scale" || before is null)
+            return new(request.CollectionPath, request.Name, before, predicted);
+        // A custom resource can keep its replica count in any field.
+        var isBuiltIn = request.Group is "" or "apps";
+        var scale = isBuiltIn ? before : await ReadAsync(client, request.Path, cancellationToken);
+        JsonObject? after = null;
+        if (predicted is not null && before["spec"]?["replicas"] is not null)
+        {
+            after = before.DeepClone().AsObject();
+            after["spec"]!["replicas"] = (int?)predicted["spec"]?["replicas"] ?? 0;
+        }
+
+        return new(request.CollectionPath, request.Name, before, after) { PreviousScale = (int?)scale?["spec"]?["replicas"] ?? 0 };
+    }
+
+    private async Task<KubernetesResponse> WriteAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        JsonObject? predicted = null;
+        if (await CanDryRunAsync(request.Info, client, cancellationToken))
+        {
+            var dryRun = await client.SendAsync(request with { Info = request.Info.WithParameter("dryRun", "All") }, cancellationToken);
+            // The real request would fail for the same reason.
+            if (!dryRun.IsSuccess)
+                return dryRun;
+            predicted = dryRun.ParseObject();
+        }
+
+        var change = await DescribeWriteAsync(request.Info, predicted, client, cancellationToken);
+        var position = await SaveAsync(request.Info, change, cancellationToken);
+        var response = await client.SendAsync(request, cancellationToken);
+        if (IsRejected(response))
+            await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
+        else if (response.IsSuccess)
+            await TryUpdateAsync(RecordResultAsync(position, change, response, client, cancellationToken));
+        return response;
+    }
+
+    /// <summary>Replaces the predicted object with the actual one if they differ.</summary>
+    private async Task RecordResultAsync(
+        long position, ObjectChange change, KubernetesResponse response, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        var actual = change.PreviousScale is null ? response.ParseObject() : await ReadAsync(client, change.Path, cancellationToken);
+        // If the generation advanced twice, somebody else changed the object at the same moment. Keep the prediction, so that the rollback
+        // notices that change and does not revert it.
+        if (actual is null || GetName(actual).Length == 0 || GetGeneration(actual) > GetGeneration(change.Before) + 1)
+            return;
+        if (change.Before is not null && ObjectComparer.AreEquivalent(change.Before, actual))
+            await saved.RemoveAsync(position, cancellationToken);
+        else if (change is not { After: { } predicted, Name.Length: > 0 } || !ObjectComparer.AreEquivalent(predicted, actual))
+            await saved.ReplaceAsync(position, change with { Name = GetName(actual), After = actual }, cancellationToken);
+    }
+
+    private async Task<KubernetesResponse> DeleteAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        var target = request.Info;
+        // Do not forward the request: it would delete an object that somebody creates in the meantime.
+        if (await ReadAsync(client, target.ObjectPath!, cancellationToken) is not { } before)
+            return KubernetesResponse.FromError(404, $"{target.QualifiedResource} \"{target.Name}\" not found");
+        var position = await SaveAsync(target, new(target.CollectionPath, target.Name, before, null) { IsDeletion = true }, cancellationToken);
+        var response = await client.SendAsync(request, cancellationToken);
+        if (IsRejected(response))
+            await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
+        return response;
+    }
+
+    /// <summary>Saves the selected objects, and limits the request to exactly the version of the collection that was saved.</summary>
+    private async Task<KubernetesResponse> DeleteCollectionAsync(
+        KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        var target = request.Info;
+        var selection = target with { Query = target.Query.RemoveAll(pair => pair.Key is not ("labelSelector" or "fieldSelector")) };
+        var firstPage = selection.WithParameter("limit", MaxCollectionSize.ToString(CultureInfo.InvariantCulture));
+        if (await ReadAsync(client, firstPage.PathAndQuery, cancellationToken) is not { } list)
+            return KubernetesResponse.FromError(404, $"the server does not have the resource {target.QualifiedResource}");
+        if (list["metadata"]?["continue"]?.ToString() is { Length: > 0 })
+            throw new KubernetesRefusalException(
+                $"'rollback: auto' can save at most {MaxCollectionSize} objects for one request, but '{target}' selects more. Use a narrower selector");
+        foreach (var item in (list["items"] as JsonArray ?? []).OfType<JsonObject>())
+        {
+            // The items of a built-in list have no type of their own.
+            item["apiVersion"] ??= list["apiVersion"]?.DeepClone();
+            item["kind"] ??= list["kind"]?.ToString()[..^"List".Length];
+            var collection = (target with { Namespace = item["metadata"]?["namespace"]?.ToString() ?? "" }).CollectionPath;
+            await SaveAsync(target, new(collection, GetName(item), item, null) { IsDeletion = true }, cancellationToken);
+        }
+
+        var pinned = target.WithParameter("continue", null).WithParameter("resourceVersionMatch", "Exact")
+            .WithParameter("resourceVersion", list["metadata"]?["resourceVersion"]?.ToString());
+        // Without a body, the API server would also read resourceVersion as a precondition for each object.
+        if (request.Body.IsEmpty)
+            request = KubernetesRequest.Create(HttpMethod.Delete, target.Path, CreateDeleteOptions(target)) with { UserAgent = request.UserAgent };
+        // A failed request may have deleted some of the objects, so keep them all. A rollback skips those that still exist.
+        return await client.SendAsync(request with { Info = pinned }, cancellationToken);
+    }
+
+    private async Task<long> SaveAsync(KubernetesRequestInfo request, ObjectChange change, CancellationToken cancellationToken)
+    {
+        ReversibilityRules.CheckChange(request, change);
+        try
+        {
+            return await saved.AddAsync(change, cancellationToken);
+        }
+        catch (OrchestratorClientException error)
+        {
+            throw new KubernetesRefusalException($"{change} was not changed, because it could not be saved for 'rollback: auto': {error.Message}");
+        }
+    }
+
+    /// <summary>Ignores a failure to update a record. The step must get its response, and the earlier record is enough for a rollback.</summary>
+    private static async Task TryUpdateAsync(Task update)
+    {
+        try
+        {
+            await update;
+        }
+        catch (Exception error) when (error is OrchestratorClientException or KubernetesConnectionException or KubernetesRefusalException)
+        {
+            // If the earlier record does not match the object, the rollback pauses and shows the difference.
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+
+/// <summary>Refuses the requests that restoring a saved object cannot undo. Every method throws <see cref="KubernetesRefusalException"/>.</summary>
+internal static class ReversibilityRules
+{
+    /// <summary>Checks what the request's verb and resource alone reveal.</summary>
+    internal static void CheckRequest(KubernetesRequestInfo request) => ThrowIfIrreversible(request, request switch
+    {
+        { IsConnect: true } => "Cavra cannot see what happens in a connection to a container or service",
+        { IsResourceRequest: false } => "the request does not change a Kubernetes object",
+        { Subresource: "eviction" } => "an evicted pod cannot be brought back",
+        { Subresource: not ("" or "scale") } => $"changes through the {request.Subresource} subresource cannot be restored",
+        { Verb: "delete" or "deletecollection" } => ExplainDeletion(request),
+        _ => null,
+    });
+
+    /// <summary>Checks the effect of a request on one object.</summary>
+    internal static void CheckChange(KubernetesRequestInfo request, ObjectChange change)
+    {
+        if (change.Before is not { } before)
+            return;
+        var after = change.After;
+        var retention = (request.Group, request.Resource) is ("apps", "statefulsets") ? before["spec"]?["persistentVolumeClaimRetentionPolicy"] : null;
+        ThrowIfIrreversible(request, true switch
+        {
+            _ when before["metadata"]?["deletionTimestamp"] is not null => "the object is already being deleted",
+            _ when change.IsDeletion => (string?)retention?["whenDeleted"] == "Delete" ? "deleting this StatefulSet also deletes its volumes" : null,
+            _ when after is null || request.Group is not ("" or "apps") => null,
+            _ when (string?)retention?["whenScaled"] == "Delete" && (int?)after["spec"]?["replicas"] < (int?)before["spec"]?["replicas"] =>
+                "scaling down this StatefulSet also deletes volumes",
+            _ when (bool?)after["immutable"] == true && (bool?)before["immutable"] != true => "an immutable object cannot be changed back",
+            _ when request.Resource == "persistentvolumeclaims" && !JsonNode.DeepEquals(before["spec"]?["resources"], after["spec"]?["resources"]) =>
+                "an expanded volume cannot be shrunk",
+            _ => null,
+        });
+    }
+
+    private static string? ExplainDeletion(KubernetesRequestInfo request) => (request.Group, request.Resource) switch
+    {
+        ("", "namespaces") or ("project.openshift.io", "projects") => "deleting a namespace also deletes everything in it",
+        ("apiextensions.k8s.io", "customresourcedefinitions") => "deleting a custom resource definition also deletes all of its objects",
+        ("", "persistentvolumes" or "persistentvolumeclaims") or ("snapshot.storage.k8s.io", "volumesnapshots" or "volumesnapshotcontents") =>
+            "the data of a deleted volume or snapshot cannot be restored",
+        ("", "pods") => "a deleted pod cannot be brought back",
+        ("", "nodes") => "deleting a node also deletes its pods",
+        ("batch", "jobs") => "recreating a deleted job would run it again",
+        _ => null,
+    };
+
+    private static void ThrowIfIrreversible(KubernetesRequestInfo request, string? reason)
+    {
+        if (reason is not null)
+            throw new KubernetesRefusalException(
+                $"'rollback: auto' cannot undo '{request}': {reason}. Do this in a step with 'irreversible: true' or with its own rollback command");
+    }
+}

@@ -1,0 +1,57 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Channel;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+
+/// <summary>
+/// Keeps one step's changes on the Cavra server, so that they survive this worker. Every method retries while the server is unavailable,
+/// and then throws <see cref="OrchestratorClientException"/>.
+/// </summary>
+/// <param name="attempt">The attempt that new changes belong to.</param>
+internal sealed class SavedObjectClient(
+    Func<SavedObjectRequest, CancellationToken, Task<SavedObject?>> send, SessionId session, int stepNumber, int attempt, TimeProvider time)
+{
+    private const int MaxRetries = 5;
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(500);
+    private int _changeCount;
+
+    /// <summary>Saves a new change and returns its position.</summary>
+    internal async Task<long> AddAsync(ObjectChange change, CancellationToken cancellationToken)
+    {
+        var position = SavedObject.GetPosition(attempt, Interlocked.Increment(ref _changeCount));
+        await ReplaceAsync(position, change, cancellationToken);
+        return position;
+    }
+
+    internal Task ReplaceAsync(long position, ObjectChange change, CancellationToken cancellationToken) =>
+        change.Serialize() is { Length: <= SavedObject.MaxBytes } content
+            ? SendAsync(SavedObjectAction.Save, position, content, cancellationToken)
+            : throw new OrchestratorClientException(ApiError.FileTooLarge, $"the object is larger than {SavedObject.MaxBytes >> 10} KiB when compressed");
+
+    internal Task RemoveAsync(long position, CancellationToken cancellationToken) =>
+        SendAsync(SavedObjectAction.Remove, position, [], cancellationToken);
+
+    /// <summary>Returns the last change before a position, from any attempt of the step, or null if there is none.</summary>
+    internal async Task<(long Position, ObjectChange Change)?> LoadPreviousAsync(long position, CancellationToken cancellationToken) =>
+        await SendAsync(SavedObjectAction.LoadPrevious, position, [], cancellationToken) is { } found
+            ? (found.Position, ObjectChange.Deserialize(found.Content))
+            : null;
+
+    private async Task<SavedObject?> SendAsync(SavedObjectAction action, long position, byte[] content, CancellationToken cancellationToken)
+    {
+        for (var retries = 0; ; retries++)
+        {
+            try
+            {
+                return await send(new(action, session, stepNumber, position, content), cancellationToken);
+            }
+            catch (OrchestratorClientException error)
+                when (retries < MaxRetries && ApiError.IsAnyOf(error.Code, ApiError.Unreachable, ApiError.Unavailable))
+            {
+                await Task.Delay(FirstRetryDelay * (1 << retries), time, cancellationToken);
+            }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Plans;
+
+/// <summary>Tests how <c>rollback: auto</c> is read and planned.</summary>
+public sealed class AutomaticRollbackPlanTests
+{
+    private static readonly KubernetesCluster Cluster = new() { Name = "shop", Environment = TargetEnvironment.Prod, Server = "https://k8s.example" };
+
+    [Fact]
+    public void Compile_Prod_MeetsRollbackRequirementWithOneApproval()
+    {
+        var plan = PlanFixture.CompilePlan(CreateRequest("[kubectl, scale, deployment/web, --replicas=5]"));
+
+        var step = plan.Steps.ShouldHaveSingleItem();
+        (step.Rollback!.Automatic, step.OnFailure, step.RollbackDecision!.Verdict, step.Decision.TwoKey)
+            .ShouldBe((true, OnFailure.Rollback, Verdict.Allow, false));
+        WorkerPolicyChecker.FindPlanDenialReason(plan, PolicyData.Default).ShouldBeNull();
+        var asCommand = step with { Rollback = step.Rollback with { Automatic = false } };
+        StepDigest.ComputeForStep(asCommand, StepOrigin.FromPlan(plan)).ShouldNotBe(step.Digest, "an approval covers the kind of rollback");
+    }
+
+    [Theory]
+    [InlineData("[kubectl, exec, web-1, --, ls]", "kubectl exec")]
+    [InlineData("[kubectl, drain, node-1]", "kubectl drain")]
+    [InlineData("[kubectl, -n, a, delete, pvc/data]", "kubectl delete pvc")]
+    [InlineData("[oc, delete, 'cm,Pods', -l, app=web]", "oc delete pods")]
+    [InlineData("[kubectl, delete, configmap, pod]", null)]
+    [InlineData("[kubectl, delete, jobs.example.com, a]", null)]
+    public void Compile_IrreversibleCommand_IsDenied(string command, string? action)
+    {
+        var problems = PlanCompiler.Compile(CreateRequest(command)).Problems;
+
+        if (action is null) problems.ShouldBeEmpty();
+        else problems[0].Detail.ShouldContain($"'rollback: auto' cannot undo '{action}'");
+    }
+
+    [Theory]
+    [InlineData("rollback: auto", "needs a cluster")]
+    [InlineData("rollback: auto, cluster: shop, network: ['a.example:443']", "which 'network' allows")]
+    [InlineData("rollback: auto, cluster: shop, writable: [/srv]", "which 'writable' allows")]
+    [InlineData("rollback: auto, cluster: shop, irreversible: true", "cannot have a rollback")]
+    [InlineData("rollback: kubectl rollout undo, cluster: shop", "'auto', or a mapping")]
+    public void Load_InvalidUse_ExplainsProblem(string fields, string message) =>
+        RunbookLoader.Load($"{{runbook_id: rb-a, title: T, steps: [{{name: One, command: [kubectl, version], {fields}}}]}}")
+            .Problems.ShouldHaveSingleItem().Message.ShouldContain(message);
+
+    private static CompileRequest CreateRequest(string command) => PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard) with
+    {
+        Runbook = RunbookLoader.Load($"{{runbook_id: rb-a, title: T, cluster: shop, steps: [{{name: One, command: {command}, rollback: auto}}]}}").Runbook!,
+        KubeClusters = new Dictionary<string, KubernetesCluster> { ["shop"] = Cluster },
+    };
+}

@@ -1,0 +1,71 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Kubernetes;
+
+namespace Cavra.Actors.SystemTests.Kubernetes;
+
+/// <summary>Tests <c>rollback: auto</c> with a real server, real workers, kubectl and a real API server.</summary>
+public sealed class AutomaticRollbackSystemTests
+{
+    private static readonly Poller Poller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
+
+    [RealKubernetesFact]
+    public async Task Step_WorkerKilled_AnotherWorkerRestoresObjectsAfterConflictIsResolved()
+    {
+        var starting = RealKubernetesFixture.GetSharedAsync();
+        await using var installation = await RunningInstallation.StartAsync(
+            Directory.CreateTempSubdirectory("cavra-").FullName, workerCount: 2, startedWorkerCount: 1,
+            new Dictionary<string, string> { ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.0/8", ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin" });
+        using var client = new RetryingSessionClient(installation);
+        var cluster = await starting;
+        var name = await cluster.CreateNamespaceAsync();
+        var (secrets, maps) = ($"/api/v1/namespaces/{name}/secrets", $"/api/v1/namespaces/{name}/configmaps");
+        await cluster.CreateAsync(secrets, """{"metadata":{"name":"db"},"stringData":{"password":"planted-value"}}""");
+        await cluster.CreateAsync(maps, """{"metadata":{"name":"app"},"data":{"mode":"old"}}""");
+        await RunCliAsync("kube", "add", "shop", "--as", "admin", "--kubeconfig", cluster.AdminKubeconfigFile, "--environment", "dev");
+        await client.PutRunbookAsync("rb-auto", $$$"""
+            runbook_id: rb-auto
+            title: Automatic rollback
+            cluster: shop
+            namespace: {{{name}}}
+            steps:
+              - name: Change
+                shell: true
+                command: |
+                  kubectl delete secret db
+                  kubectl patch configmap app --patch 'data: {mode: new}'
+                  kubectl create configmap added
+                  sleep 600
+                rollback: auto
+            """);
+        var run = await client.StartSessionAsync("KUBE-1", "rb-auto", "dev-flex");
+        await client.WaitForEventAsync(run, "approval.requested");
+        await client.ApproveStepAsync(run, 1);
+        await client.ApproveStepAsync(run, 1, voter: "approver2");
+        await Poller.UntilAsync(async () => (await cluster.SendAsync(HttpMethod.Get, maps + "/added")).Status == 200, "the step's last change");
+
+        installation.WorkerProcesses["local-1"].Kill();
+        installation.StartWorker("local-2");
+        await cluster.PatchAsync(maps + "/app", """{"data":{"mode":"theirs"}}""");
+        await client.WaitForPauseAsync(run);
+        (await client.GetSessionAsync(run))["steps"]![0]!["outcome"]!.ToString().ShouldBe("unknown");
+        await client.SendDirectiveAsync(run, "rollback");
+
+        await client.ReadEventsUntilAsync(run, e => e["payload"]?["reason"]?.ToString() == "rollback_failed");
+        (await RunCliAsync("run", "show", $"{run}")).ShouldContain("configmaps/app in namespace");
+        (await RunCliAsync("run", "output", $"{run}", "--step", "1")).ShouldMatch(@"- +mode: new\s.*\+ +mode: theirs");
+        (await cluster.SendAsync(HttpMethod.Get, maps + "/added")).Status.ShouldBe(404);
+        Convert.FromBase64String((string)(await cluster.GetAsync(secrets + "/db"))["data"]!["password"]!).ShouldBe("planted-value"u8.ToArray());
+
+        await cluster.PatchAsync(maps + "/app", """{"data":{"mode":"new"}}""");
+        await client.SendDirectiveAsync(run, "rollback");
+
+        var events = await client.WaitForEndAsync(run);
+        events[^1]["payload"]!["reason"]!.ToString().ShouldBe("rolled_back");
+        ((string?)(await cluster.GetAsync(maps + "/app"))["data"]!["mode"]).ShouldBe("old");
+        new JsonArray([.. events.Select(e => e.DeepClone())]).ToJsonString().ShouldNotContain(Convert.ToBase64String("planted-value"u8));
+
+        Task<string> RunCliAsync(params string[] arguments) => SystemTestCliRunner.RunSuccessfulCommandAsync(installation, cluster.Folder, arguments);
+    }
+}

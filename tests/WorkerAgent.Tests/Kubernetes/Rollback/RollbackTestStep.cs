@@ -1,0 +1,94 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Testing.Kubernetes;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Kubernetes.Rollback;
+
+/// <summary>A step with <c>rollback: auto</c> in its own namespace of a real cluster. A dictionary stands in for the Cavra server.</summary>
+internal sealed class RollbackTestStep : IDisposable
+{
+    private readonly KubernetesApiClient _client;
+    private readonly ObjectSavingInterceptor _interceptor;
+
+    private RollbackTestStep(RealKubernetesFixture cluster, string namespaceName)
+    {
+        (Cluster, Namespace) = (cluster, namespaceName);
+        _client = new(new(cluster.Address) { CaPem = cluster.CaPem, GetToken = () => cluster.AdminToken });
+        _interceptor = new(CreateSavedObjectClient());
+    }
+
+    internal RealKubernetesFixture Cluster { get; }
+
+    internal string Namespace { get; }
+
+    internal SortedDictionary<long, byte[]> Saved { get; } = [];
+
+    /// <summary>Runs before each request to the server. It can throw to simulate a failure.</summary>
+    internal Func<SavedObjectRequest, Task> BeforeServerRequest { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>The output of the last rollback.</summary>
+    internal string Output { get; private set; } = "";
+
+    internal string ConfigMaps => $"/api/v1/namespaces/{Namespace}/configmaps";
+
+    internal string Web => $"/apis/apps/v1/namespaces/{Namespace}/deployments/web";
+
+    internal static async Task<RollbackTestStep> CreateAsync()
+    {
+        var cluster = await RealKubernetesFixture.GetSharedAsync();
+        var step = new RollbackTestStep(cluster, await cluster.CreateNamespaceAsync());
+        await cluster.CreateAsync(step.Web[..^"/web".Length], """
+            {"metadata":{"name":"web"},"spec":{"replicas":2,"selector":{"matchLabels":{"app":"web"}},
+             "template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"web","image":"web:1"}]}}}}
+            """);
+        await cluster.CreateAsync(step.ConfigMaps, """{"metadata":{"name":"app","labels":{"set":"a"}},"data":{"mode":"old"}}""");
+        return step;
+    }
+
+    internal static Task ThrowRefusalAsync() => throw new OrchestratorClientException("stale_assignment", "the server refused");
+
+    public void Dispose() => _client.Dispose();
+
+    /// <summary>Sends a request as the step.</summary>
+    internal Task<KubernetesResponse> SendAsync(string method, string path, string? json = null, string? contentType = null) =>
+        _interceptor.InterceptAsync(
+            KubernetesRequest.Create(new(method), path, json is null ? null : JsonNode.Parse(json),
+                contentType ?? (method == "PATCH" ? "application/merge-patch+json" : "application/json")),
+            _client, CancellationToken.None);
+
+    /// <summary>Sends a request as the step and asserts that it succeeds.</summary>
+    internal async Task ChangeAsync(string method, string path, string? json = null, string? contentType = null)
+    {
+        var response = await SendAsync(method, path, json, contentType);
+        response.IsSuccess.ShouldBeTrue(response.GetErrorMessage());
+    }
+
+    /// <summary>Rolls back with nothing but the saved objects, as another worker would. Returns the problem, or null.</summary>
+    internal Task<string?> RollBackAsync()
+    {
+        Output = "";
+        return new StepRestorer(
+                CreateSavedObjectClient(), new(_client, TimeProvider.System), text => Task.FromResult(Output += text), () => Task.CompletedTask)
+            .RestoreAllAsync(CancellationToken.None);
+    }
+
+    internal async Task<string?> ReadAsync(string path, params string[] field) =>
+        field.Aggregate((JsonNode?)await Cluster.GetAsync(path), (parent, name) => parent?[name])?.ToJsonString();
+
+    internal async Task<bool> ExistsAsync(string path) => (await Cluster.SendAsync(HttpMethod.Get, path)).Status == 200;
+
+    private SavedObjectClient CreateSavedObjectClient() => new(HandleServerRequestAsync, new(1), 1, 1, TimeProvider.System);
+
+    private async Task<SavedObject?> HandleServerRequestAsync(SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        await BeforeServerRequest(request);
+        if (request.Action == SavedObjectAction.LoadPrevious)
+            return Saved.Where(pair => pair.Key < request.Position).Select(pair => new SavedObject(pair.Key, pair.Value)).LastOrDefault();
+        if (request.Action == SavedObjectAction.Save) Saved[request.Position] = request.Content;
+        else Saved.Remove(request.Position);
+        return null;
+    }
+}
