@@ -1,3 +1,4 @@
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -44,6 +45,10 @@ public sealed class RunbookSampleFileTests
                 Profile = profile.Profile,
                 Policy = PolicyData.Default,
                 Hosts = SampleInventory.ForEnvironment(profile.Environment),
+                KubeClusters = new Dictionary<string, KubernetesCluster>
+                {
+                    ["demo"] = new() { Name = "demo", Environment = profile.Environment, Server = "https://k8s.example", Credential = "cred-kube" },
+                },
             });
             compiled.Problems.ShouldBeEmpty(profile.Name);
         }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Hosts;
@@ -14,7 +15,12 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 internal static class DemoCommand
 {
     internal static Command Create(CliContext context) =>
-        new("demo", "Create demo hosts and sample data") { CreateHostsCommand(context), DemoHistoryCommand.Create(context) };
+        new("demo", "Create demo hosts, a demo cluster and sample data")
+        {
+            CreateHostsCommand(context),
+            DemoKubeCommand.Create(context),
+            DemoHistoryCommand.Create(context),
+        };
 
     private static Command CreateHostsCommand(CliContext context)
     {

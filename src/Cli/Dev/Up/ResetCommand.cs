@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
@@ -35,6 +36,7 @@ internal static class ResetCommand
             if (!parsed.GetValue(yes) && !await PromptForConfirmationAsync(context, data.Root)) return ExitCodes.Failed;
             await OrphanedProcessCleaner.StopOrphansAsync(context, data);
             await DemoHostCleanup.TryRemoveAsync(context, data);
+            await DemoKubeLauncher.TryStopAsync(context, data);
             var kept = DeleteInstanceData(data);
             await context.Out.WriteLineAsync($"cavra: deleted {(Directory.Exists(data.Root) ? "Cavra's files in " : "")}{data.Root}");
             foreach (var (path, reason) in kept) await context.Out.WriteLineAsync(

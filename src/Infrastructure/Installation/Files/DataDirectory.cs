@@ -90,6 +90,9 @@ public sealed record DataDirectory(string Root)
     /// <summary>The directory of the demo hosts (<c>cavra demo hosts</c>).</summary>
     public string DemoDirectory => GetPath("demo");
 
+    /// <summary>The directory of the demo Kubernetes cluster (<c>cavra demo kube</c>).</summary>
+    public string DemoKubeDirectory => GetPath("demo-kube");
+
     /// <summary>The directory of a local cluster's Redis server.</summary>
     public string RedisDirectory => GetPath("redis");
 
@@ -116,7 +119,7 @@ public sealed record DataDirectory(string Root)
     public IReadOnlyList<string> PrivatePaths =>
     [
         DevFilePath, PidsFilePath, LockFile, SamplesPath, LogsDirectory, KeysDirectory, LegacyCredentialsDirectory, AnchorsDirectory, DemoDirectory,
-        GetPath("postgres"), GetPath("workers"),
+        DemoKubeDirectory, GetPath("postgres"), GetPath("workers"),
         // Each additional server of a local cluster has a separate file that contains the database password. A worker may not have access
         // to the directory.
         .. Directory.Exists(Root) ? Directory.GetFiles(Root, "dev-*.json", new EnumerationOptions { IgnoreInaccessible = true }) : [],

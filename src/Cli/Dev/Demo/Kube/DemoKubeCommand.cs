@@ -1,0 +1,109 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Hosts;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Dev.Demo.Kube;
+
+/// <summary>Implements <c>cavra demo kube</c>.</summary>
+internal static class DemoKubeCommand
+{
+    private const string ClusterName = "demo";
+    private const string CredentialId = "cred-demo-kube";
+    private const string ClusterPath = "/api/v1/kube-clusters/" + ClusterName;
+    private const string CredentialPath = "/api/v1/credentials/" + CredentialId;
+
+    internal static Command Create(CliContext context)
+    {
+        var remove = new Option<bool>("--remove") { Description = "Stop the demo cluster and remove it from the inventory" };
+        var environment = HostCommands.CreateEnvironmentOption("Environment for the cluster (default: its current environment, or dev)");
+        environment.AcceptOnlyFromAmong("dev", "staging", "prod");
+        var serve = new Option<string?>(DemoKubeLauncher.ServeOption) { Hidden = true };
+        var command = new Command("kube", "Start a local Kubernetes control plane with simulated nodes and add it to the inventory")
+        {
+            remove,
+            environment,
+            serve,
+        };
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            if (parsed.GetValue(serve) is { } folder) await DemoKubeControlPlane.RunAsync(context, new(folder), cancellationToken);
+            else if (parsed.GetValue(remove)) await RemoveAsync(context, cancellationToken);
+            else await StartAsync(context, parsed.GetValue(environment), cancellationToken);
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static async Task StartAsync(CliContext context, string? environment, CancellationToken cancellationToken)
+    {
+        var (data, cavra, printer) = (ApiConnectionSettings.FindDataDirectory(context), context.CommandName, new CliOutputPrinter(context, false));
+        DemoKubePrograms.EnsureInstalled(context);
+        using var api = DemoInventoryClient.CreateApiClient(data)
+            ?? throw new CliFailureException($"Cavra is not running. Run {cavra} up, then try again.");
+        var existing = await FindClusterAsync(api, cancellationToken);
+        if (existing is { } other && other.GetText("credential") != CredentialId)
+            throw new CliFailureException(
+                $"demo_name_taken: The inventory already has a cluster named {ClusterName}. Remove it with {cavra} kube remove {ClusterName}.");
+        environment ??= existing?.GetText("environment") ?? "dev";
+        var files = await DemoKubeLauncher.StartAsync(context, data, cancellationToken);
+        await RegisterAsync(api, files, environment, cancellationToken);
+
+        var profile = environment == "dev" ? "" : $" --profile {environment}-standard";
+        printer.PrintLine($"The cluster {ClusterName} ({environment}) is running at {files.ReadAddress()}.");
+        printer.PrintLine("It has the deployment web in the namespace shop. Its two nodes are simulated, so no containers run.");
+        printer.PrintLine("");
+        printer.PrintLine("Try:");
+        printer.PrintLine($"  {cavra} run start rb-kube-scale --ticket KUBE-1 --input replicas=4{profile} --watch");
+        printer.PrintLine($"  {cavra} run start rb-kube-release --ticket KUBE-2 --input tag=broken{profile} --watch");
+        printer.PrintLine($"  kubectl --kubeconfig {files.Kubeconfig} get deployments");
+        printer.PrintLine($"To remove the cluster, run {cavra} demo kube --remove");
+    }
+
+    private static async Task RegisterAsync(ApiClient api, DemoKubeFiles files, string environment, CancellationToken cancellationToken)
+    {
+        using var token = new ByteArrayContent(Encoding.ASCII.GetBytes(files.ReadToken())) { Headers = { ContentType = new("application/octet-stream") } };
+        await api.SendAsync(HttpMethod.Put, $"{CredentialPath}?scope={environment}", token, cancellationToken);
+        var cluster = new JsonObject
+        {
+            ["environment"] = environment,
+            ["server"] = files.ReadAddress(),
+            ["certificate_authority"] = await File.ReadAllTextAsync(files.Certificate, cancellationToken),
+            ["credential"] = CredentialId,
+            ["default_namespace"] = DemoKubeControlPlane.Namespace,
+            ["labels"] = new JsonObject { ["site"] = "demo" },
+        };
+        using var body = new StringContent(cluster.ToJsonString(), Encoding.UTF8, "application/json");
+        await api.SendAsync(HttpMethod.Put, ClusterPath, body, cancellationToken);
+    }
+
+    private static async Task RemoveAsync(CliContext context, CancellationToken cancellationToken)
+    {
+        var data = ApiConnectionSettings.FindDataDirectory(context);
+        var wasRemoved = await DemoKubeLauncher.StopAsync(context, data);
+        using var api = DemoInventoryClient.CreateApiClient(data);
+        if (api is not null && (await FindClusterAsync(api, cancellationToken))?.GetText("credential") == CredentialId)
+        {
+            await api.DeleteAsync(ClusterPath, cancellationToken);
+            await api.DeleteAsync(CredentialPath, cancellationToken);
+            wasRemoved = true;
+        }
+
+        await context.Out.WriteLineAsync(wasRemoved ? "cavra: removed the demo cluster" : "cavra: there is no demo cluster");
+    }
+
+    // The list is sorted by name and has no filter for it, so read every page.
+    private static async Task<JsonElement?> FindClusterAsync(ApiClient api, CancellationToken cancellationToken)
+    {
+        var query = "";
+        while (true)
+        {
+            var page = await api.GetAsync("/api/v1/kube-clusters?limit=200" + query, cancellationToken);
+            if (page.GetItems("items").Where(item => item.GetText("name") == ClusterName).ToList() is [var found]) return found;
+            if (page.GetText("next_cursor") is not { Length: > 0 } cursor) return null;
+            query = "&cursor=" + Uri.EscapeDataString(cursor);
+        }
+    }
+}
