@@ -187,10 +187,16 @@ internal static partial class SessionMachine
                     Reason = SessionReason.RollbackFailed,
                     Detail = verdict.Outcome == StepOutcome.Unknown
                         ? WorkerLossMessages.FormatUnknownRollbackOutcome(number)
-                        : $"the rollback of step {number} failed",
+                        : $"the rollback of step {number} failed{FormatAutomaticRollbackFailure(turn.Session, frame)}",
                 }
             );
     }
+
+    /// <summary>An automatic rollback has no command whose exit code explains the failure, so the pause states the worker's reason.</summary>
+    private static string FormatAutomaticRollbackFailure(Session session, StepResultFrame frame) =>
+        session.Plan.Steps[frame.StepNumber - 1].Rollback is { Automatic: true } && frame.Detail is { } reason
+            ? $": {reason}. For details, run 'cavra run logs {session.Id} --step {frame.StepNumber}'"
+            : "";
 
     /// <summary>Pauses for an operator when no worker is available for the rollback.</summary>
     private static void PauseRollbackWithoutWorker(SessionTurn turn, string detail) =>
