@@ -26,7 +26,7 @@ export function ClusterPage() {
   const [isEditing, setEditing] = useState(false)
   const check = useMutation({
     mutationFn: () => post('/api/v1/kube-clusters/{id}/check', { params, body: {} }),
-    onSuccess: (run) => navigate({ to: '/executions/$id', params: { id: run.session_id } }),
+    onSuccess: (run) => navigate({ to: '/executions/$id', params: { id: String(run.session_id) } }),
   })
   const removeCluster = async () => {
     await remove('/api/v1/kube-clusters/{id}', { params })
