@@ -45,7 +45,8 @@ public sealed class KubernetesProxySystemTests
         await client.ApproveStepAsync(run, 1);
         await WaitForApprovalRequestAsync(2);
 
-        (await RunCliAsync("approvals")).ShouldMatch(@"\| update deployments.apps/web in namespace [^\n]*\s+\|   spec:\s+\| -   replicas: 2\s+\| \+   replicas: 3");
+        (await RunCliAsync("approvals", $"{run}"))
+            .ShouldMatch(@"\| update deployments.apps/web in namespace [^\n]*\s+\|   spec:\s+\| -   replicas: 2\s+\| \+   replicas: 3");
         ((int)(await cluster.GetAsync(web))["spec"]!["replicas"]!).ShouldBe(2);
         await cluster.PatchAsync(web + "/status", """{"status":{"replicas":2}}""");
         await client.ApproveStepAsync(run, 2);
