@@ -34,6 +34,8 @@ public static partial class MarkdownPlanReviewer
                 "To run a command, put it in a ```sh block. To leave a code block out, add `ignore` after its language"),
             new(FindSkippedInstructions(page), b => b.Text,
                 "Sections that seem to give instructions have no steps, so a run skips them", "To make an instruction a manual step, write it as a numbered item"),
+            new(page.Blocks.Where(b => b is { Kind: MarkdownBlockKind.Manual, Command: null }).DistinctBy(b => b.ItemGroup), DescribeExplanation,
+                "Numbered lists that may only explain something will become manual steps", "To keep a list as documentation, use bullets"),
             new(fields["hosts"] is null ? commands.Where(b => !b.Code!.Fields.Any(f => f.Name is "hosts" or "connector")) : [],
                 b => MarkdownTargetTracker.FindMachineDependency(b.Command!),
                 "Commands that may need a specific machine or its files will run in an empty sandbox on the worker",
@@ -81,6 +83,10 @@ public static partial class MarkdownPlanReviewer
             .Except(MarkdownValueResolver.GetCredentialVariables(fields, block.Code))
             .FirstOrDefault(name => !code.Exists(b => b.Line <= block.Line && b.Kind == MarkdownBlockKind.Command
                 && MarkdownValueResolver.IsAssignedInScript(b.Command!, name))) is { } unset ? "$" + unset : null;
+
+    private static string? DescribeExplanation(MarkdownBlock item) =>
+        MarkdownText.GetFirstSentence(item.Text[(item.Text.IndexOf(' ', StringComparison.Ordinal) + 1)..]) is var sentence
+        && MarkdownSectionClassifier.StartsWithInstruction(sentence) ? null : sentence;
 
     private static string? DescribeInstructionToEdit(string introduction) =>
         EditInstructionRegex().Match(introduction) is { Success: true } match ? $"\"{match.Value}\"" : null;

@@ -14,7 +14,7 @@ internal static partial class MarkdownSectionClassifier
     // A heading that starts with one of these verbs is an instruction, and therefore a step of a procedure.
     private static readonly FrozenSet<string> Verbs = (
         "activate add adjust analyze announce apply ask assess attach back backup build bump call change check choose clean clear clone close collect "
-        + "commit compare configure confirm connect copy cordon count create decide define delete deploy detach determine diagnose disable do download "
+        + "commit compare configure confirm connect contact copy cordon count create decide define delete deploy detach determine diagnose disable do download "
         + "drain dump edit empty enable ensure examine execute expand export extract fail fetch find finish fix flush free gather generate get give "
         + "identify import increase initialize inspect install investigate kill label list load locate lock log look make mark measure merge migrate "
         + "modify monitor mount move name note notify obtain open patch pause perform pick prepare print promote provision publish pull purge push put "
@@ -41,6 +41,10 @@ internal static partial class MarkdownSectionClassifier
         && !AppendixRegex().IsMatch(section.Name) && !section.Name.EndsWith('?')
         && (NumberRegex().IsMatch(section.Name) || ActionPhaseRegex().IsMatch(section.Name) || Verbs.Contains(GetFirstWord(section))
             || (GetFirstWord(section).EndsWith("ing", StringComparison.Ordinal) && !PhaseRegex().IsMatch(section.Name)));
+
+    /// <summary>Returns whether a sentence starts with a verb in the imperative, or with a condition.</summary>
+    public static bool StartsWithInstruction(string sentence) =>
+        Verbs.Contains(sentence.ToLowerInvariant().Split(' ', ':', ',')[0]) || ConditionalRegex().IsMatch(sentence);
 
     /// <summary>Classifies the subsections of a section, recursively.</summary>
     /// <param name="named">The sections that entry points name. Choosing an entry point is enough to reach them.</param>

@@ -17,6 +17,7 @@ public sealed class MarkdownPlanReviewerTests
     [InlineData("Run `kubectl drain node` first." + Read, "not part of the plan: line 6 (kubectl drain node)")]
     [InlineData("```sql\nVACUUM;\n```" + Read, "not part of the plan: line 7 (VACUUM;)")]
     [InlineData("- Set the size:\n  ```yaml\n  size: 1\n  ```" + Read, "not part of the plan: line 8 (size: 1)")]
+    [InlineData("1. A release is broken.\n2. A user is blocked.", "will become manual steps: line 6 (A release is broken)")]
     [InlineData("## Disable the alert\n\nUse the dashboard.\n\n## Check" + Read, "a run skips them: line 6 (Disable the alert)")]
     public void FindWarnings_UnconfirmedAssumption_IsReportedUntilThePageIsReviewed(string markdown, string warning)
     {
