@@ -98,7 +98,8 @@ public static partial class MarkdownPlanReviewer
         return block switch
         {
             { Kind: MarkdownBlockKind.Ignored, Command: { } command } => GetFirstLine(command),
-            { Kind: MarkdownBlockKind.Ignored, CodeBlockLine: not null, IsInManualItem: false } when !IsIllustration(block) => GetFirstLine(block.Text),
+            { Kind: MarkdownBlockKind.Ignored, CodeBlockLine: not null, IsInManualItem: false } when !IsIllustration(block) =>
+                GetFirstLine(block.Text),
             { Kind: MarkdownBlockKind.Text } => InlineCodeRegex().Matches(MarkdownText.Truncate(block.Text, MaxTextLength))
                 .Select(m => m.Groups["code"].Value).FirstOrDefault(IsInlineCommand),
             _ => null,
@@ -106,7 +107,8 @@ public static partial class MarkdownPlanReviewer
     }
 
     private static bool IsInlineCommand(string code) => code.Contains(' ', StringComparison.Ordinal)
-        && (ShellLineClassifier.StartsWithKnownProgram(code.TrimStart('$')) || (char.IsAsciiLetterLower(code[0]) && ShellLineClassifier.HasOption(code)));
+        && (ShellLineClassifier.StartsWithKnownProgram(code.TrimStart('$'))
+            || (char.IsAsciiLetterLower(code[0]) && ShellLineClassifier.HasOption(code)));
 
     private static bool IsIllustration(MarkdownBlock block) =>
         block.IsSampleOutput || OutputIntroductionRegex().IsMatch(block.Introduction) || GetFirstLine(block.Text).Length == 0
