@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.Workers;
@@ -88,6 +89,7 @@ public static class CavraSiloExtensions
         services.AddSingleton<IPlanThreads, PlanThreadScheduler>();
         services.AddHostedSingleton<ISubjectDirectory, SubjectDirectory>();
         services.AddRegistryDirectory(s => s.Credentials);
+        services.AddSingleton<IHostKeyScanner, HostKeyScanner>();
         services.AddHostInventory();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
         services.AddEvidenceSigner(configuration);

@@ -64,7 +64,6 @@ internal static class ApiFeatureExtensions
         .AddCredentialEndpoints()
         .AddSingleton<IWorkerCertificateMonitor, CertificateExpiryMonitor>()
         .AddWorkerPortEndpoints()
-        .AddHostEndpoints()
         .AddHostedService<SampleRunbookStartupService>()
         .AddStepEngine();
 

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Notifications.Egress;
@@ -11,17 +12,8 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Hosts;
 
-/// <summary>An SSH host key that a host presented.</summary>
-/// <param name="Key">The key, in the format <c>TYPE BASE64</c>.</param>
-/// <param name="Fingerprint">The SHA-256 fingerprint, as <c>ssh-keygen -l</c> prints it.</param>
-public sealed record ScannedHostKey(string Key, string Fingerprint);
-
-/// <summary>The keys that a host presented. They are not authenticated, so compare the fingerprints on the host before you save them.</summary>
-/// <param name="Keys">The host's keys, sorted by type.</param>
-public sealed record HostKeyScan(ImmutableArray<ScannedHostKey> Keys);
-
 /// <summary>Fetches the SSH host keys of an inventory host with <c>ssh-keyscan</c>.</summary>
-public sealed class HostKeyScanner(SiloSettings settings) : IDisposable
+internal sealed class HostKeyScanner(SiloSettings settings) : IHostKeyScanner, IDisposable
 {
     private const int MaxConcurrentScans = 4;
     private const int MaxAddresses = 4;

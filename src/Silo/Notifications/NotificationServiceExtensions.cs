@@ -16,6 +16,7 @@ internal static class NotificationServiceExtensions
     public static IServiceCollection AddNotifications(this IServiceCollection services, NotificationSettings settings)
     {
         services.TryAddSingleton(RedactionRules.BuiltIn);
+        services.AddSingleton(ConnectorDescriber.DescribeAll(settings));
         return services.AddSingleton(new PublicUrlProvider(settings.PublicUrl)).AddSingleton<NoticeRedactor>();
     }
 

@@ -4,13 +4,13 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Silo.Hosts;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
@@ -22,7 +22,7 @@ internal sealed record HostResult(string Host, HostStep Step);
 
 /// <summary>The endpoints that fetch a host's keys, test the connection to it, and report its latest result.</summary>
 internal sealed class HostConnectionEndpoints(
-    IRegistryDirectory<InventoryHost> directory, HostKeyScanner scanner, CreateSessionHandler sessions, IHostHistoryReader history,
+    IRegistryDirectory<InventoryHost> directory, IHostKeyScanner scanner, CreateSessionHandler sessions, IHostHistoryReader history,
     EnvironmentAuthorizer scope, IAuditLog audit, TimeProvider time)
 {
     private const int MaxHosts = 100;

@@ -3,11 +3,10 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Silo.Notifications;
-using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
@@ -44,10 +43,8 @@ internal sealed record NotificationConnectorView
 }
 
 /// <summary>The endpoints that list the configured notification connectors and send a test notification.</summary>
-internal sealed class NotificationConnectorEndpoints(SiloSettings settings, INotificationLog log, TimeProvider time)
+internal sealed class NotificationConnectorEndpoints(IReadOnlyList<ConnectorDescription> connectors, INotificationLog log, TimeProvider time)
 {
-    private readonly ImmutableArray<ConnectorDescription> _connectors = ConnectorDescription.FromSettings(settings.Notifications);
-
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/notification-connectors").RequireAuthorization(AccessPolicies.Admin);
@@ -69,7 +66,7 @@ internal sealed class NotificationConnectorEndpoints(SiloSettings settings, INot
     {
         if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
         var counts = await log.CountDeliveriesAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted);
-        var views = _connectors.Select(provider =>
+        var views = connectors.Select(provider =>
         {
             var count = counts.FirstOrDefault(c => c.Connector == provider.Name);
             return new NotificationConnectorView
@@ -95,7 +92,7 @@ internal sealed class NotificationConnectorEndpoints(SiloSettings settings, INot
         var key = IdempotencyKeyReader.ReadFromRequest(context, body) ?? Guid.NewGuid().ToString("N");
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         var name = NamedResourceHelper.GetResourceName(context);
-        if (_connectors.FirstOrDefault(p => p.Name == name) is not { } provider)
+        if (connectors.FirstOrDefault(p => p.Name == name) is not { } provider)
         {
             await NamedResourceHelper.WriteNotFoundAsync(context, "connector");
             return;

@@ -1,14 +1,12 @@
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Silo.Notifications;
 
-/// <summary>The settings of a notification connector that are safe to show. It has no secrets and no URL path.</summary>
-/// <param name="UntestableReason">Why a test notification cannot be sent, or null if it can.</param>
-public sealed record ConnectorDescription(
-    string Name, string Type, string Host, bool Enabled, ImmutableArray<string> Events, string? UntestableReason)
+internal static class ConnectorDescriber
 {
     /// <summary>Describes all configured connectors, sorted by name.</summary>
-    public static ImmutableArray<ConnectorDescription> FromSettings(NotificationSettings settings) =>
+    public static IReadOnlyList<ConnectorDescription> DescribeAll(NotificationSettings settings) =>
     [
         .. settings.Providers.OrderBy(p => p.Name, StringComparer.Ordinal)
             .Select(p => new ConnectorDescription(p.Name, p.Type, p.Mail?.Host ?? p.Url.Host, p.Enabled, p.Events, GetUntestableReason(p))),
