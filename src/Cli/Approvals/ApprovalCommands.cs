@@ -56,7 +56,8 @@ internal static class ApprovalCommands
         return command.WithApiHandler(context, "approver", async call =>
         {
             var runId = call.FindRunId(id);
-            if (runId is null && (!call.IsInteractive || call.GetValue(step) is not null || (call.GetValue(approval) ?? call.GetValue(digest)) is not null))
+            if (runId is null
+                && (!call.IsInteractive || call.GetValue(step) is not null || (call.GetValue(approval) ?? call.GetValue(digest)) is not null))
                 throw new CliFailureException($"specify a run ID or ticket. To see pending approvals: {CliExecutable.Name} approvals", ExitCodes.Usage);
             var vote = runId is { } run
                 ? new ApprovalVote(run, call.GetValue(step) ?? await GetSinglePendingStepAsync(call, run), approved)

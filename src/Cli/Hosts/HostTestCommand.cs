@@ -20,7 +20,8 @@ internal static class HostTestCommand
         return command.WithApiHandler(context, "admin", async call =>
         {
             var session = await call.Api.PostAsync(
-                HostCommands.Resource.GetResourcePath(call.GetValue(name)) + "/test", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+                HostCommands.Resource.GetResourcePath(call.GetValue(name)) + "/test", _ => { }, RunStartCommand.CreateIdempotencyKey(),
+                    call.CancellationToken);
             var id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
             var exitCode = await RunWatchCommand.WatchSessionAsync(call, id, useExitStatus: true);
             if (exitCode == ExitCodes.Ok && !call.Printer.IsJson) call.Printer.PrintLine($"Connected to {call.GetValue(name)}.");

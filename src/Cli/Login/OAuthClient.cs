@@ -13,7 +13,8 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
     public void Dispose() => _http.Dispose();
 
     /// <summary>Creates a client that follows no redirects, because a redirect could send a token to another host.</summary>
-    internal static HttpClient CreateHttpClient() => new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false })
+    internal static HttpClient CreateHttpClient() => new(
+        new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false })
     {
         Timeout = TimeSpan.FromSeconds(20),
         MaxResponseContentBufferSize = 1 << 20,

@@ -37,7 +37,8 @@ internal static class CommandAliases
         [] => ["--help"],
         ["help", ..] => [.. args.Skip(1), "--help"],
         [var noun, var verb, ..] when ReplaceAliases.Contains(verb) && !args.Contains(ReplaceOption)
-            && root.Subcommands.Where(c => c.Name == noun || c.Aliases.Contains(noun)).SelectMany(c => c.Subcommands).Any(c => c.Aliases.Contains(verb))
+            && root.Subcommands.Where(c => c.Name == noun || c.Aliases.Contains(noun)).SelectMany(c => c.Subcommands)
+                .Any(c => c.Aliases.Contains(verb))
             => [noun, verb, .. args.Skip(2), ReplaceOption],
         _ => args,
     };

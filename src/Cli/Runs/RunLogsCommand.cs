@@ -34,7 +34,8 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
             var session = await call.Api.GetAsync(RunCommands.GetSessionPath(call.GetValue(id)), call.CancellationToken);
             if (call.GetValue(step) is { } number && !session.GetItems("steps").Any(s => s.GetInt64OrNull("step_number") == number))
                 throw new CliFailureException($"run {call.GetValue(id)} has no step {number}.", ExitCodes.Usage);
-            await new RunLogsCommand(call, session, call.GetValue(step), call.GetValue(host)).PrintLogsAsync(call.GetValue(id), call.GetValue(follow));
+            await new RunLogsCommand(call, session, call.GetValue(step), call.GetValue(host))
+                .PrintLogsAsync(call.GetValue(id), call.GetValue(follow));
             return ExitCodes.Ok;
         });
     }

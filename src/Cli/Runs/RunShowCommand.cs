@@ -118,7 +118,8 @@ internal static class RunShowCommand
         var all = outputs.EnumerateObject().Where(o => o.Value.GetText("stdout_tail").Length + o.Value.GetText("stderr_tail").Length > 0).ToList();
         if (all.Count == 0) return;
         printer.PrintLine("");
-        foreach (var output in all.Where(o => verbose || o.Name == all[^1].Name || HasFailed(steps.GetValueOrDefault(o.Name))).TakeLast(MaxOutputsShown))
+        foreach (var output in all.Where(o => verbose || o.Name == all[^1].Name || HasFailed(steps.GetValueOrDefault(o.Name)))
+            .TakeLast(MaxOutputsShown))
         {
             var hasSeveralHosts = steps.GetValueOrDefault(output.Name).GetItems("hosts").Skip(1).Any();
             PrintOutputTail(printer, output.Name, output.Value, hasSeveralHosts ? ", all hosts interleaved" : "", verbose ? int.MaxValue : MaxOutputLines);

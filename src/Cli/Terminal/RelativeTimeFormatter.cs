@@ -6,7 +6,8 @@ internal static class RelativeTimeFormatter
     /// <summary>Converts text from <see cref="ApiJsonExtensions.GetLocalTimeText"/>. Returns any other text unchanged.</summary>
     internal static string FormatLocalTimeText(string text, DateTimeOffset now) =>
         text.Length == ApiJsonExtensions.LocalTimeFormat.Length
-        && DateTimeOffset.TryParseExact(text, ApiJsonExtensions.LocalTimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
+        && DateTimeOffset.TryParseExact(text, ApiJsonExtensions.LocalTimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal,
+            out var time)
             ? Format(time, now)
             : text;
 

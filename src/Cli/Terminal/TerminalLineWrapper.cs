@@ -23,7 +23,8 @@ internal static class TerminalLineWrapper
         GetDisplayWidth(line) <= width ? line : line[..MeasurePrefixWithinWidth(line, width - 1)].TrimEnd(' ') + "…";
 
     /// <summary>Returns the number of terminal columns that the text occupies. Wide characters occupy two.</summary>
-    internal static int GetDisplayWidth(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? new Segment(text).CellCount() : text.Length;
+    internal static int GetDisplayWidth(string text) =>
+        text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? new Segment(text).CellCount() : text.Length;
 
     /// <summary>
     /// Returns the length of the longest prefix within the width. The prefix has at least one character and never splits a surrogate pair.
