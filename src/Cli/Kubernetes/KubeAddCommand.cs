@@ -24,7 +24,7 @@ internal sealed class KubeAddCommand
         Description = "File to read the server, CA, default namespace and credential from, or - for standard input",
         HelpName = "FILE",
     };
-    private readonly Option<string?> _context = new("--context")
+    private readonly Option<string?> _context = new("--kube-context")
     {
         Description = "Context in the kubeconfig (default: its current context)",
         HelpName = "NAME",

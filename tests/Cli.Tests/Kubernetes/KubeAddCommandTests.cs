@@ -94,7 +94,7 @@ public sealed class KubeAddCommandTests
             - {name: eu, context: {cluster: *name, user: ann, namespace: "007"} }
             """);
 
-        (await AddAsync(cli, file, "--context", "eu")).ShouldBe(0, cli.Error);
+        (await AddAsync(cli, file, "--kube-context", "eu")).ShouldBe(0, cli.Error);
 
         var view = await KubernetesPrograms.RunAsync("kubectl", file, ["config", "view", "--minify", "--flatten", "--context=eu", "-o", "json"]);
         var expected = JsonNode.Parse(view.Output)!;

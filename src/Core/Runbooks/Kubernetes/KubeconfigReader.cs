@@ -25,7 +25,7 @@ public sealed class KubeconfigReader
     {
         (_root, _readFile) = (Parse(text), readFile);
         contextName ??= GetText(_root, "current-context") ?? throw new KubeconfigException(
-            $"The file has no current context. Select one with --context. {ListNames("contexts")}");
+            $"The file has no current context. Select one with --kube-context. {ListNames("contexts")}");
         _context = FindEntry("contexts", "context", contextName);
         _cluster = FindEntry("clusters", "cluster", GetText(_context, "cluster") ?? "");
         if (GetText(_cluster, "insecure-skip-tls-verify")?.ToLowerInvariant() is not (null or "false" or "no" or "off"))
