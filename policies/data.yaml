@@ -177,6 +177,14 @@ rules:
     programs: [apt, apt-get, dnf, yum, zypper, apk]
     argument_prefixes: [/, ./, ../, "~", "http:", "https:", "ftp:", "file:"]
 
+  - id: secrets.helm-status
+    effect: deny
+    reason: With --output, `helm status` prints the release's values and Secrets. Omit the option, or use `helm list --output json`.
+    profiles: [prod-critical, prod-standard, staging-standard]
+    programs: [helm]
+    arguments: [status]
+    options: [o, output]
+
   # --- two approvals ---
   - id: opaque.deny-list
     effect: two_keys
