@@ -40,6 +40,10 @@ internal static class KubernetesRequestParser
         };
     }
 
+    /// <summary>Returns whether an object's name can be a segment of a path that <see cref="Parse"/> accepts.</summary>
+    internal static bool IsAllowedInPath(string name) =>
+        name is not ("." or "..") && !name.Contains('/', StringComparison.Ordinal) && !name.AsSpan().ContainsAnyExcept(PathCharacters);
+
     private static string[] SplitPath(string path)
     {
         if (!path.StartsWith('/') || path.AsSpan().ContainsAnyExcept(PathCharacters))
@@ -106,6 +110,6 @@ internal static class KubernetesRequestParser
             return "";
         var term = selector.Split(',').Order(StringComparer.Ordinal).FirstOrDefault(term => term.StartsWith(prefix, StringComparison.Ordinal));
         var name = term?[prefix.Length..].TrimStart('=') ?? "";
-        return name is "." or ".." || name.Contains('/', StringComparison.Ordinal) || name.AsSpan().ContainsAnyExcept(PathCharacters) ? "" : name;
+        return IsAllowedInPath(name) ? name : "";
     }
 }

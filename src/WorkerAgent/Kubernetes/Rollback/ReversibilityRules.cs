@@ -20,6 +20,8 @@ internal static class ReversibilityRules
     /// <summary>Checks the effect of a request on one object.</summary>
     internal static void CheckChange(KubernetesRequestInfo request, ObjectChange change)
     {
+        ThrowIfIrreversible(request, KubernetesRequestParser.IsAllowedInPath(change.Name) ? null
+            : "the object's name contains a character that must be percent-encoded in a URL");
         if (change.Before is not { } before)
             return;
         var after = change.After;
