@@ -14,6 +14,7 @@ internal sealed class KubernetesAuditTrail(Func<KubernetesRequestRecord, Task<bo
     /// <summary>The maximum number of mutating requests per step. Each one adds two events to the run.</summary>
     internal const int MaxRequests = 10_000;
 
+    private const int BadGateway = 502;
     private const int GatewayTimeout = 504;
     private readonly ConcurrentDictionary<string, KubernetesRequestRecord> _unanswered = new(StringComparer.Ordinal);
     private int _requestCount;
@@ -45,8 +46,8 @@ internal sealed class KubernetesAuditTrail(Func<KubernetesRequestRecord, Task<bo
     internal async Task RecordResponseAsync(string auditId, int statusCode, string? createdName)
     {
         var record = _unanswered[auditId];
-        // The API server can still apply a request after it has reported a timeout.
-        if (statusCode != GatewayTimeout)
+        // The API server can still apply a request after a timeout, or after a load balancer has lost its connection.
+        if (statusCode is not (GatewayTimeout or BadGateway))
             _unanswered.TryRemove(auditId, out _);
         await report(record with { StatusCode = statusCode, Name = record.Name ?? Truncate(createdName) });
     }

@@ -13,6 +13,7 @@ internal sealed class KubernetesApiClient : IDisposable
     internal const int MaxBufferedResponseBytes = 32 * 1024 * 1024;
 
     private const int KeepAliveSeconds = 30;
+    private const int MaxClientNameLength = 256;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     // Longer than the API server's default request timeout of 60 seconds, so that its own error arrives first.
@@ -100,6 +101,9 @@ internal sealed class KubernetesApiClient : IDisposable
         }
     }
 
+    /// <summary>Shortens the client's part, because the audit log keeps only 1,024 characters and the suffix names the run.</summary>
+    internal string FormatUserAgent(string clientName) => $"{clientName[..Math.Min(clientName.Length, MaxClientNameLength)]} {UserAgentSuffix}";
+
     private static bool IsTransportError(Exception error, CancellationToken cancellationToken) =>
         error is HttpRequestException or IOException or OperationCanceledException && !cancellationToken.IsCancellationRequested;
 
@@ -165,7 +169,7 @@ internal sealed class KubernetesApiClient : IDisposable
         var auditId = Guid.NewGuid().ToString();
         foreach (var (name, value) in headers.Concat(IdentityHeaders))
             message.Headers.TryAddWithoutValidation(name, value);
-        message.Headers.TryAddWithoutValidation("User-Agent", $"{request.UserAgent ?? "cavra/1"} {UserAgentSuffix}");
+        message.Headers.TryAddWithoutValidation("User-Agent", FormatUserAgent(request.UserAgent ?? "cavra/1"));
         message.Headers.TryAddWithoutValidation("Audit-ID", auditId);
         // HttpClient verifies the server's certificate against the Host header.
         if (_connection.TlsServerName is { } serverName)
