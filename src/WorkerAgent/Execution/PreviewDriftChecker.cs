@@ -58,7 +58,14 @@ internal sealed class PreviewDriftChecker(
     }
 
     private StepOutputPump CreateSilentPump(int hostCount, CancellationToken cancellationToken) =>
-        new(static (_, _) => ValueTask.CompletedTask, time, StepOutputPump.DefaultLimitBytes, cancellationToken, hostCount);
+        new((chunk, _) => ForwardKubernetesRequestAsync(chunk), time, StepOutputPump.DefaultLimitBytes, cancellationToken, hostCount);
+
+    /// <summary>The preview's output is discarded, but the evidence must list every request that can change a cluster.</summary>
+    private async ValueTask ForwardKubernetesRequestAsync(OutputChunk chunk)
+    {
+        if (chunk.KubernetesRequest is { } request && !await pump.ReportKubernetesRequestAsync(request))
+            throw new TimeoutException("the server did not confirm that it recorded the Kubernetes request");
+    }
 
     private StepExecution CreatePreviewExecution() => step with
     {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Kubernetes;
@@ -61,7 +62,7 @@ internal sealed partial class StepCommandRunner
         var (mode, interceptor) = step.Planned switch
         {
             { IsDryRun: true } => (KubernetesAccessMode.Preview, null),
-            { EnforceReadOnly: true } => (KubernetesAccessMode.ReadOnly, null),
+            { } planned when KubeAccessAnalyzer.IsLimitedToReads(planned, step.IsRollback) => (KubernetesAccessMode.ReadOnly, null),
             _ => (KubernetesAccessMode.ReadWrite, step.IsPreview ? null : step.KubeInterceptor),
         };
         try

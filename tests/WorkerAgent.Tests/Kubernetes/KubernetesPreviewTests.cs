@@ -157,6 +157,25 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
     }
 
     [RealKubernetesFact]
+    public async Task RepeatedPreviewCommand_IsReadOnlyIfItOnlyReads_AndOtherwiseRecordsItsChanges()
+    {
+        const string effect = "steps.preview_1.effect";
+        var space = await KubernetesTestNamespace.CreateAsync();
+        var step = space.CreateStep(sandbox, ReadWrite, "true");
+
+        var reading = await RunWithPreviewAsync("""echo '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"}}' | kubectl get -f -""");
+        var writing = await RunWithPreviewAsync("kubectl label configmap settings team=shop");
+
+        reading.Result.Detail!.ShouldContain("cannot read Secrets");
+        writing.Requests.Select(request => $"{request.Verb} {request.Name} {request.StatusCode}").ShouldBe(["patch settings ", "patch settings 200"]);
+
+        Task<KubernetesStepRun> RunWithPreviewAsync(string script) => KubernetesTestNamespace.RunAsync(sandbox, step with
+        {
+            Planned = step.Planned! with { Preview = new(new() { Argv = [script], Shell = true }, [], effect), Values = [new(effect, "approved")] },
+        });
+    }
+
+    [RealKubernetesFact]
     public async Task ApprovedPreview_SurvivesStatusUpdatesButNotAChangeOfTheSameField()
     {
         const string effect = "steps.preview_1.effect";

@@ -71,7 +71,7 @@ internal static class KubeStepFields
     [
         cluster.Name, cluster.Server, cluster.CertificateAuthority ?? "", cluster.TlsServerName ?? "", cluster.Credential ?? "",
         cluster.DefaultNamespace, string.Join(',', cluster.Namespaces), string.Join(',', cluster.WriteNamespaces),
-        cluster.AllowHelmSecrets ? "helm-secrets" : "", cluster.Impersonate ? "impersonate" : "",
+        cluster.AllowHelmSecrets ? "helm-secrets" : "", cluster.Impersonate ? "impersonate" : "", step.EnforceReadOnly ? "read-only" : "",
         .. cluster.Labels.SelectMany(label => new[] { label.Key, label.Value }),
     ];
 }
