@@ -29,6 +29,8 @@ public sealed class CommandLineTests
     [InlineData("investigation close INC-1 --summary done", "investigation close")]
     [InlineData("schedule create s --runbook rb-x -t T-1 --every 1h --timezone UTC --blackout x --read-only --env prod", "schedule add")]
     [InlineData("exec ls -la --color", "do")]
+    [InlineData("do --cluster eu kubectl get pods --timeout 5s", "do")]
+    [InlineData("do --json -- kubectl get pods --namespace shop", "do")]
     [InlineData("do -- grep --hsots x", "do")]
     [InlineData("run cancel 7 --reason --oops", "run cancel")]
     public void Parse_AliasOrDashedValue_SelectsCommandWithoutErrors(string line, string path)
@@ -44,6 +46,8 @@ public sealed class CommandLineTests
     [Theory]
     [InlineData("do --hsots web-1 -- uptime", "unknown option '--hsots'. Did you mean --hosts?")]
     [InlineData("do uptime --hsots web-1", "unknown option '--hsots'. Did you mean --hosts?")]
+    [InlineData("do --hosts web-1 kubectl delete pod a --namespace shop", "the option --namespace could belong to cavra or to your command.")]
+    [InlineData("do kubectl get pods --context=eu", "the option --context could belong to cavra or to your command.")]
     [InlineData("run start --wacth", "unknown option '--wacth'. Did you mean --watch?")]
     [InlineData("run start rb-x -i a=1 --tiket=T-1", "unknown option '--tiket'. Did you mean --ticket?")]
     [InlineData("rnu list", "unknown command 'rnu' for 'cavra'. Did you mean cavra run?")]
