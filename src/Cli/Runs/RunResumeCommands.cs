@@ -35,10 +35,20 @@ internal static class RunResumeCommands
     private static JsonElement FindResumeDirective(JsonElement session) =>
         session.GetItems("directives").FirstOrDefault(d => d.GetText("directive") == "resume");
 
-    private static async Task CheckResumeAsync(ApiCommandContext call, long id)
+    // Do not leave this check to the server. An approver could reject a step while the user types the reason, and it would then be skipped.
+    private static async Task<JsonElement> GetPausedSessionAsync(ApiCommandContext call, long id)
     {
         var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
-        if (session.GetText("state") != "paused" || !WouldResumeSkip(session)) return;
+        var state = session.GetText("state");
+        return state == "paused"
+            ? session
+            : throw new CliFailureException($"run {id} is not paused. Its state is {StateNameFormatter.FormatSessionState(state)}.");
+    }
+
+    private static async Task CheckResumeAsync(ApiCommandContext call, long id)
+    {
+        var session = await GetPausedSessionAsync(call, id);
+        if (!WouldResumeSkip(session)) return;
         var resume = FindResumeDirective(session);
         var skipped = resume.GetItems("steps").Select(ApiJsonExtensions.ToDisplayString).ToHashSet();
         if (session.GetText("reason") == "rejected"
@@ -53,8 +63,8 @@ internal static class RunResumeCommands
 
     private static async Task CheckSkipAsync(ApiCommandContext call, long id)
     {
-        var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
-        if (session.GetText("state") == "paused" && !WouldResumeSkip(session))
+        var session = await GetPausedSessionAsync(call, id);
+        if (!WouldResumeSkip(session))
             throw new CliFailureException(
                 string.Join("\n  ", NextActionFormatter.FormatNextActions(session).Prepend($"run {id} has no failed or rejected step to skip.")));
     }

@@ -40,6 +40,20 @@ public sealed class RunShortcutCommandTests
         api.Requests.Where(r => r.Method == "POST").Select(r => JsonElement.Parse(r.Body).GetText("directive")).SingleOrDefault().ShouldBe(sent);
     }
 
+    [Fact]
+    public async Task Resume_RunStillWaitsForApproval_SendsNoDirective()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET " + RunPath, BuildSession("waiting_for_approval"))
+            .AddResponse($"POST {RunPath}/directive", BuildSession());
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "resume", "7", "-r", "why")).ShouldBe(1);
+
+        cli.Error.ShouldContain("run 7 is not paused");
+        api.Requests.ShouldAllBe(r => r.Method == "GET");
+    }
+
     [Theory]
     [InlineData("""[{"session_id":9,"state":"failed"},{"session_id":7,"state":"paused"}]""", 0)]
     [InlineData("""[{"session_id":7,"state":"failed"},{"session_id":3,"state":"completed"}]""", 0)]
