@@ -28,7 +28,7 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         {
             if (arguments.Token is { } token) return new(server, token) { TokenOrigin = "--token" };
             // CAVRA_TOKEN belongs to the server in the environment, not to one that --context selects.
-            if (arguments.ContextName is null && context.GetVariable("CAVRA_TOKEN") is { } variable)
+            if (arguments.ContextName is null && context.GetVariable("CAVRA_TOKEN") is { } variable && !SelectsOtherSavedServer(server))
                 return new(server, variable) { TokenOrigin = "CAVRA_TOKEN" };
             var isLocal = (arguments.ContextName ?? context.GetVariable("CAVRA_CONTEXT")) == ContextStore.LocalContextName;
             if ((selected ?? (isLocal ? null : SavedContexts.FindLoginForServer(server))) is { } saved) return UseSavedLogin(saved);
@@ -50,10 +50,17 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         if ((arguments.Api ?? context.GetVariable("CAVRA_API")) is { } address) return (ServerUrlParser.Parse(address), null);
         if (arguments.Identity is not null) return SelectContext(ContextStore.LocalContextName);
         if (context.GetVariable("CAVRA_CONTEXT") is { } variable) return SelectContext(variable);
-        // A token or data directory without a server refers to the local instance if one is running.
-        var prefersLocal = (arguments.Token ?? context.GetVariable("CAVRA_TOKEN") ?? context.GetVariable("CAVRA_DATA")) is not null;
-        return SelectContext((prefersLocal && DevFiles.Count > 0 ? null : SavedContexts.Current) ?? ContextStore.LocalContextName);
+        // A data directory selects the local instance even if it is stopped, so that a command for it cannot reach production instead.
+        // A token without a server refers to the local instance if one is running.
+        var isLocal = context.GetVariable("CAVRA_DATA") is not null
+            || ((arguments.Token ?? context.GetVariable("CAVRA_TOKEN")) is not null && DevFiles.Count > 0);
+        return SelectContext((isLocal ? null : SavedContexts.Current) ?? ContextStore.LocalContextName);
     }
+
+    /// <summary>Returns whether <c>--api</c> overrides <c>CAVRA_API</c> with a different server that has a saved context.</summary>
+    private bool SelectsOtherSavedServer(Uri server) =>
+        arguments.Api is not null && Uri.TryCreate(context.GetVariable("CAVRA_API")?.TrimEnd('/'), UriKind.Absolute, out var configured)
+        && configured != server && SavedContexts.Contexts.Exists(c => c.Server == server);
 
     private (Uri Server, SavedContext? Context) SelectContext(string name)
     {
@@ -63,6 +70,10 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
             return (saved.Server, saved);
         }
         if (DevFiles is [var local, ..]) return (ServerUrlParser.Parse(local.Api), null);
+        if (arguments.Identity is null && context.GetVariable("CAVRA_DATA") is { } data)
+            throw new ApiUnreachableException(
+                $"no server is configured: CAVRA_DATA is set to {data}, but no development instance is running there. Start one with "
+                    + $"`{context.CommandName} up`, or select a server with --context or --api.");
         throw new ApiUnreachableException(arguments.Identity is null
             ? $"no server is configured. Log in with `{context.CommandName} login SERVER`, or start a local instance with `{context.CommandName} up`."
             : $"--as requires a local development instance, but none is running. Start one with `{context.CommandName} up`.");

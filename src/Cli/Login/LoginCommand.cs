@@ -10,7 +10,7 @@ internal sealed class LoginCommand(CliContext context)
 {
     private const int MaxContextNameLength = 100;
     private const int MaxTokenBytes = 16 << 10;
-    private static readonly string[] OverridingVariables = ["CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT"];
+    private static readonly string[] OverridingVariables = ["CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT", "CAVRA_DATA"];
     private readonly ContextStore _store = new(context);
 
     private readonly Argument<string?> _server = new("SERVER")

@@ -13,6 +13,13 @@ internal static class McpCommand
                 + "AI agents can use Cavra through this Model Context Protocol (MCP) server, which communicates over standard input and output.")
             .WithRawApiHandler(context, "operator", async call =>
             {
+                // An agent that was set up for a development instance must not gain the user's access to production when the user logs in.
+                var selected = ConnectionOptions.Read(call.Parsed).ContextName ?? context.GetVariable("CAVRA_CONTEXT");
+                if (call.Api.Target.Login is { } login && login.ContextName != selected)
+                    throw new CliFailureException(
+                        "the AI agent has no token. Set CAVRA_API and CAVRA_TOKEN for its service account. To let the agent act as you, add "
+                            + $"--context {login.ContextName}. To use the local development instance, add --context local.",
+                        ExitCodes.Usage);
                 using var bridge = new McpStdioBridge(call.Api.Target, context);
                 await bridge.RunAsync(call.CancellationToken);
                 return ExitCodes.Ok;

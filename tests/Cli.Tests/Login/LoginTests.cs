@@ -22,6 +22,10 @@ public sealed class LoginTests
     [InlineData("", "CAVRA_TOKEN=env", "b", "env")]
     [InlineData("--context b", "CAVRA_API=A CAVRA_TOKEN=env", "b", "token-b")]
     [InlineData("--api B --token flag", "CAVRA_API=A CAVRA_TOKEN=env", "b", "flag")]
+    [InlineData("--api B", "CAVRA_API=A CAVRA_TOKEN=env", "b", "token-b")]
+    [InlineData("--api A", "CAVRA_API=A CAVRA_TOKEN=env", "a", "env")]
+    [InlineData("", "CAVRA_DATA=stopped", null, null)]
+    [InlineData("", "CAVRA_DATA=stopped CAVRA_TOKEN=env", null, null)]
     [InlineData("--api A --context b", "", null, null)]
     [InlineData("--api A/other", "", null, null)]
     [InlineData("--as admin", "", null, null)]
@@ -41,6 +45,18 @@ public sealed class LoginTests
         (exitCode == 0).ShouldBe(server is not null, cli.Error);
         a.Requests.Select(r => r.Token).ShouldBe(server == "a" ? [token] : []);
         b.Requests.Select(r => r.Token).ShouldBe(server == "b" ? [token] : []);
+    }
+
+    [Fact]
+    public async Task Mcp_SavedLogin_IsUsedOnlyIfSelected()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/me", Me);
+        using var cli = CreateCli();
+        await SaveTokenAsync(cli, api, "prod");
+
+        (await cli.RunAsync("mcp")).ShouldBe(2);
+        cli.Error.ShouldContain("add --context prod");
+        (await cli.RunAsync("mcp", "--context", "prod")).ShouldBe(0, cli.Error);
     }
 
     [Fact]
