@@ -21,7 +21,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
                 BodyMediaTypes = ["application/octet-stream"],
             });
         group.MapGet(Path, context => HandleRequestAsync(context, SavedObjectAction.LoadPrevious),
-            CreateDoc("During a rollback, get the last Kubernetes object that a step saved before a position", ApiError.DigestMismatch) with
+            CreateDoc("Get the next saved Kubernetes object to restore during a rollback: the one that precedes 'position'", ApiError.DigestMismatch) with
             {
                 ResponseExample = """{"position":1000001,"content":"H4sI"}""",
             });
@@ -34,7 +34,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         QueryParameters =
         [
             new("step", "The step's number in the run", true, QueryParameterDoc.IntegerSchema),
-            new("position", "The step's attempt number multiplied by 1,000,000, plus the number of the change within the attempt",
+            new("position", "The saved object's sequence number: (step attempt number * 1,000,000) + (change number within that attempt)",
                 true, QueryParameterDoc.IntegerSchema),
         ],
         ResponseExample = "{}",

@@ -166,7 +166,7 @@ public sealed class InvestigationService(
     private EditResult<Investigation>? ValidateCluster(Actor actor, InvestigationRequest request, EnvironmentProfile profile) =>
         FindCluster(actor, request) is { } cluster && EnvironmentProfileCatalog.GetRules(profile) is var rules && rules.Environment != cluster.Environment
             ? EditResult<Investigation>.ForInvalidField(
-                "cluster", $"{cluster.Name} belongs to {cluster.Environment.ToWireName()}, but the investigation uses {rules.Name}")
+                "cluster", $"{cluster.Name} belongs to {cluster.Environment.ToWireName()}, but the investigation uses the environment profile {rules.Name}")
             : null;
 
     /// <summary>Applies a change, and retries after a concurrent update. Returns null if the investigation was closed meanwhile.</summary>

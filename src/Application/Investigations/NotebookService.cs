@@ -92,7 +92,7 @@ public sealed class NotebookService(
             return EditResult<AdHocCommand>.ForInvalidField("block", DescribeMissingBlock(blockId));
         if (history.FindPendingChange(idempotencyKey) is { } pending)
             return EditResult<AdHocCommand>.FromRefusal(ApiError.CommandsRunning,
-                $"Run {pending.Id} may still change variables or the working directory for this block. Wait for that run to finish, or cancel it.");
+                $"Run {pending.Id} is still active and may change this block's variables or working directory. Wait for that run to finish, or cancel it.");
         var template = NotebookBuilder.CreateDraftTemplate(block, command.Text);
         command = command with
         {
@@ -103,7 +103,7 @@ public sealed class NotebookService(
         };
         // The inputs link the run to its block, and inputs that are too large are not stored.
         return GivenInputs.CreateIfStorable(command.ToInputs()) is not null ? new(command)
-            : EditResult<AdHocCommand>.ForInvalidField("command", "is too long for a block; split it into several blocks");
+            : EditResult<AdHocCommand>.ForInvalidField("command", "is too long for one command block; split it into several blocks");
     }
 
     private static Notebook BuildNotebook(StoredInvestigation stored, NotebookHistory history) =>

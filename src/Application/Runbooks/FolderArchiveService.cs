@@ -54,7 +54,7 @@ public sealed class FolderArchiveService(IInputFileStore files, IClusterFormat f
         if (size is <= InputFile.MaxBytes or > InputFile.MaxFolderBytes || parts.Any(part => sizes[part] > InputFile.MaxBytes))
         {
             return ([], Refusal.Create(size > InputFile.MaxFolderBytes ? ApiError.FileTooLarge : ApiError.ValidationFailed,
-                $"The parts add up to {size} bytes. They must be uploaded files with a total size of more than {InputFile.MaxBytes >> 20} MiB "
+                $"The parts add up to {size} bytes. Each part must be an uploaded file, and the total size must be more than {InputFile.MaxBytes >> 20} MiB "
                 + $"and at most {InputFile.MaxFolderBytes >> 20} MiB. Upload a smaller archive as a single file."));
         }
 

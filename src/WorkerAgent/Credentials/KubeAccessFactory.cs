@@ -56,7 +56,7 @@ internal sealed class KubeAccessFactory(string accountFolder, Func<string, strin
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return (null, $"{subject}, but the account cannot be read: {error.Message} Set automountServiceAccountToken: true on the worker's pod");
+            return (null, $"{subject}, but the service account files cannot be read: {error.Message} Set automountServiceAccountToken: true on the worker's pod");
         }
     }
 }

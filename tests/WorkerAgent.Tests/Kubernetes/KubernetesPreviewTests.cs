@@ -125,8 +125,8 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
         var read = await space.RunAsync(sandbox, Preview, "kubectl get pods");
 
         exec.Outcome.ShouldBe(StepOutcome.Failed);
-        exec.Detail!.ShouldContain($"pods/worker/exec in namespace {space.Name}' has no dry run, so Cavra cannot preview it");
-        read.ShouldSucceed().Output.ShouldStartWith("No changes: the command sent no request that changes the cluster.");
+        exec.Detail!.ShouldContain($"pods/worker/exec in namespace {space.Name}' does not support dry runs, so Cavra cannot preview it");
+        read.ShouldSucceed().Output.ShouldStartWith("No changes: the command did not try to change the cluster.");
     }
 
     [RealKubernetesFact]

@@ -75,8 +75,8 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
         if (reply.Problems.Length > 0 && !hasBreakGlass) return MarkAsRefused(result, reply.Problems[0]);
         return await sessions.FindActiveSessionAsync(hook.Tenant, sessionRequest.TicketId, cancellationToken) is { } activeSessionId
             ? MarkAsRefused(result, Refusal.Create(ApiError.TicketBusy,
-                $"The ticket already has an active run ({activeSessionId}). Only repeats of the "
-                    + "alert that started that run can be added to it."))
+                $"The ticket already has an active run ({activeSessionId}). That run accepts only repeats of the "
+                    + "alert that started it."))
             : result with { Outcome = AlertOutcome.Started };
     }
 

@@ -23,7 +23,7 @@ internal static class HostImportQueryReader
                 "The ID of the SSH key credential to assign to imported hosts that do not have one"),
         new("adopt", "Set to true to take over hosts that were added manually or imported from another source",
             Schema: QueryParameterDoc.BooleanSchema),
-        new("allow_missing", "Set to true to import the file even if this marks more than half of the source's hosts as missing",
+        new("allow_missing", "Set to true to import the file even if it omits more than half of the hosts previously imported from this source",
             Schema: QueryParameterDoc.BooleanSchema),
         new("dry_run", "Set to true to report the changes without applying them", Schema: QueryParameterDoc.BooleanSchema),
     ];

@@ -81,7 +81,7 @@ internal sealed class InvestigationEndpoints(
             Investigation.MaxPageLength))
     {
         Cluster = body.ReadName("cluster",
-            "The Kubernetes cluster for commands that name neither hosts nor a cluster. It also selects the default environment profile",
+            "The default Kubernetes cluster for commands that do not specify hosts or a cluster. It also determines the default environment profile",
             KubernetesCluster.MaxNameLength),
     };
 

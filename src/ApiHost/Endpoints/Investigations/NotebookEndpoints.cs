@@ -39,10 +39,10 @@ internal sealed class NotebookEndpoints(InvestigationRouteResolver resolver, Not
         {
             Values = values,
             Hosts = body.ReadNameList(
-                "hosts", "The host names or selectors to offer as the target of blocks. An empty list selects the sandbox on a worker", MaxHosts,
+                "hosts", "The default hosts for command blocks, as names or selectors. If the list is empty, blocks run in a sandbox on a worker", MaxHosts,
                 MaxNameLength),
             Skip = body.ReadName("skip", "The ID of a block to mark as skipped", MaxNameLength),
-            ResetsShell = body.Flag("reset_shell", "Whether to discard the variables and working directory that earlier blocks left") ?? false,
+            ResetsShell = body.Flag("reset_shell", "Whether to discard the variables and working directory set by earlier command blocks") ?? false,
         };
     }
 

@@ -50,7 +50,7 @@ internal sealed class KubeClusterEndpoints(
             ErrorCodes = [ApiError.VersionConflict],
         }).RequireAuthorization(AccessPolicies.Admin);
         group.MapPost("/{id}/check", StartCheckAsync, new RouteDoc(
-            "Start a read-only run that shows a Kubernetes cluster's version, and the identity and permissions that steps have in it")
+            "Test the connection to a Kubernetes cluster. This starts a read-only run that shows the cluster version, identity and permissions")
         {
             Status = 201,
             ResponseType = typeof(SessionView),

@@ -15,14 +15,14 @@ internal static class KubeClusterRequestReader
     private const int MaxNameLength = 253;
 
     private static readonly DictionaryShape LabelShape = new(
-        "Labels that policy requirements can read", new TextShape("", InventoryHostValidator.MaxLabelValueLength), InventoryHostValidator.MaxLabels,
+        "Cluster labels that you can refer to in policy requirements", new TextShape("", InventoryHostValidator.MaxLabelValueLength), InventoryHostValidator.MaxLabels,
         new TextShape("", InventoryHostValidator.MaxLabelKeyLength));
 
     /// <summary>Returns the cluster and the version that the request expects to replace. Errors are added to <paramref name="body"/>.</summary>
     public static (KubernetesCluster Cluster, long? Version) Read(string name, JsonBody body)
     {
         var usesWorkerAccount = body.Flag(
-            "worker_account", "Whether steps use the service account of a worker inside the cluster, instead of a server and a credential") ?? false;
+            "worker_account", "Whether to connect with the service account of an in-cluster worker, instead of an API server URL and a credential") ?? false;
         var server = body.ReadName("server", "The HTTPS URL of the API server", KubeClusterValidator.MaxServerLength);
         var namespaces = body.ReadNameList(
             "namespaces", "The only namespaces that steps can access (default: all)", KubeClusterValidator.MaxNamespaces, MaxNameLength) ?? [];
@@ -38,7 +38,7 @@ internal static class KubeClusterRequestReader
             Credential = body.ReadName(
                 "credential", "The ID of the credential that contains a token, or a PEM client certificate and its key", Credential.MaxIdLength),
             DefaultNamespace = body.ReadName("default_namespace",
-                "The namespace for commands that do not specify one (default: the first allowed namespace, or default)", MaxNameLength)
+                "The namespace for commands that do not specify one (default: the first allowed namespace, otherwise 'default')", MaxNameLength)
                 ?? namespaces.FirstOrDefault(KubernetesCluster.IsValidNamespace) ?? "default",
             Namespaces = [.. namespaces.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
             Labels = HostRequestReader.ReadLabels(body, LabelShape),
@@ -59,6 +59,6 @@ internal static class KubeClusterRequestReader
         if (!usesWorkerAccount && cluster.Credential is null)
             body.Fail("credential", RequiredMessage);
         if (usesWorkerAccount && cluster is not { Server: KubernetesCluster.InClusterServer, Credential: null, CertificateAuthority: null, TlsServerName: null })
-            body.Fail("worker_account", "cannot be combined with a server, CA or credential, because the worker connects to its own cluster");
+            body.Fail("worker_account", "cannot be combined with an API server URL, CA or credential, because the worker connects to its own cluster");
     }
 }

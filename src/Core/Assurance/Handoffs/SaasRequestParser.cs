@@ -21,8 +21,8 @@ public static class SaasRequestParser
         new("schema_version", new ChoiceShape("The schema version of the contract document", [.. SchemaVersions])),
         new("operation", new ChoiceShape("The requested operation", SaasContractBuilder.AutomationOperation, SaasContractBuilder.HandoffOperation)),
         new(Payload,
-            new DictionaryShape("An object that contains the request fields. Use it instead of top-level fields when you send the request in an "
-                + "envelope with 'schema_version' and 'operation'", new AnyValueShape(""), int.MaxValue)),
+            new DictionaryShape("The request fields, nested in an object. Use this object instead of top-level fields if the request body also "
+                + "contains 'schema_version' and 'operation'", new AnyValueShape(""), int.MaxValue)),
         new(Request, new DictionaryShape("The request object from a previously generated contract document", new AnyValueShape(""), int.MaxValue)),
         new(Response, new DictionaryShape("The response object from a previously generated contract document", new AnyValueShape(""), int.MaxValue)),
     ]);

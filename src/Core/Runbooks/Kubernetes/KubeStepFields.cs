@@ -18,7 +18,7 @@ internal static class KubeStepFields
     public const string NamespaceField = "namespace";
 
     public static readonly StepField Cluster = StepField.CreateStringField(
-        ClusterField, new TextShape("The Kubernetes cluster that kubectl, oc and helm use, by its name in the inventory.", 200),
+        ClusterField, new TextShape("The name of the Kubernetes cluster that kubectl, oc and helm use. The cluster must be in the inventory.", 200),
         s => s.Cluster, (s, v) => s.Cluster = v) with
     {
         IsShared = true,
@@ -30,7 +30,7 @@ internal static class KubeStepFields
     };
 
     public static readonly StepField Namespace = StepField.CreateStringField(
-        NamespaceField, new TextShape("The default namespace in the cluster. The step locks it and cannot change anything outside it.", 200),
+        NamespaceField, new TextShape("The default namespace in the cluster. The step locks this namespace and cannot change anything outside it.", 200),
         s => s.Namespace, (s, v) => s.Namespace = v) with
     {
         IsShared = true,

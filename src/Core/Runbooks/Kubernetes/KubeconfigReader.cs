@@ -34,7 +34,7 @@ public sealed class KubeconfigReader
         if (GetText(_cluster, "proxy-url") is not null)
             throw new KubeconfigException("The cluster sets proxy-url, which Cavra does not support. Remove that setting, and use a worker that can "
                 + "reach the API server directly.");
-        Server = GetText(_cluster, "server") ?? throw new KubeconfigException("The context's cluster has no server.");
+        Server = GetText(_cluster, "server") ?? throw new KubeconfigException("The context's cluster has no server URL.");
     }
 
     public string Server { get; }
@@ -56,7 +56,7 @@ public sealed class KubeconfigReader
         if (Array.Find(["exec", "auth-provider"], field => user.GetMap(field) is not null) is { } plugin)
             throw new KubeconfigException($"{subject} logs in with a plugin ({plugin}), but Cavra never runs programs from a kubeconfig. {TokenAdvice}");
         if (GetText(user, "as") is not null || user.GetList("as-groups").Count > 0)
-            throw new KubeconfigException($"{subject} impersonates another user, so its own credential has different permissions. {TokenAdvice}");
+            throw new KubeconfigException($"{subject} impersonates another user. Cavra would store only the credential, which has different permissions. {TokenAdvice}");
         // Like the API server, prefer the certificate if both are present.
         if (ReadDataOrFile(user, "client-certificate") is { } certificate)
             return ReadDataOrFile(user, "client-key") is { } key

@@ -34,7 +34,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             new TextShape("A regular expression.", 1024), 1, 16)));
 
     internal static readonly ValueShape Shape = new UnionShape(
-        "A preview of what the step would change: auto for a step with a cluster, or a mapping with a command.",
+        "How to preview the step's changes: a mapping with a command, or 'auto' for a step with a Kubernetes cluster.",
         new TextShape("Runs the step's command as a Kubernetes server-side dry run, and shows the difference for each object.", 100,
             $"^{AutoValue}$", "auto, or a mapping with a command")
         {

@@ -16,7 +16,7 @@ internal static class CommandWarnings
         var lines = MarkdownRunbookHeuristics.GetCommandLines(command).ToList();
         if (lines.Exists(MarkdownRunbookHeuristics.OpensShell))
             return "This command opens an interactive shell, but blocks run without a terminal. Later commands will not run inside that shell. "
-                + "To run them on another machine, change the target. To run one in a container or as another user, edit it.";
+                + "To run them on another machine, change the target. To run a command in a container or as another user, edit that command.";
         if (NeverExits(command))
             return $"This command does not exit by itself. Cavra stops it when the timeout expires ({ShortTimeout} by default) and marks the run as failed.";
         if (lines.Exists(MarkdownRunbookHeuristics.PrintsSecret))

@@ -48,7 +48,7 @@ internal static class RunbookSchemaDefinition
     private static readonly FieldShape OpenPointsField = new(
         ImportOpenPoints.Field,
         new ListShape(
-            "Items that the import could not convert. They affect how the runbook runs. Resolve and delete each item before you save the runbook.",
+            "Items that the import could not convert. They affect how the runbook runs. Before you save the runbook, fix each item and remove it from this list.",
             new TextShape("The unresolved item and how to resolve it.", ImportOpenPoints.MaxLength),
             0,
             ImportOpenPoints.MaxCount

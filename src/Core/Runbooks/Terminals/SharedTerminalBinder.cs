@@ -37,9 +37,9 @@ internal static class SharedTerminalBinder
     {
         if (step.Terminal is not { Scope: not null } terminal)
             return null;
-        const string remedy = "To start again without the variables of earlier blocks, reset the shell state.";
+        const string remedy = "To clear the variables set by earlier blocks, reset the shell state.";
         if (ShellStates.IsTooLarge(terminal.State))
-            return $"The variables of earlier blocks exceed the limit of {ShellState.MaxBytes / 1024} KiB or {ShellState.MaxVariables} variables. {remedy}";
+            return $"The variables set by earlier blocks exceed the limit of {ShellState.MaxBytes / 1024} KiB or {ShellState.MaxVariables} variables. {remedy}";
         if (ShellBlock.Analyze(step.Command).UnsupportedInterpreter is { } interpreter && terminal.State.Any(s => !s.Variables.IsEmpty))
             return $"A {interpreter} script cannot receive the variables or working directory of earlier blocks. {remedy}";
         return ShellStates.GetMachines(step).Select(machine => TerminalStepBinder.ValidateState(step, machine, isRollback: false))

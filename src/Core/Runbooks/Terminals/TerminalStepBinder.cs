@@ -99,7 +99,7 @@ public static class TerminalStepBinder
         // The validator's message quotes the value, which must not be stored.
         var name = values.Keys.Where(key => problem.Contains(key, StringComparison.Ordinal)).MaxBy(key => key.Length);
         return $"the value of {(name is null ? "a variable" : "$" + name[prefix.Length..])} from an earlier step would change what the command does, "
-            + "for example by being parsed as an option or by leaving the directory in the command";
+            + "for example by being parsed as an option or by pointing outside the directory that the command specifies";
     }
 
     private static string? FindProblem(ShellVariable variable, StepCommand command) => variable.Problem

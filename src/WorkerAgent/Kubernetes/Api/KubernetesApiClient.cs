@@ -202,7 +202,7 @@ internal sealed class KubernetesApiClient : IDisposable
                 ($"the worker cannot connect to the API server {_connection}: no response within {ConnectTimeout.TotalSeconds:0} seconds", false),
             OperationCanceledException => ($"the API server {_connection} did not respond within {ResponseTimeout.TotalSeconds:0} seconds", true),
             HttpRequestException { HttpRequestError: HttpRequestError.ConfigurationLimitExceeded } =>
-                ($"the response of the API server {_connection} is too large: {cause}", true),
+                ($"the response from the API server {_connection} is too large: {cause}", true),
             _ => ($"the connection to the API server {_connection} was lost: {cause}", true),
         };
         return new KubernetesConnectionException(text, mayHaveBeenApplied, error);

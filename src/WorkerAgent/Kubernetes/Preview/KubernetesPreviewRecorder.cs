@@ -31,7 +31,7 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
     /// <summary>Returns the text for approvers. Call this after the proxy has stopped.</summary>
     internal string CreateReport() => HasChanges
         ? string.Join('\n', _changes.Select(change => change.Text))
-        : "No changes: the command sent no request that changes the cluster.\n";
+        : "No changes: the command did not try to change the cluster.\n";
 
     /// <summary>Returns whether a read must go through <see cref="ReadAsync"/> instead of being streamed.</summary>
     internal bool HandlesRead(KubernetesRequestInfo request) =>
@@ -51,7 +51,7 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
     {
         var info = request.Info;
         if (!info.IsDryRun)
-            throw new InvalidOperationException("a preview can send only dry runs");
+            throw new InvalidOperationException("a preview can send only dry-run requests");
         if (info.IsSecret)
             SecretMasker.CheckPatch(request);
         var response = info.ObjectPath is { } path && _pretendedObjects.TryGetValue(path, out var pretended) ? ChangeAgain(info, pretended)
@@ -79,7 +79,7 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
     private async Task<KubernetesResponse> UpdateAsync(KubernetesRequest request, CancellationToken cancellationToken)
     {
         var info = request.Info;
-        var livePath = info.Subresource == "scale" ? info.Path : info.ObjectPath ?? throw KubernetesRefusalException.ForBadRequest($"'{info}' names no object");
+        var livePath = info.Subresource == "scale" ? info.Path : info.ObjectPath ?? throw KubernetesRefusalException.ForBadRequest($"'{info}' does not specify an object name");
         for (var attempt = 1; ; attempt++)
         {
             var live = await client.GetAsync(livePath, cancellationToken);
@@ -120,7 +120,7 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
         var isCreation = info.Subresource.Length == 0 && (info.Verb == "create" || request.ContentType == "application/apply-patch+yaml");
         if (!isCreation || DryRunEnforcer.ParseJson(request.Body) is not JsonObject sent || sent["metadata"] is not JsonObject)
         {
-            throw new KubernetesRefusalException($"'{info}' has no dry run, because the namespace does not exist yet. "
+            throw new KubernetesRefusalException($"'{info}' cannot be previewed, because the namespace does not exist yet. "
                 + "Create the namespace in an earlier step");
         }
 
@@ -167,7 +167,7 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
             return CreateNotFound(info);
         if (pretended is null || !(info.Method == HttpMethod.Delete || (info.IsSecret && SecretMasker.IsHelmRelease(pretended.ParseObject()))))
         {
-            throw new KubernetesRefusalException($"'{info}' has no dry run, because the same command {(pretended is null ? "deletes" : "creates")} "
+            throw new KubernetesRefusalException($"'{info}' cannot be previewed, because the same command {(pretended is null ? "deletes" : "creates")} "
                 + "the object first. Make each change in a separate step");
         }
 

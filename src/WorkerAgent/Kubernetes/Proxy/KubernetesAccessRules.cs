@@ -65,12 +65,12 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         return (mode, request) switch
         {
             (KubernetesAccessMode.Preview, { IsMutating: true }) when hasNoDryRun =>
-                $"'{request}' has no dry run, so Cavra cannot preview it. Remove 'preview: auto' from this step, or write a preview command",
+                $"'{request}' does not support dry runs, so Cavra cannot preview it. Remove 'preview: auto' from this step, or write a preview command",
             (KubernetesAccessMode.ReadOnly, { IsConnect: true }) => $"this step is read-only, so it cannot use {request.Subresource}",
             (KubernetesAccessMode.ReadOnly, { IsMutating: true, IsDryRun: false }) => $"this step is read-only, so it cannot {request}",
             (_, { IsMutating: true, IsDryRun: true }) when hasNoDryRun => $"the {request.Subresource} subresource does not support dry runs",
             (not KubernetesAccessMode.ReadWrite, { IsMutating: false }) when !ReadableSubresources.Contains(request.Subresource) =>
-                $"this step is read-only, and Cavra cannot verify that the {request.Subresource} subresource only reads",
+                $"this step is read-only, and Cavra cannot verify that reading the {request.Subresource} subresource has no side effects",
             _ => null,
         };
     }
@@ -84,7 +84,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         // A preview must fail where its step would.
         var isChange = request.IsMutating && (!request.IsDryRun || mode == KubernetesAccessMode.Preview);
         return isChange && !cluster.WriteNamespaces.IsEmpty && !cluster.WriteNamespaces.Contains(namespaceName)
-            ? $"'{request}' is not allowed, because this step is planned to change only {DescribeNamespaces(cluster.WriteNamespaces)}"
+            ? $"'{request}' is not allowed, because the run's plan allows this step to change only {DescribeNamespaces(cluster.WriteNamespaces)}"
             : null;
     }
 
@@ -94,7 +94,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         if (isHelmRead && !cluster.AllowHelmSecrets)
         {
             throw new KubernetesRefusalException($"Helm stores its releases in Secrets, and cluster {cluster.Name} does not allow read-only steps or "
-                + "previews to read them. An administrator can allow it with the cluster's allow_helm_secrets setting");
+                + "previews to read them. An administrator can allow this with the cluster's allow_helm_secrets setting");
         }
 
         // Anyone who creates a Secret can set its labels, so select by type too. The API server applies the selector.

@@ -70,14 +70,14 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
         catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException)
         {
             if (!canceled.IsCancellationRequested)
-                session.LastProblem = $"cluster {session.Cluster.Name}: the response of the API server ended early: {error.Message}";
+                session.LastProblem = $"cluster {session.Cluster.Name}: the API server's response ended early: {error.Message}";
             // Reset the connection, so that the client cannot take a partial response for a complete one.
             context.Abort();
         }
         catch (Exception error) when (Preview is not null && info?.IsMutating == true)
         {
             // Kestrel answers with status 500. The message is left out because it could quote a Secret.
-            RefusedChange = $"the worker could not describe '{info}' ({error.GetType().Name})";
+            RefusedChange = $"the worker could not generate a preview of '{info}' ({error.GetType().Name})";
             throw;
         }
     }
@@ -127,7 +127,7 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
         {
             var request = new KubernetesRequest(await AuthorizeAsync(info, cancellationToken)) { UserAgent = context.Request.Headers.UserAgent };
             if (info.Verb == "watch" && Preview?.HasChanges == true)
-                session.LastProblem = "the command waited for the result of a change, but a preview changes nothing. Move the wait to a separate step";
+                session.LastProblem = "the command waits for a change to take effect, but previews do not apply changes. Move the wait to a separate step";
             using var response = await OpenStreamAsync(context, request, ForwardedHeaders, cancellationToken);
             await KubernetesResponseWriter.RelayAsync(context, response, cancellationToken);
         }

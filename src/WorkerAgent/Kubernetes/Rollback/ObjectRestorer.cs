@@ -37,7 +37,7 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
             if (change.Before is null || !IsTerminating(current))
             {
                 if (IsAlreadyUndone(change, current))
-                    return new(true, $"{change} is already as it was before the step");
+                    return new(true, $"{change} is already in its original state");
                 if (!canWrite || HasConflict(change, current))
                     return CreateConflict(change, current);
                 var (action, response) = await UndoAsync(change, current, cancellationToken);
@@ -78,15 +78,15 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
     {
         if (change is { IsDeletion: false, After: null } or { IsDeletion: true })
         {
-            var reason = change.IsDeletion ? "somebody else created it again after the step deleted it"
+            var reason = change.IsDeletion ? "another user or process recreated it after the step deleted it"
                 : "the result of the step's request is unknown, so Cavra cannot tell who changed the object";
             return CreateFailure(change, reason) with
             {
-                Details = $"Difference from before the step:\n{KubernetesObjectDiff.Format(change.Before, current)}",
+                Details = $"Changes compared with the object's state before the step:\n{KubernetesObjectDiff.Format(change.Before, current)}",
             };
         }
 
-        return CreateFailure(change, $"somebody else {(current is null ? "deleted" : "changed")} it after the step") with
+        return CreateFailure(change, $"another user or process {(current is null ? "deleted" : "changed")} it after the step") with
         {
             Details = (current is null ? "" : $"Changed after the step:\n{KubernetesObjectDiff.Format(change.After, current)}")
                 + (change.Before is null ? "The step created this object, so the rollback would delete it.\n"

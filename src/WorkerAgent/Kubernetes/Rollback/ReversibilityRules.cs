@@ -9,10 +9,10 @@ internal static class ReversibilityRules
     /// <summary>Checks what the request's verb and resource alone reveal.</summary>
     internal static void CheckRequest(KubernetesRequestInfo request) => ThrowIfIrreversible(request, request switch
     {
-        { IsConnect: true } => "Cavra cannot see what happens in a connection to a container or service",
+        { IsConnect: true } => "Cavra cannot track changes made over a connection to a container or service",
         { IsResourceRequest: false } => "the request does not change a Kubernetes object",
-        { Subresource: "eviction" } => "an evicted pod cannot be brought back",
-        { Subresource: not ("" or "scale") } => $"changes through the {request.Subresource} subresource cannot be restored",
+        { Subresource: "eviction" } => "an evicted pod cannot be restored",
+        { Subresource: not ("" or "scale") } => $"changes through the {request.Subresource} subresource cannot be undone",
         { Verb: "delete" or "deletecollection" } => ExplainDeletion(request),
         _ => null,
     });
@@ -33,7 +33,7 @@ internal static class ReversibilityRules
             _ when after is null || request.Group is not ("" or "apps") => null,
             _ when (string?)retention?["whenScaled"] == "Delete" && (int?)after["spec"]?["replicas"] < (int?)before["spec"]?["replicas"] =>
                 "scaling down this StatefulSet also deletes volumes",
-            _ when (bool?)after["immutable"] == true && (bool?)before["immutable"] != true => "an immutable object cannot be changed back",
+            _ when (bool?)after["immutable"] == true && (bool?)before["immutable"] != true => "an object cannot be restored after it is made immutable",
             _ when request.Resource == "persistentvolumeclaims" && !JsonNode.DeepEquals(before["spec"]?["resources"], after["spec"]?["resources"]) =>
                 "an expanded volume cannot be shrunk",
             _ => null,
@@ -46,7 +46,7 @@ internal static class ReversibilityRules
         ("apiextensions.k8s.io", "customresourcedefinitions") => "deleting a custom resource definition also deletes all of its objects",
         ("", "persistentvolumes" or "persistentvolumeclaims") or ("snapshot.storage.k8s.io", "volumesnapshots" or "volumesnapshotcontents") =>
             "the data of a deleted volume or snapshot cannot be restored",
-        ("", "pods") => "a deleted pod cannot be brought back",
+        ("", "pods") => "a deleted pod cannot be restored",
         ("", "nodes") => "deleting a node also deletes its pods",
         ("batch", "jobs") => "recreating a deleted job would run it again",
         _ => null,

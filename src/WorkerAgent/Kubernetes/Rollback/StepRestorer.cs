@@ -11,7 +11,7 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// <param name="waitForLease">Completes when this worker is still allowed to act for the run.</param>
 internal sealed class StepRestorer(SavedObjectClient saved, ObjectRestorer objects, Func<string, Task> writeOutput, Func<Task> waitForLease)
 {
-    private const string Advice = "To continue, undo the other change or restore the object yourself, and then retry the rollback.\n";
+    private const string Advice = "To continue, undo the conflicting change or restore the object yourself, and then retry the rollback.\n";
 
     // The objects that were not restored, by path.
     private readonly Dictionary<string, BlockedObject> _blocked = new(StringComparer.Ordinal);
@@ -54,7 +54,7 @@ internal sealed class StepRestorer(SavedObjectClient saved, ObjectRestorer objec
             // A retry would know no more than this attempt, so report it only once.
             var prefix = change.After?["metadata"]?["generateName"] is { } name ? $" with a name that starts with '{name}'" : "";
             _blocked[$"{change.Path}{position}"] = new(change, [], new(
-                false, $"the step may have created one of the {change}{prefix}. If it exists, delete it yourself. Then retry the rollback"));
+                false, $"the step may have created an object of type {change}{prefix}. If it exists, delete it yourself. Then retry the rollback"));
             await saved.RemoveAsync(position, cancellationToken);
             return;
         }

@@ -53,7 +53,7 @@ public sealed class AutomaticRollbackTests
 
         (await step.RollBackAsync()).ShouldBeNull();
 
-        step.Output.ShouldContain("is already as it was before the step");
+        step.Output.ShouldContain("is already in its original state");
         (await step.ReadAsync(step.ConfigMaps, "items")).ShouldBe(restored);
     }
 
@@ -125,7 +125,7 @@ public sealed class AutomaticRollbackTests
         await step.ChangeAsync("PATCH", step.Web + "/scale", """{"spec":{"replicas":5}}""");
         await step.Cluster.PatchAsync(step.Web, """{"metadata":{"labels":{"owner":"olga"}}}""");
 
-        (await step.RollBackAsync()).ShouldBe($"deployments.apps/web in namespace {step.Namespace} was not restored: somebody else changed it after the step");
+        (await step.RollBackAsync()).ShouldBe($"deployments.apps/web in namespace {step.Namespace} was not restored: another user or process changed it after the step");
 
         step.Output.ShouldMatch(@"(?s)Changed after the step:.*\+ +owner: olga.*The rollback would make this change:.*- +replicas: 5\n\+ +replicas: 2");
         (await step.ReadAsync(step.Web, "spec", "replicas")).ShouldBe("5");
@@ -152,9 +152,9 @@ public sealed class AutomaticRollbackTests
     }
 
     [RealKubernetesTheory]
-    [InlineData("POST", "somebody else changed it")]
-    [InlineData("PATCH", "somebody else deleted it")]
-    [InlineData("DELETE", "somebody else created it again")]
+    [InlineData("POST", "another user or process changed it")]
+    [InlineData("PATCH", "another user or process deleted it")]
+    [InlineData("DELETE", "another user or process recreated it")]
     public async Task Rollback_CreatedOrDeletedObjectTouchedBySomebodyElse_LeavesItAlone(string method, string reason)
     {
         using var step = await RollbackTestStep.CreateAsync();
@@ -294,7 +294,7 @@ public sealed class AutomaticRollbackTests
             """);
         (string Method, string Path, string? Body, string Reason)[] requests =
         [
-            ("PATCH", step.ConfigMaps + "/app", """{"immutable":true}""", "an immutable object"),
+            ("PATCH", step.ConfigMaps + "/app", """{"immutable":true}""", "after it is made immutable"),
             ("PATCH", sets + "/db/scale", """{"spec":{"replicas":1}}""", "scaling down this StatefulSet"),
             ("DELETE", sets + "/db", null, "deleting this StatefulSet"),
             ("DELETE", sets, null, "deleting this StatefulSet"),

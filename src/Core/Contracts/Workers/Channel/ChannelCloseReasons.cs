@@ -41,7 +41,7 @@ public static class ChannelCloseReasons
         new(1000, Lost, "The server received nothing from the worker for four ping intervals."),
         new(1000, UnknownChannel, "The server restarted and no longer recognizes this channel."),
         new(1000, SendQueueFull, "The worker is not reading the messages that the server sends to it."),
-        new(1000, Unavailable, "The server was unable to save the worker's reports for one minute."),
+        new(1000, Unavailable, "The server could not save the worker's reports, and the failure lasted for one minute."),
         new(1001, ServerShuttingDown, "This server is shutting down. The worker can reconnect to another server immediately."),
         new(1003, BinaryMessage, "The worker sent a binary message."),
         new(1008, TooManyMalformedFrames, "The worker sent more than 100 malformed messages on this connection."),
