@@ -76,9 +76,10 @@ public sealed class NotebookService(
     }
 
     /// <summary>Returns the command with the block's shell and the state that earlier blocks left.</summary>
+    /// <param name="isPreview">Whether the command is only previewed. A preview does not wait for earlier blocks to finish.</param>
     public async Task<EditResult<AdHocCommand>> AttachBlockAsync(
         TenantId tenant, StoredInvestigation stored, string blockId, AdHocCommand command, string? idempotencyKey,
-        CancellationToken cancellationToken)
+        bool isPreview, CancellationToken cancellationToken)
     {
         if (format.Level < FormatLevel.Seventh)
             return new(null, UpgradingRefusal);
@@ -90,7 +91,7 @@ public sealed class NotebookService(
         var notebook = BuildNotebook(stored, history);
         if (notebook.Cells.FirstOrDefault(c => c.Block?.Id == blockId)?.Block is not { } block)
             return EditResult<AdHocCommand>.ForInvalidField("block", DescribeMissingBlock(blockId));
-        if (history.FindPendingChange(idempotencyKey) is { } pending)
+        if (!isPreview && history.FindPendingChange(idempotencyKey) is { } pending)
             return EditResult<AdHocCommand>.FromRefusal(ApiError.CommandsRunning,
                 $"Run {pending.Id} is still active and may change this block's variables or working directory. Wait for that run to finish, or cancel it.");
         var template = NotebookBuilder.CreateDraftTemplate(block, command.Text);

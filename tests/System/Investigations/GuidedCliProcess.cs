@@ -29,8 +29,8 @@ internal sealed class GuidedCliProcess : IDisposable
 
     internal string Output => _output.ToString().ReplaceLineEndings("\n");
 
-    /// <summary>Waits for the next occurrence of a text, and returns everything up to it.</summary>
-    internal async Task<string> WaitForAsync(string text)
+    /// <summary>Waits for the next occurrence of a text.</summary>
+    private async Task WaitForAsync(string text)
     {
         var buffer = new char[4096];
         while (_output.ToString().IndexOf(text, _position, StringComparison.Ordinal) < 0)
@@ -40,9 +40,7 @@ internal sealed class GuidedCliProcess : IDisposable
             _output.Append(buffer, 0, count);
         }
 
-        var start = _position;
-        _position = _output.ToString().IndexOf(text, start, StringComparison.Ordinal) + text.Length;
-        return _output.ToString(start, _position - start);
+        _position = _output.ToString().IndexOf(text, _position, StringComparison.Ordinal) + text.Length;
     }
 
     internal async Task AnswerAsync(string prompt, string keys)

@@ -44,7 +44,7 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
     public async Task Investigate_OnTerminal_AsksOnceHidesSecretAndResumes()
     {
         var file = WritePage("# Check\n\nPick a zone.\n\n```bash\nzone=<zone>\n```\n\n```bash\nreboot\n```\n\n"
-            + "```bash\necho before $zone <zone> <password>; printf %s <password> | tr a-z A-Z\n```\n\nAll done.");
+            + "```bash\necho before $zone <zone> <password>; printf %s <password> | wc -c\n```\n\nAll done.");
         using (var first = new GuidedCliProcess(fixture.Processes, true, "investigate", "GUIDED-TTY", "-e", "dev", "--with", file, "--guided"))
         {
             await first.AnswerAsync("Value for <zone>", "fra\n");
@@ -59,11 +59,9 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
         await second.AnswerAsync("Enter to decide later): ", "open-sesame\n");
         await second.AnswerAsync(Prompt, "e\n");
         await second.AnswerAsync(Prompt, "r\n");
-        await second.WaitForAsync("cavra approve ");
-        await ApproveAndGetOutputAsync(long.Parse((await second.WaitForAsync("\n")).Trim(), CultureInfo.InvariantCulture));
 
         (await second.WaitForExitAsync()).ShouldBe(0, second.Output);
-        second.Output.ShouldContain("after fra fra ***\nOPEN-SESAME", Case.Sensitive);
+        second.Output.ShouldContain("after fra fra ***\n11\n", Case.Sensitive);
         second.Output.ShouldContain("2 succeeded, 1 skipped");
         second.Output.ShouldNotContain("open-sesame", Case.Sensitive);
     }

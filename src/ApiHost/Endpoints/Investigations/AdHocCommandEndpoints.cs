@@ -141,7 +141,8 @@ internal sealed class AdHocCommandEndpoints(
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)
             || await findParent(context, true) is not { } parent)
             return;
-        var planRequest = await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request with { IdempotencyKeyValue = key });
+        var planRequest = await BuildPlanRequestOrWriteProblemAsync(
+            context, actor, parent, request with { IdempotencyKeyValue = key }, false);
         if (planRequest is null) return;
         var startRequest = new SessionStartRequest(planRequest)
         {
@@ -162,7 +163,7 @@ internal sealed class AdHocCommandEndpoints(
         var request = ReadRequest(body);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)) return;
         if (await findParent(context, false) is { } parent
-            && await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request) is { } planRequest)
+            && await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request, true) is { } planRequest)
             await previewEndpoints.WritePreviewAsync(context, planRequest, parent.IsPausedSession);
     }
 
@@ -175,7 +176,7 @@ internal sealed class AdHocCommandEndpoints(
     }
 
     private async ValueTask<PlanRequest?> BuildPlanRequestOrWriteProblemAsync(
-        HttpContext context, Actor actor, CommandParent parent, CommandRequestBody request)
+        HttpContext context, Actor actor, CommandParent parent, CommandRequestBody request, bool isPreview)
     {
         var command = parent.IsPausedSession ? request.Command : request.Command?.WithDefaultCluster(parent.Clusters.FirstOrDefault());
         if (command is not null)
@@ -186,7 +187,7 @@ internal sealed class AdHocCommandEndpoints(
                 (null, _) => EditResult<AdHocCommand>.ForInvalidField("block", "is allowed only in an investigation"),
                 (_, null) => new(command),
                 var (stored, blockId) => await notebooks.AttachBlockAsync(
-                    actor.Tenant, stored, blockId, command, request.IdempotencyKeyValue, context.RequestAborted),
+                    actor.Tenant, stored, blockId, command, request.IdempotencyKeyValue, isPreview, context.RequestAborted),
             };
             if (prepared.Refusal is { } refusal)
             {

@@ -48,7 +48,7 @@ internal static partial class BlockCommandExtractor
         foreach (var line in lines)
         {
             if (statement.Count > 0 || ShellLineClassifier.Classify(line) is not (ShellLineKind.Output or ShellLineKind.Sentence))
-                shell.ReadLine(line);
+                shell.ReadLine(FunctionKeywordRegex().Replace(line, "f() {"));
             statement.Add(line);
             if (shell.IsIncomplete)
                 continue;
@@ -115,7 +115,10 @@ internal static partial class BlockCommandExtractor
         foreach (var statement in SplitStatements(script.Split('\n')))
         {
             var line = statement.Split('\n')[0];
-            var kind = ShellLineClassifier.Classify(line);
+            // In a script, a line that starts with a quote or an input redirection is not output.
+            var kind = isScript && isCertain && !isInOutput && line is ['\'', ..] or ['<', ' ', ..]
+                ? ShellLineKind.Command
+                : ShellLineClassifier.Classify(line);
             var isProgram = kind == ShellLineKind.Command && (StartsWithProgram(line) || ShellLineClassifier.HasOption(line));
             isInOutput = kind is ShellLineKind.Output or ShellLineKind.Sentence || (!isScript && LogLineRegex().IsMatch(line))
                 || (kind == ShellLineKind.UnknownProgram && IsProbablyOutput(statement, mayFollowCommand: isCertain && !isScript))
@@ -158,6 +161,9 @@ internal static partial class BlockCommandExtractor
     // Matches a line that starts with a capitalized word, or with a field of a structured log.
     [GeneratedRegex(@"^\s*([A-Z][a-z]+\s|(time|ts|level|msg|err|error)=)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex LogLineRegex();
+
+    [GeneratedRegex(@"^\s*function\s+[\w-]+\s*\{", RegexOptions.None, 1000)]
+    private static partial Regex FunctionKeywordRegex();
 
     [GeneratedRegex("<pre[^<>]*>(?<code>.*?)</pre>", RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.NonBacktracking)]
     private static partial Regex PreElementRegex();

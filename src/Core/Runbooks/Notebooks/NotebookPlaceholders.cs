@@ -31,7 +31,7 @@ public static partial class NotebookPlaceholders
     {
         var found = new List<MarkdownPlaceholder>();
         var others = TemplateOrMaskRegex().Matches(command).Where(m => m.Groups["text"].Success).Select(m => CreatePlaceholder(command, m));
-        foreach (var placeholder in MarkdownPlaceholderParser.FindAll(command).Concat(others).OrderBy(p => p.Index))
+        foreach (var placeholder in others.Concat(MarkdownPlaceholderParser.FindAll(command)).OrderBy(p => p.Index))
         {
             if (found is not [.., var last] || last.Index + last.Text.Length <= placeholder.Index)
                 found.Add(placeholder with { Name = ChooseName(command, placeholder).ToLowerInvariant() });

@@ -12,6 +12,8 @@ public sealed class NotebookBuilderTests
     [InlineData("## Rollback\n\n```bash\nrm -r /srv/new\n```", "rm -r /srv/new")]
     [InlineData("- a\n  - b\n\n    ```sh\n    cat <<EOF\n      x\n    EOF\n    ```", "cat <<EOF\n  x\nEOF")]
     [InlineData("```bash\n[[ -d /srv ]] && ls\n```", "[[ -d /srv ]] && ls")]
+    [InlineData("```bash\nfunction up {\n  uptime\n}\n```", "function up {\n  uptime\n}")]
+    [InlineData("```bash\nls >a\n< a xargs du\n```", "ls >a\n< a xargs du")]
     [InlineData("> ```sh\n> uptime\n> ```", "uptime")]
     [InlineData("```\nqueuectl drain orders\n```", "queuectl drain orders")]
     [InlineData("Text\n\n    df -h /data", "df -h /data")]
