@@ -212,7 +212,7 @@ internal static class AssuranceCommands
             DefaultValueFactory = _ => 60,
             HelpName = "N",
         };
-        var disable = new Option<bool>("--disable") { Description = "Disable automatic runs of the retry worker" };
+        var disable = new Option<bool>("--disable") { Description = "Stop the retry worker from running automatically" };
         return new Command(
             "run-worker", "Run the retry worker, which resends rollback drill records that could not be delivered to your audit systems\n"
                 + "This is a dry run unless you specify --live. After the first manual run, the worker also runs automatically at a "

@@ -13,7 +13,7 @@ internal static class ConnectionOptions
     {
         var contextName = new Option<string?>("--context")
         {
-            Description = "Saved server and login to use (default: CAVRA_CONTEXT, or the current context)",
+            Description = "Name of the context (a saved server URL and login) to use (default: CAVRA_CONTEXT, or the current context)",
             HelpName = "NAME",
         };
         contextName.CompletionSources.Add(_ => ContextCommands.GetContextNames(context));

@@ -36,7 +36,7 @@ internal static class ConsoleLinks
     /// <param name="path">The command's names, such as <c>run show</c>.</param>
     internal static void AddOption(Command command, string path)
     {
-        if (PathsByCommand.ContainsKey(path)) command.Add(new Option<bool>(OptionName) { Description = "Open the page in the console instead" });
+        if (PathsByCommand.ContainsKey(path)) command.Add(new Option<bool>(OptionName) { Description = "Open in the web console instead of printing to the terminal" });
     }
 
     /// <summary>Opens the command's page and returns true if <c>--web</c> was specified.</summary>

@@ -62,7 +62,7 @@ internal static class EvidenceControlCommand
         // Results from a tampered or untrusted file are ignored.
         var isTrusted = verification.Verdict is EvidenceVerdict.Intact or EvidenceVerdict.Unlisted;
         if (isTrusted && control.Environment is { } requested && verification.Archive?.Environment is { } archived && requested != archived)
-            throw new CliFailureException($"the archive contains only {archived} runs, so it cannot be checked for {requested}.", ExitCodes.Usage);
+            throw new CliFailureException($"the archive contains only {archived} runs, so it cannot be used to check {requested} runs.", ExitCodes.Usage);
         if (isTrusted) control.CompleteEvaluation(verification);
         if (printer.IsJson) printer.PrintJson(BuildJsonReport(control, verification, isTrusted));
         else PrintReport(printer, control, verification, isTrusted, withProof);

@@ -40,15 +40,15 @@ internal sealed class DoCommand
     };
     private readonly Option<string?> _namespace = new("--namespace")
     {
-        Description = "Default namespace in the cluster. The command cannot change anything outside it.",
+        Description = "Default Kubernetes namespace for the command. The command cannot change anything outside this namespace.",
         HelpName = "NAME",
     };
     private readonly Option<string?> _become = new("--become") { Description = "User to run the command as, such as root", HelpName = "USER" };
     private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
     private readonly Option<string?> _rollback = new("--rollback")
     {
-        Description = "Command that undoes the change, or auto to restore the Kubernetes objects that it changed. It runs automatically if the main command fails, and is included in any runbook that you "
-            + "draft from the investigation.",
+        Description = "Command that undoes the change. Specify `auto` to restore the Kubernetes objects that the main command changed. "
+            + "The rollback runs automatically if the main command fails, and is included in any runbook that you draft from the investigation.",
         HelpName = "COMMAND",
     };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the command has no rollback", HelpName = "TEXT" };
@@ -135,7 +135,7 @@ internal sealed class DoCommand
         var hasTarget = session.GetItems("steps")
             .Any(step => step.GetItems("hosts").Any() || step.GetItems("fields").Any(field => field.GetText("name") == "cluster"));
         if (!hasTarget && command is not null && MissingClusterDetector.FindClient(command) is { } program)
-            call.Printer.PrintStatus($"{program} cannot reach a cluster without --cluster NAME; to see the names: {CliExecutable.Name} kube list");
+            call.Printer.PrintStatus($"{program} cannot reach a cluster without --cluster NAME; to list clusters: {CliExecutable.Name} kube list");
     }
 
     private void WriteRequestBody(

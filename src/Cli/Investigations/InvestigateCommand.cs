@@ -75,7 +75,7 @@ internal static class InvestigateCommand
 
     private static Option<string?> CreateClusterOption() => new("--cluster")
     {
-        Description = "Kubernetes cluster for the investigation's kubectl, oc and helm commands. It also selects the default environment.",
+        Description = "Kubernetes cluster for the investigation's kubectl, oc and helm commands. By default, the investigation uses this cluster's environment.",
         HelpName = "NAME",
     };
 

@@ -21,7 +21,7 @@ internal sealed class KubeAddCommand
     private readonly Option<string?> _environment = HostCommands.CreateEnvironmentOption("Environment that the cluster belongs to");
     private readonly Option<string?> _kubeconfig = new("--kubeconfig")
     {
-        Description = "File to read the server, CA, default namespace and credential from, or - for standard input",
+        Description = "Kubeconfig file that provides the API server URL, CA certificate, default namespace and credential (use - for standard input)",
         HelpName = "FILE",
     };
     private readonly Option<string?> _context = new("--kube-context")
@@ -54,12 +54,12 @@ internal sealed class KubeAddCommand
     };
     private readonly Option<string[]> _labels = new("--label", "-l")
     {
-        Description = "Label for policy requirements, such as tier=payments (repeatable)",
+        Description = "Cluster label that policy requirements can match, such as tier=payments (repeatable)",
         HelpName = "KEY=VALUE",
     };
     private readonly Option<bool> _impersonate = new("--impersonate")
     {
-        Description = "Name the person, run and ticket in the cluster's audit log (see `cavra kube rbac --impersonate`)",
+        Description = "Impersonate the user who started the run, so that the cluster's audit log shows the user, run and ticket (see `cavra kube rbac --impersonate`)",
     };
     private readonly Option<bool> _helmSecrets = new("--allow-helm-secrets")
     {
@@ -191,13 +191,13 @@ internal sealed class KubeAddCommand
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new KubeconfigException($"It refers to a file that cannot be read. {error.Message}");
+            throw new KubeconfigException($"The kubeconfig refers to a file that cannot be read. {error.Message}");
         }
     }
 
     private static async Task<string> ReadStdinAsync(ApiCommandContext call) => call.Context.CanPrompt
         ? throw new CliFailureException(
-            "--credential-stdin does not read from a terminal, where the token would be visible. Pipe it or redirect it from a file.", ExitCodes.Usage)
+            "--credential-stdin does not read from a terminal, because the token would be visible. Pipe the token to this command, or redirect it from a file.", ExitCodes.Usage)
         : Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(
             call.Context, "-", SecretBuffer.MaxSecretBytes, $"{SecretBuffer.MaxSecretBytes} bytes", call.CancellationToken));
 

@@ -94,8 +94,8 @@ internal static class KubeCommands
         var command = new Command(
             "check",
             "Check that a worker can use a cluster\n"
-                + "Starts a read-only run that shows the cluster's version, and the identity and permissions that steps have in it. Like any other "
-                + "run, it waits for approval if policy requires that.")
+                + "Starts a read-only run that shows the Kubernetes version and Cavra's identity and permissions in the cluster. Like any other "
+                + "run, it waits for approval if the policy requires it.")
         {
             name, ticket,
         };

@@ -10,11 +10,11 @@ internal static class KubeRbacCommand
     {
         var namespaces = new Option<string[]>("--namespace")
         {
-            Description = "Grant access only in this namespace (repeatable; default: all namespaces, and nodes)",
+            Description = "Grant access only in this namespace (repeatable). By default, access covers all namespaces and the cluster's nodes.",
             HelpName = "NAME",
         };
         var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs need write access." };
-        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions that a cluster added with --impersonate needs" };
+        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (for clusters that you add with --impersonate)" };
         var users = new Option<string[]>("--user")
         {
             Description = "With --impersonate, allow impersonating only this Cavra user (repeatable; default: any user)",

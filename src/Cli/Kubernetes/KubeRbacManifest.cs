@@ -29,7 +29,7 @@ internal sealed record KubeRbacManifest
         """;
 
     private const string ApiServiceRule = """
-          # Before a dry run, Cavra checks that the API is not an aggregated one, which could ignore the dry run.
+          # Aggregated APIs can ignore the dry-run flag, so Cavra checks whether an API is aggregated before a dry run.
           - {apiGroups: [apiregistration.k8s.io], resources: [apiservices], verbs: [get]}
         """;
 
@@ -92,7 +92,7 @@ internal sealed record KubeRbacManifest
         var userRule = Users.IsEmpty
             ? """
                 # RBAC cannot match a prefix, so this rule covers every user, including administrators. Cavra impersonates only cavra:NAME,
-                # but anyone who obtains the token is not limited to that. To list the allowed users, use --user.
+                # but anyone who obtains the token can impersonate any user. To allow only specific users, use --user.
                 - {apiGroups: [""], resources: [users], verbs: [impersonate]}
               """
             : $$"""  - {apiGroups: [""], resources: [users], resourceNames: [{{string.Join(", ", names)}}], verbs: [impersonate]}""";

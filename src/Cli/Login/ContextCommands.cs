@@ -10,7 +10,7 @@ internal static class ContextCommands
 {
     internal static Command Create(CliContext context) => new(
         "context",
-        "Switch between servers\nA context is a server and your login to it. `cavra login` creates one.")
+        "Switch between servers\nA context stores a server URL and your login for that server. To create one, run `cavra login`.")
     {
         CreateListCommand(context),
         CreateUseCommand(context),

@@ -74,7 +74,7 @@ internal sealed class LoopbackRedirectListener : IDisposable
             if ((await ReadRequestLineAsync(stream, timeout.Token)).Split(' ') is ["GET", var target, _]
                 && target.StartsWith(_pathPrefix, StringComparison.Ordinal)
                 && HttpUtility.ParseQueryString(target[_pathPrefix.Length..]) is var query && query["state"] == _state) redirect = query;
-            var (status, message) = redirect is null ? ("404 Not Found", "This request does not belong to the current Cavra login.")
+            var (status, message) = redirect is null ? ("404 Not Found", "This request does not match the Cavra login that is in progress.")
                 : redirect["code"] is null ? ("200 OK", "Sign-in failed. See your terminal for details.")
                 : ("200 OK", "You can close this tab and return to your terminal.");
             var page = $"<!doctype html><html lang=\"en\"><title>Cavra</title><body style=\"font: 1.2rem system-ui; margin: 4rem\">{message}</body></html>";

@@ -24,7 +24,7 @@ internal static class ProviderDiscovery
             throw new CliFailureException($"{discoveryUrl} did not return an OpenID discovery document (HTTP {status}). Ask an admin to check CAVRA_ISSUER.");
         if (metadata.GetText("issuer") != issuer)
             throw new CliFailureException(
-                $"the identity provider calls itself '{metadata.GetText("issuer")}', but the server expects '{issuer}'. Ask an admin to check CAVRA_ISSUER.");
+                $"the identity provider reports the issuer '{metadata.GetText("issuer")}', but the server expects '{issuer}'. Ask an admin to check CAVRA_ISSUER.");
         if (!Uri.TryCreate(settings.GetText("redirect_uri"), UriKind.Absolute, out var redirect)
             || redirect is not { Scheme: "http", Host: "127.0.0.1" or "localhost" })
             throw new CliFailureException($"the server's redirect URI '{settings.GetText("redirect_uri")}' does not point to this machine.");

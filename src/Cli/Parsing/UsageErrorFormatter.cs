@@ -20,7 +20,7 @@ internal static partial class UsageErrorFormatter
             return [$"unknown command '{word}' for '{FormatCommand(result)}'.{FormatSuggestion(SuggestCommand(result, word))}"];
         if (FindUnknownOption(result) is { } option)
             return [$"unknown option '{option}'.{FormatSuggestion(SuggestOption(command, option))}"
-                + (command.Name == "do" ? " To pass it to the command, put the command after --." : "")];
+                + (command.Name == "do" ? " If the option belongs to the command that you want to run, put -- before that command." : "")];
         if (command.Name == "do" && FindAmbiguousDoOption(result) is { } ambiguous)
             return [$"the option {ambiguous} could belong to cavra or to your command. Put cavra's options first, then --, then the command."];
         if (result.UnmatchedTokens is [var extra, ..]) return [$"unexpected argument '{extra}'."];

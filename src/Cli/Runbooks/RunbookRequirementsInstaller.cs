@@ -16,8 +16,8 @@ internal sealed class RunbookRequirementsInstaller(CliContext context, CliOutput
         if (InstalledRequirements.FindFiles(folder, file.GetPlaybookDirectories(folderPath)) is not [var first, ..] files) return null;
         if (_options.AllowedHosts.Count == 0)
         {
-            printer.PrintStatus($"note: {Path.Join(folderPath, first)} was not installed, so its roles and collections must be in the folder or on "
-                + $"the worker. To install them, list their servers in {GalaxyOptions.VariableName}.");
+            printer.PrintStatus($"note: {Path.Join(folderPath, first)} was not installed, so its roles and collections must already be in the playbook's folder or on "
+                + $"the worker. To install them, add the servers that host them to {GalaxyOptions.VariableName}.");
             return null;
         }
 
@@ -30,7 +30,7 @@ internal sealed class RunbookRequirementsInstaller(CliContext context, CliOutput
     internal async Task WriteLockFilesAsync(RunbookFile file, CancellationToken cancellationToken)
     {
         if (_options.AllowedHosts.Count == 0)
-            throw new CliFailureException($"No downloads are allowed. List the servers of the roles and collections in {GalaxyOptions.VariableName}.",
+            throw new CliFailureException($"No downloads are allowed. Add the servers that host the roles and collections to {GalaxyOptions.VariableName}.",
                 ExitCodes.Usage);
         var hasRequirements = false;
         foreach (var path in file.GetFolderPaths())
@@ -50,6 +50,6 @@ internal sealed class RunbookRequirementsInstaller(CliContext context, CliOutput
             }
         }
 
-        if (!hasRequirements) printer.PrintStatus($"{file.Path}: nothing to lock, because no Ansible step's folder has a requirements.yml");
+        if (!hasRequirements) printer.PrintStatus($"{file.Path}: nothing to lock, because none of the Ansible steps has a requirements.yml in its folder");
     }
 }

@@ -49,7 +49,7 @@ internal static class MissingInputPrompter
         {
             "boolean" => "true or false",
             "list" => "comma-separated",
-            "file" => "path of a file",
+            "file" => "file path",
             "hosts" => "host names or labels",
             _ => "",
         };

@@ -46,7 +46,7 @@ internal static class PlanSummaryPrinter
             var label = $"{(group.Count() > 1 ? "Steps" : "Step")} {numbers}";
             printer.PrintWrapped(group.Key, group.Key.StartsWith(label + " ", StringComparison.Ordinal) ? "" : label + ": ");
         }
-        if (reasons.Count > MaxReasonsShown) printer.PrintLine($"Reasons not shown: {reasons.Count - MaxReasonsShown}.");
+        if (reasons.Count > MaxReasonsShown) printer.PrintLine($"... and {reasons.Count - MaxReasonsShown} more reason(s).");
     }
 
     /// <summary>Lists the hosts of all steps.</summary>

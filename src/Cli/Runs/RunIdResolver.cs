@@ -35,7 +35,7 @@ internal static class RunIdResolver
                 $"ticket {text} has several active runs ({string.Join(", ", active.Select(run => run.GetText("session_id")))}). Specify a run ID.",
                 ExitCodes.Usage);
         id = active.Concat(runs).FirstOrDefault().GetInt64OrNull("session_id")
-            ?? throw new CliFailureException($"'{text}' is not a run ID or a ticket that has runs. To list runs: {CliExecutable.Name} run list");
+            ?? throw new CliFailureException($"'{text}' does not match a run ID or the ticket of any run. To list runs: {CliExecutable.Name} run list");
         if (runs.Count > 1) call.Printer.PrintStatus($"using run {id}, the {(active.Count > 0 ? "active" : "latest")} run for {text}");
         return id;
     }

@@ -103,7 +103,7 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
         var heading = TerminalTextEscaper.EscapeLine(layout.FormatHeading());
         context.Out.WriteLine(context.IsTerminal && context.GetVariable("NO_COLOR") is null ? $"\e[1m{heading}\e[0m" : heading);
         foreach (var line in Enumerable.Range(0, items.Count).SelectMany(layout.FormatRow)) context.Out.WriteLine(line);
-        if (layout.HidesDetails) PrintStatus("Some details do not fit. To see them, add -o wide.");
+        if (layout.HidesDetails) PrintStatus("Some details are hidden to fit the terminal width. To see them, add -o wide.");
     }
 
     /// <summary>Prints a page from an API list as JSON or as a table, and returns the success exit code.</summary>

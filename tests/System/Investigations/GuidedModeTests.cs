@@ -56,7 +56,7 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
         }
 
         using var second = new GuidedCliProcess(fixture.Processes, true, "investigate", "GUIDED-TTY", "--guided");
-        await second.AnswerAsync("Enter to decide later): ", "open-sesame\n");
+        await second.AnswerAsync("press Enter to decide later): ", "open-sesame\n");
         await second.AnswerAsync(Prompt, "e\n");
         await second.AnswerAsync(Prompt, "r\n");
 

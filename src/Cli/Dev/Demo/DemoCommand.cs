@@ -62,7 +62,7 @@ internal static class DemoCommand
         PrintHosts(printer, machines);
         using var api = DemoInventoryClient.CreateApiClient(data);
         var cavra = context.CommandName;
-        if (api is null) printer.PrintStatus($"The hosts are not in the inventory because Cavra is not running. Run {cavra} up, then try again.");
+        if (api is null) printer.PrintStatus($"The hosts are not in the inventory because Cavra is not running. Run `{cavra} up`, then try again.");
         else await new DemoInventoryClient(api).RegisterHostsAsync(machines, environment, cancellationToken);
         if (printer.IsJson) return;
         printer.PrintLine("");

@@ -11,8 +11,8 @@ internal static class ConsoleCommand
     {
         var folder = new Option<string?>("--static")
         {
-            Description = "Export a static demo of the console with sample data to this directory instead. The directory must be new, empty or an "
-                + "earlier export.",
+            Description = "Instead of opening the console, export a static demo with sample data to this directory. The directory must be new, be "
+                + "empty or contain an earlier export.",
             HelpName = "DIR",
         };
         var command = new Command("console", "Open the web console in your browser") { folder };

@@ -40,7 +40,7 @@ internal sealed class AnswerReader
     {
         if (IsInteractive && (_context.GetVariable("VISUAL") ?? _context.GetVariable("EDITOR")) is { } editor)
             return await RunEditorAsync(editor, command) is { Length: > 0 } edited ? edited : null;
-        await _context.Error.WriteLineAsync("Enter the new command, followed by an empty line. To keep the command, enter only an empty line.");
+        await _context.Error.WriteLineAsync("Enter the new command, followed by an empty line. To keep the current command, just press Enter.");
         var lines = new List<string>();
         while (await AskAsync("> ") is { Length: > 0 } line) lines.Add(line);
         return lines.Count == 0 ? null : string.Join('\n', lines);

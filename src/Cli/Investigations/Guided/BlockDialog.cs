@@ -16,7 +16,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
 
     private JsonElement Block => client.Blocks.FirstOrDefault(b => b.GetText("id") == blockId) is { ValueKind: JsonValueKind.Object } block
         ? block
-        : throw new InvalidDataException("someone replaced the investigation's document, and this block is no longer in it. Start guided mode again");
+        : throw new InvalidDataException("someone replaced the investigation's document, and this block is no longer in it. Run the command again with --guided");
 
     // An edited command no longer takes its values from the placeholders, but it can still read variables.
     private List<JsonElement> OpenPlaceholders =>
@@ -28,7 +28,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         {
             printer.PrintBlock(Block);
             if (Block.GetText("state") == "running" && await ResumeWatchingAsync() is { } resumed) return resumed;
-            await AskForValuesAsync(OpenPlaceholders, "Enter to decide later", keepsEmpty: false);
+            await AskForValuesAsync(OpenPlaceholders, "press Enter to decide later", keepsEmpty: false);
             await ShowCommandAsync(isAfterSource: true);
             while (true)
             {
@@ -96,8 +96,8 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
                 _overrides = _overrides with { Command = await answers.EditAsync(_overrides.Command ?? Block.GetText("command")) ?? _overrides.Command };
                 break;
             case "v" or "values":
-                if (_overrides.Command is not null) call.Printer.PrintStatus("The command is edited, so new values replace only its variables.");
-                await AskForValuesAsync([.. Block.GetItems("placeholders")], "Enter to keep it", keepsEmpty: false);
+                if (_overrides.Command is not null) call.Printer.PrintStatus("You edited this command, so new values apply only to its shell variables.");
+                await AskForValuesAsync([.. Block.GetItems("placeholders")], "press Enter to keep the current value", keepsEmpty: false);
                 break;
             case "t" or "target":
                 await AskForTargetAsync();
@@ -105,10 +105,10 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
             case "o" or "options":
                 _overrides = _overrides with
                 {
-                    Become = await AskOptionalAsync("User to run as on the hosts (Enter to keep): ") ?? _overrides.Become,
-                    Timeout = await AskOptionalAsync("Timeout, such as 10m (Enter to keep): ") ?? _overrides.Timeout,
+                    Become = await AskOptionalAsync("User to run as on the hosts (leave empty for no change): ") ?? _overrides.Become,
+                    Timeout = await AskOptionalAsync("Timeout, such as 10m (leave empty for no change): ") ?? _overrides.Timeout,
                 };
-                if (await AskOptionalAsync("Rollback command (Enter to keep): ") is { } rollback)
+                if (await AskOptionalAsync("Rollback command (leave empty for no change): ") is { } rollback)
                     _overrides = _overrides with { Rollback = rollback, NoRollback = null };
                 break;
             case "reset":
@@ -123,8 +123,8 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
 
     private async Task AskForTargetAsync()
     {
-        call.Printer.PrintStatus("Enter hosts (web-1, role=web) or 'worker' for this and later blocks, or 'cluster NAME' for this block only.");
-        if (await AskOptionalAsync("Target (Enter to keep): ") is not { } target) return;
+        call.Printer.PrintStatus("To set the target for this and later blocks, enter hosts (such as web-1 or role=web) or 'worker'. To use a cluster for this block only, enter 'cluster NAME'.");
+        if (await AskOptionalAsync("Target (leave empty for no change): ") is not { } target) return;
         var words = target.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var cluster = words is ["cluster", var name] ? name : null;
         if (cluster is null) await client.SetHostsAsync(words is ["worker"] ? [] : words);
@@ -169,7 +169,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
     {
         if (OpenPlaceholders is { Count: > 0 } open)
         {
-            await AskForValuesAsync(open, "Enter to leave it as written", keepsEmpty: true);
+            await AskForValuesAsync(open, "press Enter to leave the placeholder unchanged", keepsEmpty: true);
             await ShowCommandAsync(isAfterSource: false);
             return null;
         }
@@ -181,7 +181,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         }
         catch (CliFailureException error) when (error.Code == ApiError.RollbackRequired)
         {
-            _overrides = await AskOptionalAsync("Rollback command (Enter if there is none): ") is { } rollback
+            _overrides = await AskOptionalAsync("Rollback command (leave empty if there is none): ") is { } rollback
                 ? _overrides with { Rollback = rollback, NoRollback = null }
                 : _overrides with { NoRollback = await AskOptionalAsync("Reason why the change cannot be rolled back: ") };
             session = await client.StartAsync(Block, _overrides);

@@ -85,7 +85,7 @@ internal sealed class GuidedWalkthrough
     {
         var running = _client.Blocks.FirstOrDefault(b => b.GetText("state") == "running");
         var number = firstBlock ?? (int?)running.GetInt64OrNull("number") ?? FindNextOpenBlock(0);
-        if (_client.Blocks.Any(b => b.GetText("state") != "pending")) _call.Printer.PrintStatus($"Blocks so far: {_printer.FormatProgress()}.");
+        if (_client.Blocks.Any(b => b.GetText("state") != "pending")) _call.Printer.PrintStatus($"Progress: {_printer.FormatProgress()}.");
         while (number <= _client.Blocks.Count())
         {
             _printer.PrintTextBefore(number);

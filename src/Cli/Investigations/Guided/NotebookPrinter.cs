@@ -16,7 +16,7 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
           o         Set the block's user, timeout and rollback
           l         List all blocks
           g NUMBER  Go to a block
-          state     Show the variables and working directory that earlier blocks left
+          state     Show the variables and working directory set by earlier blocks
           reset     Discard those variables and the working directory
           q         Quit; you can resume later
         """;

@@ -23,7 +23,7 @@ export function AssurancePage() {
       <p className="muted">
         {part === 'drills'
           ? 'If your teams practice rollbacks on a schedule, this page records who was notified about each drill, who acknowledged it, and which deliveries failed.'
-          : 'If you run Cavra as a service for your own customers, this page shows a handoff request: a record of which recurring checks your own workers take over. Viewing it runs nothing and sends no data outside this instance.'}
+          : 'Use this page if you run Cavra as a service for your own customers. It shows the handoff request, which lists the recurring checks that your workers take over. Viewing the request does not run anything or send data outside this instance.'}
       </p>
       <div className="panel">
         <Tabs tabs={parts} value={part} onChange={(id) => void navigate({ search: { part: id === 'drills' ? undefined : id }, replace: true })} label="Assurance sections" />

@@ -35,7 +35,7 @@ export function ClusterPage() {
     queries.removeQueries({ queryKey: ['kube-cluster', name] })
   }
   const confirmRemoval = ({ credential }: KubernetesCluster) => {
-    const note = credential ? ` The credential ${credential} is not deleted, and runbooks can then use it directly.` : ''
+    const note = credential ? ` The credential ${credential} is not deleted. After the cluster is removed, runbooks can use that credential directly.` : ''
     confirm({ title: `Remove ${name}?`, effect: `New runs can no longer use this cluster.${note}`, verb: 'Remove', danger: true, needsReason: false, run: removeCluster })
   }
   const closeForm = () => {
@@ -110,7 +110,7 @@ function ClusterDetails({ cluster }: { cluster: KubernetesCluster }) {
       <dt>Labels</dt>
       <dd className={labels.length > 0 ? 'mono' : 'muted'}>{labels.length > 0 ? <Visible>{labels.join(', ')}</Visible> : 'none'}</dd>
       <dt>Impersonation</dt>
-      <dd>{cluster.impersonate ? 'on: the cluster’s audit log names the person, run and ticket' : 'off: the cluster’s audit log names only Cavra’s account'}</dd>
+      <dd>{cluster.impersonate ? 'on: the cluster’s audit log shows the user, run and ticket' : 'off: the cluster’s audit log shows only Cavra’s account'}</dd>
       <dt>Helm Secrets</dt>
       <dd>{cluster.allow_helm_secrets ? 'readable by read-only steps' : 'hidden from read-only steps'}</dd>
       <dt>Use in a runbook</dt>

@@ -28,7 +28,7 @@ export function Leases({ credential }: { credential?: string }) {
   )
   const filter = (
     <label className="row small">
-      <input type="checkbox" checked={gaps} onChange={(e) => setGaps(e.target.checked)} /> Only leases not confirmed as revoked
+      <input type="checkbox" checked={gaps} onChange={(e) => setGaps(e.target.checked)} /> Show only leases that may still be valid
     </label>
   )
   return (

@@ -41,7 +41,7 @@ export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () =
       </FormSection>
       <FormSection title="Login">
         <Field label="User" mono hint="SSH login user" {...bind('user')} />
-        <Field label="Authentication" hint={fields.certificate === 'yes' ? 'The host must trust Cavra’s SSH CA. See “cavra host ca”.' : undefined} choices={[['no', 'Saved SSH key'], ['yes', 'Short-lived SSH certificate']]} {...bind('certificate')} />
+        <Field label="Authentication" hint={fields.certificate === 'yes' ? 'The host must trust Cavra’s SSH certificate authority. For setup instructions, run “cavra host ca”.' : undefined} choices={[['no', 'Saved SSH key'], ['yes', 'Short-lived SSH certificate']]} {...bind('certificate')} />
         {(fields.certificate === 'no' || fields.key_credential !== '') && <CredentialPicker label="SSH key" environment={fields.environment} hint="The credential that holds the private key" {...bind('key_credential')} />}
         {(fields.certificate === 'yes' || fields.login_from !== '') && <Field label="Allowed source addresses (optional)" mono hint="Addresses from which the host accepts certificates, e.g. 192.0.2.7,198.51.100.0/24" {...bind('login_from')} />}
       </FormSection>

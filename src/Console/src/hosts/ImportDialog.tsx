@@ -79,7 +79,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
           />
           <span className="hint">Ansible inventory, SSH config, CSV or JSON</span>
         </div>
-        <Field label="Source name" mono hint="Hosts that you imported under this name earlier are marked as missing if they are not in the file" {...bind('source')} />
+        <Field label="Source name" mono hint="If you reuse a source name, hosts from the earlier import that are not in this file are marked as missing" {...bind('source')} />
       </FormSection>
       <FormSection title="Defaults for values that the file does not set">
         <Field label="Environment" choices={environments.map((e) => [e, e])} {...bind('environment')} />

@@ -98,7 +98,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
       {canRun && showsRollback ? (
         <div className="notebook-form">
           <Field label="Rollback command" lines={Math.min(8, form.rollback.split('\n').length)} {...field('rollback')} />
-          <Field label="Or the reason why there is no rollback" {...field('no_rollback')} />
+          <Field label="Reason (if there is no rollback)" {...field('no_rollback')} />
         </div>
       ) : (
         form.rollback && (

@@ -19,7 +19,7 @@ export function BlockOutput({ id, canCancel }: { id: number; canCancel: boolean 
   const cancel = () =>
     confirm({
       title: `Cancel run ${id}?`,
-      effect: 'The command is stopped. If it has started and has a rollback, the rollback runs.',
+      effect: 'Cavra stops the command. If the command has already started, Cavra runs its rollback, if it has one.',
       verb: 'Cancel run',
       run: (reason) => post('/api/v1/executions/{id}/cancel', { params: { path: { id } }, body: { reason } }),
     })
@@ -44,7 +44,7 @@ export function BlockOutput({ id, canCancel }: { id: number; canCancel: boolean 
           <Visible>{text}</Visible>
         </pre>
       )}
-      {output && output.bytes > 8192 && <span className="small muted">Only the end of the output may be shown here. Open the run to see all of it.</span>}
+      {output && output.bytes > 8192 && <span className="small muted">Earlier output may be truncated. Open the run to see the full output.</span>}
     </div>
   )
 }

@@ -12,10 +12,10 @@ interface Props {
 }
 
 function describePlaceholder(placeholder: BlockPlaceholder): string | undefined {
-  if (placeholder.is_answered && placeholder.value === '') return 'Left as written.'
+  if (placeholder.is_answered && placeholder.value === '') return 'No value set. The placeholder stays unchanged in the command.'
   if (placeholder.is_secret) return placeholder.is_answered ? 'Saved. Enter a new value to replace it.' : 'Secret. It is stored encrypted and never shown.'
   if (placeholder.is_answered) return undefined
-  return placeholder.set_by_block ? `Block ${placeholder.set_by_block} sets this variable when it runs.` : 'Leave empty to keep it as written.'
+  return placeholder.set_by_block ? `Block ${placeholder.set_by_block} sets this variable when it runs.` : 'Leave empty to keep the placeholder unchanged in the command.'
 }
 
 /** The form for a block's placeholders. A saved value applies to every block that has the same placeholder. */

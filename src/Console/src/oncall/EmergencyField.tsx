@@ -14,7 +14,7 @@ export function EmergencyField({ reason, onChange }: { reason: string | undefine
         Emergency: start without approval (you are on call for {schedules.map(({ schedule }) => schedule).join(', ')})
       </label>
       {reason !== undefined && (
-        <Field label="Why this cannot wait" value={reason} onChange={onChange} hint="The policy must allow the change. Cavra sends a notification immediately, and an auditor must review the run within one day." />
+        <Field label="Reason for the emergency change" value={reason} onChange={onChange} hint="The policy must allow the change. Cavra sends a notification immediately, and an auditor must review the run within one day." />
       )}
     </>
   )

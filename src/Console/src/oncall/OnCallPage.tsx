@@ -33,7 +33,7 @@ export function OnCallPage() {
                 <div>{people.length > 0 ? <People names={people} /> : <span className="tone-bad">Nobody is on call</span>}</div>
                 {problem && (
                   <Note tone="wait" icon="waiting">
-                    This may be out of date (last read: <Ago at={read_at} />): <UserText>{problem}</UserText>
+                    This schedule may be out of date (last updated: <Ago at={read_at} />): <UserText>{problem}</UserText>
                   </Note>
                 )}
               </div>

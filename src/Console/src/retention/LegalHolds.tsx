@@ -34,7 +34,7 @@ export function LegalHolds() {
     <>
       <Panel title="Legal holds" tools={isAdmin && <Add text="Place hold" form={(close) => <HoldForm onClose={close} />} />}>
         <Wrong className="inside">{holds.error?.message}</Wrong>
-        {holds.data?.length === 0 && <p className="inside muted">No legal holds. A hold keeps the data of a run, or of all runs for a ticket, after the retention period ends.</p>}
+        {holds.data?.length === 0 && <p className="inside muted">No legal holds. A legal hold prevents run data from being removed when its retention period ends. You can place a hold on one run or on all runs for a ticket.</p>}
         <ul className="item-list">
           {holds.data?.map((hold) => (
             <li key={`${hold.kind}:${hold.subject}`} data-hold={hold.subject}>

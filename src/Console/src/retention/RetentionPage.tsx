@@ -49,7 +49,7 @@ function Periods() {
           Cavra keeps all runs forever. To archive and remove old runs, set <code>CAVRA_RETENTION__OUTPUT</code>, <code>CAVRA_RETENTION__EVENTS</code> and <code>CAVRA_RETENTION__ARCHIVE</code> on the server.
         </p>
       )}
-      {status?.enabled && <Table id={(rule) => rule.environment} rows={status.rules} columns={columns} label="Periods by environment" />}
+      {status?.enabled && <Table id={(rule) => rule.environment} rows={status.rules} columns={columns} label="Retention periods by environment" />}
       {status?.last_sweep && <LastCleanup sweep={status.last_sweep} />}
     </Panel>
   )
@@ -58,7 +58,7 @@ function Periods() {
 const LastCleanup = ({ sweep }: { sweep: RetentionSweep }) => (
   <div className="inside stack tight">
     <p className="muted">
-      The last cleanup {sweep.ended_at ? 'finished' : 'started'} <Ago at={sweep.ended_at ?? sweep.began_at} />. It archived {count(sweep.archived, 'run')}, and removed the logs of {sweep.output_removed} and the events of {sweep.events_removed}.
+      The last cleanup {sweep.ended_at ? 'finished' : 'started'} <Ago at={sweep.ended_at ?? sweep.began_at} />. It archived {count(sweep.archived, 'run')}. It removed the logs of {count(sweep.output_removed, 'run')} and the events of {count(sweep.events_removed, 'run')}.
     </p>
     <WrongNote>{sweep.problem}</WrongNote>
   </div>

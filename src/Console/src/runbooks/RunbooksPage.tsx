@@ -101,7 +101,7 @@ function SuccessRate({ activity: { completed, failed } }: { activity: RunbookAct
   const total = completed + failed
   if (total === 0) return null
   return (
-    <span className="nowrap" title="Completed and failed runs among the last 20 runs">
+    <span className="nowrap" title="Success rate over the last 20 runs, counting only completed and failed runs">
       {Math.round((100 * completed) / total)}% <span className="small faint">of {total}</span>
     </span>
   )

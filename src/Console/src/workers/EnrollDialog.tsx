@@ -36,7 +36,7 @@ export function EnrollDialog({ registered, onClose }: { registered: readonly str
     <FormDialog title="Enroll a worker" verb="Create certificate" isReady={name !== '' && !taken} problem={wrong.other} save={async () => setEnrolled(await enroll(name))} onRefused={setRefused} onClose={onClose}>
       <p className="muted">A worker runs steps on a machine in your network. It connects to Cavra with a client certificate and needs no inbound ports.</p>
       <Field label="Name" mono first hint="Letters, digits, dots, dashes and underscores, such as db-east-1" value={workerId} onChange={setWorkerId} problem={taken ?? wrong.at.worker_id} />
-      <Field label="Environments" hint="Used in the start command. The certificate is valid for all environments." choices={['dev', 'staging', 'prod', 'dev,staging'].map((e) => [e, e.replace(',', ' and ')])} value={environments} onChange={setEnvironments} />
+      <Field label="Environments" hint="Used only in the command that starts the worker. The certificate is valid for all environments." choices={['dev', 'staging', 'prod', 'dev,staging'].map((e) => [e, e.replace(',', ' and ')])} value={environments} onChange={setEnvironments} />
     </FormDialog>
   )
 }
@@ -63,7 +63,7 @@ function Instructions({ enrolled, environments, onClose }: { enrolled: Enrolled;
       <Command command={command} />
       {!enrolled.accepts_remote_workers && (
         <Note tone="wait" icon="waiting">
-          This server accepts workers only from its own machine. To accept others, set <code>CAVRA_AGENT_ADDRESS=0.0.0.0</code> and <code>CAVRA_AGENT_TLS__NAMES</code> on the server.
+          This server accepts only workers that run on the same machine. To accept remote workers, set <code>CAVRA_AGENT_ADDRESS=0.0.0.0</code> and <code>CAVRA_AGENT_TLS__NAMES</code> on the server.
         </Note>
       )}
     </Dialog>

@@ -42,7 +42,7 @@ internal static class DemoKubeCommand
         var (data, cavra, printer) = (ApiConnectionSettings.FindDataDirectory(context), context.CommandName, new CliOutputPrinter(context, false));
         DemoKubePrograms.EnsureInstalled(context);
         using var api = DemoInventoryClient.CreateApiClient(data)
-            ?? throw new CliFailureException($"Cavra is not running. Run {cavra} up, then try again.");
+            ?? throw new CliFailureException($"Cavra is not running. Run `{cavra} up`, then try again.");
         var existing = await FindClusterAsync(api, cancellationToken);
         if (existing is { } other && other.GetText("credential") != CredentialId)
             throw new CliFailureException(
@@ -53,7 +53,7 @@ internal static class DemoKubeCommand
 
         var profile = environment == "dev" ? "" : $" --profile {environment}-standard";
         printer.PrintLine($"The cluster {ClusterName} ({environment}) is running at {files.ReadAddress()}.");
-        printer.PrintLine("It has the deployment web in the namespace shop. Its two nodes are simulated, so no containers run.");
+        printer.PrintLine("The cluster has a sample deployment, 'web', in the 'shop' namespace. The two nodes are simulated, so no containers run.");
         printer.PrintLine("");
         printer.PrintLine("Try:");
         printer.PrintLine($"  {cavra} run start rb-kube-scale --ticket KUBE-1 --input replicas=4{profile} --watch");

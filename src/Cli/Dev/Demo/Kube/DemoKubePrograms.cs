@@ -20,12 +20,12 @@ internal static class DemoKubePrograms
         var missing = Servers.Where(name => FindServer(context, name) is null).ToList();
         var advice = new List<string>();
         if (missing.Count > 0)
-            advice.Add("Put the server programs on the PATH, or install them from conda-forge: micromamba create --prefix "
+            advice.Add("Add the control plane binaries to your PATH, or install them from conda-forge: micromamba create --prefix "
                 + $"{Path.Combine(GetCacheFolder(context), "kubernetes")} --channel conda-forge etcd kubernetes-server kubernetes-client");
         if (!GetSearchPath(context).Any(folder => File.Exists(Path.Combine(folder, "kubectl"))))
         {
             missing.Add("kubectl");
-            advice.Add($"Put kubectl on the PATH, and then restart {context.CommandName} up so that its workers find it.");
+            advice.Add($"Add kubectl to your PATH, and then restart `{context.CommandName} up` so that the workers can find kubectl.");
         }
 
         if (missing.Count > 0)
