@@ -21,7 +21,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
                 BodyMediaTypes = ["application/octet-stream"],
             });
         group.MapGet(Path, context => HandleRequestAsync(context, SavedObjectAction.LoadPrevious),
-            CreateDoc("Get the next saved Kubernetes object to restore during a rollback: the one that precedes 'position'", ApiError.DigestMismatch) with
+            CreateDoc("During a rollback, get the saved Kubernetes object for a step's previous change", ApiError.DigestMismatch) with
             {
                 ResponseExample = """{"position":1000001,"content":"H4sI"}""",
             });

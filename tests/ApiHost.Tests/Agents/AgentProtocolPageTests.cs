@@ -22,7 +22,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     private static readonly string[] CommonFields = ["type", "message_id", "idempotency_key", "traceparent"];
     private static readonly string[] SessionFields = ["session_id", "assignment_id", "session_idempotency_key"];
 
-    /// <summary>The opening paragraph of each section, by the last literal segment of the route or by frame type.</summary>
+    /// <summary>The opening paragraph of each section, by frame type or by the route's last literal segment (and method).</summary>
     private static readonly Dictionary<string, string> Purposes = new(StringComparer.Ordinal)
     {
         ["register"] =
@@ -45,9 +45,15 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             "A worker calls this endpoint to upload an artifact (a file that a step produced) in chunks of up to 1 MiB. In the path, `{id}` "
             + "is the run ID and `{sha256}` is the SHA-256 digest of the whole file. Send an empty request body to start the upload, and then "
             + "send each chunk as a request body. After all bytes are stored, send another empty body to complete the upload.",
-        ["saved-objects"] =
+        ["PUT saved-objects"] =
             "A worker calls this endpoint before a step with `rollback: auto` changes a Kubernetes object. The request body is the worker's "
             + "record of the object, up to 2.5 MiB, which the server encrypts and stores. In the path, `{id}` is the run ID.",
+        ["GET saved-objects"] =
+            "During an automatic rollback, a worker calls this endpoint to read the Kubernetes objects that a step saved, in reverse order. The "
+            + "server returns the record with the highest position that is lower than `position`. In the path, `{id}` is the run ID.",
+        ["DELETE saved-objects"] =
+            "A worker calls this endpoint to delete its record of a Kubernetes object, after it has restored the object or if the step did not "
+            + "change the object. In the path, `{id}` is the run ID.",
         ["frames"] =
             "A worker that cannot use a WebSocket calls this endpoint to exchange JSON messages (frames) with the server by long polling. A "
             + "series of these requests forms one logical connection, called a channel. Send outgoing messages as a JSON array in the request "
@@ -89,7 +95,9 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         ["notes"] = "The response is the same even if a lease has already ended, so you can safely retry the request.",
         ["certificates"] = "The response contains the certificates in OpenSSH format.",
         ["kept-files"] = "In the response, `stored` is the number of bytes stored so far, and `whole` is true when the upload is complete.",
-        ["saved-objects"] = "The server responds after the object is stored durably. You can safely retry the request.",
+        ["PUT saved-objects"] = "The server responds after the object is stored durably. You can safely retry the request.",
+        ["GET saved-objects"] = "The response contains the record's `position` and Base64-encoded `content`, or is `{}` if no record is left.",
+        ["DELETE saved-objects"] = "The response is the same even if the record was already deleted, so you can safely retry the request.",
         ["frames"] = "The response contains the server's messages in `frames`, and the `channel` and `next` values to use in your next request.",
     };
 
@@ -127,6 +135,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             text.Append($"| `{request}` | {doc.Summary} |\n");
             if (doc.Body is null && doc.QueryParameters.IsEmpty) continue;
             var key = request.Split('/').Last(segment => !segment.StartsWith('{'));
+            if (!Purposes.ContainsKey(key)) key = $"{request.Split(' ')[0]} {key}";
             details.Append($"\n### `{request}`\n\n{Purposes[key]}\n\n");
             details.Append(doc.Body?.Name == "StepResult"
                 ? "The request body has the same fields as the [`session.result` message](#sessionresult-from-the-worker).\n"
