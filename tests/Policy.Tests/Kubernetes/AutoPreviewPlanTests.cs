@@ -2,7 +2,6 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Wire;
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Redaction;

@@ -12,7 +12,6 @@ using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
-using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;

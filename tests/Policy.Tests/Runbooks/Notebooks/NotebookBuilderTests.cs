@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Runbooks.Model;
