@@ -164,7 +164,8 @@ public sealed class InvestigationService(
         request.Cluster is { } name ? clusters.GetItems(actor.Tenant).GetValueOrDefault(name) : null;
 
     private EditResult<Investigation>? ValidateCluster(Actor actor, InvestigationRequest request, EnvironmentProfile profile) =>
-        FindCluster(actor, request) is { } cluster && EnvironmentProfileCatalog.GetRules(profile) is var rules && rules.Environment != cluster.Environment
+        FindCluster(actor, request) is { } cluster && EnvironmentProfileCatalog.GetRules(profile) is var rules
+        && rules.Environment != cluster.Environment
             ? EditResult<Investigation>.ForInvalidField(
                 "cluster", $"{cluster.Name} belongs to {cluster.Environment.ToWireName()}, but the investigation uses the environment profile {rules.Name}")
             : null;

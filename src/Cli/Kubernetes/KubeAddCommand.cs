@@ -134,7 +134,8 @@ internal sealed class KubeAddCommand
     /// <summary>Returns the cluster, and the credential to store for it, if any.</summary>
     private async Task<(KubernetesCluster Cluster, string? Secret)> ReadSettingsAsync(ApiCommandContext call)
     {
-        ImmutableArray<string> namespaces = [.. (call.GetValue(_namespaces) ?? []).SelectMany(list => list.Split(',')).Distinct(StringComparer.Ordinal)];
+        ImmutableArray<string> namespaces =
+            [.. (call.GetValue(_namespaces) ?? []).SelectMany(list => list.Split(',')).Distinct(StringComparer.Ordinal)];
         var cluster = new KubernetesCluster
         {
             Name = call.GetValue(_name),

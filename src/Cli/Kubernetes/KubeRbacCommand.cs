@@ -50,7 +50,8 @@ internal static class KubeRbacCommand
     }
 
     private static (string Namespace, string Name) ParseAccount(string text) =>
-        text.Split('/') is [var space, var name] && KubernetesCluster.IsValidNamespace(space) && name.Split('.').All(KubernetesCluster.IsValidNamespace)
+        text.Split('/') is [var space, var name] && KubernetesCluster.IsValidNamespace(space)
+        && name.Split('.').All(KubernetesCluster.IsValidNamespace)
             ? (space, name)
             : throw new CliFailureException($"--service-account '{text}' must have the format NAMESPACE/NAME, such as cavra/cavra-worker.", ExitCodes.Usage);
 }

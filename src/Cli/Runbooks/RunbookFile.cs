@@ -54,7 +54,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     internal static IReadOnlyList<RunbookFile> SortByDependencies(IReadOnlyList<RunbookFile> files) =>
         RunbookDependencySorter.SortByDependencies(files, f => f.GetIdForUpload(), f => f.GetUsedRunbookIds());
 
-    /// <summary>Returns warnings, in the API's format, for secrets in the file, inputs that request a secret, and assumptions about Markdown.</summary>
+    /// <summary>Returns API-style warnings for secrets in the file, inputs that request a secret, and assumptions about Markdown.</summary>
     internal IEnumerable<string> GetWarnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -71,7 +72,7 @@ internal static class RunListCommand
         "since" when !TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out _) =>
             throw new CliFailureException($"'{value}' is not a valid time for --since. Use {TimeArgumentParser.AcceptedFormats}.", ExitCodes.Usage),
         "since" when !value.EndsWith('Z') && TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out var time) =>
-            time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
+            WireTimeFormatter.FormatTimestamp(time),
         "state" => value switch { "running" => "executing", "rolling back" => "rollback", _ => value.Replace(' ', '_') },
         _ => value,
     };

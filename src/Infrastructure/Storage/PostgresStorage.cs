@@ -111,8 +111,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         SavedObjects = new SavedObjectStore(Database);
         Retention = new RetentionStore(Database);
         var breakGlass = new BreakGlassStore(Database);
-        BreakGlass = breakGlass;
-        BreakGlassReader = breakGlass;
+        (BreakGlass, BreakGlassReader) = (breakGlass, breakGlass);
         Notifications = new NotificationOutboxStore(Database);
         NotificationLog = new NotificationHistoryStore(Database, connections.Options.IdempotencyLifetime, time);
         CredentialLeases = new CredentialLedger(Database);

@@ -178,7 +178,9 @@ internal sealed partial class StepRunner(
         var processesExited = false;
         try
         {
-            var (kube, problem) = step.Cluster is { } cluster ? KubeAccessFactory.Default.CreateAccess(cluster, assignment, leased, redactor) : default;
+            var (kube, problem) = step.Cluster is { } cluster
+                ? KubeAccessFactory.Default.CreateAccess(cluster, assignment, leased, redactor)
+                : default;
             if (problem is not null)
             {
                 processesExited = true;

@@ -38,7 +38,8 @@ public sealed class LoginTests
         await SaveTokenAsync(cli, a, "a");
         await SaveTokenAsync(cli, b, "b");
         string Expand(string word) => word switch { ['A', ..] => a.Address + word[1..], "B" => b.Address, _ => word };
-        foreach (var pair in variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(v => v.Split('='))) cli.WithVariable(pair[0], Expand(pair[1]));
+        foreach (var pair in variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(v => v.Split('=')))
+            cli.WithVariable(pair[0], Expand(pair[1]));
 
         var exitCode = await cli.RunAsync(["whoami", .. options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Expand)]);
 

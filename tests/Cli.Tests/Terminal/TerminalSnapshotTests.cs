@@ -85,7 +85,8 @@ public sealed class TerminalSnapshotTests
         await using var api = (await StandInApi.StartAsync())
             .AddResponse(Cases[name].Route, await ReadResponseAsync(name))
             .AddResponse("GET /api/v1/executions?state=paused&limit=200", """{"items":[]}""");
-        using var cli = new CliTestHarness(api) { Width = width, Time = new ManualTimeProvider(new DateTimeOffset(2026, 12, 26, 10, 45, 0, TimeSpan.Zero)) };
+        var now = new DateTimeOffset(2026, 12, 26, 10, 45, 0, TimeSpan.Zero);
+        using var cli = new CliTestHarness(api) { Width = width, Time = new ManualTimeProvider(now) };
         (await cli.RunAsync([.. Cases[name].Command.Split(' '), .. options])).ShouldBe(0, cli.Error);
         return cli.Out.Replace(api.Address, "https://cavra.example", StringComparison.Ordinal).Replace(CliExecutable.Name, "cavra", StringComparison.Ordinal);
     }

@@ -69,8 +69,12 @@ public class ProjectDependencyTests
 
         dependencies.Where(n => n.Contains("Orleans") || n.Contains("AspNetCore") || n.Contains("UsesGrainModel")).Except([WorkerFrameworkReference]).ShouldBeEmpty();
         var sources = files.SelectMany(file => SourceTree.ListFiles(Path.GetDirectoryName(file)!))
-            .Where(file => !file.StartsWith("src/WorkerAgent/GrainClient/", StringComparison.Ordinal));
-        SourceTree.FindOccurrences(sources, "Microsoft.AspNetCore.", "Orleans.").ShouldBeEmpty();
+            .Where(file => !file.StartsWith("src/WorkerAgent/GrainClient/", StringComparison.Ordinal)).ToList();
+        SourceTree.FindOccurrences(sources, "Orleans.").ShouldBeEmpty();
+
+        // The Kubernetes proxy uses Kestrel, which the worker loads only for a step that has a cluster (ADR 36).
+        sources.RemoveAll(file => file.StartsWith("src/WorkerAgent/Kubernetes/Proxy/", StringComparison.Ordinal));
+        SourceTree.FindOccurrences(sources, "Microsoft.AspNetCore.").ShouldBeEmpty();
     }
 
     [Theory]

@@ -114,6 +114,7 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
         using var bash = Process.Start(new ProcessStartInfo("env", ["-i", "PATH=/usr/bin:/bin", "LANG=C.UTF-8", "bash", "-c", script])
         {
             WorkingDirectory = Directory.CreateDirectory(Path.Combine(fixture.MarkerDirectory, $"{Guid.NewGuid():n}", "work")).FullName,
+            UseShellExecute = false,
             RedirectStandardOutput = true,
         })!;
         return await bash.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);

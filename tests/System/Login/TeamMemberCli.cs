@@ -40,8 +40,12 @@ internal sealed partial class TeamMemberCli(string user) : IDisposable
             CanPrompt = typed is not null,
             GetVariable = name => name switch { "HOME" => Home, "PATH" => Environment.GetEnvironmentVariable(name), _ => null },
             CurrentDirectory = Home,
-            // Poll the provider every 100 ms instead of every 5 s.
-            Delay = (delay, cancellationToken) => Task.Delay(delay / 50, cancellationToken),
+            // The CLI polls the provider every 100 ms instead of every 5 s.
+            Delay = async (_, cancellationToken) =>
+            {
+                using var pollTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+                await pollTimer.WaitForNextTickAsync(cancellationToken);
+            },
         };
         return CliApplication.RunAsync(arguments, context).WaitAsync(TimeSpan.FromMinutes(3));
     }

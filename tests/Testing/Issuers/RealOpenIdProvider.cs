@@ -27,6 +27,7 @@ public sealed partial class RealOpenIdProvider : IAsyncDisposable
         var process = Process.Start(new ProcessStartInfo("node", ["provider.mjs"])
         {
             WorkingDirectory = folder,
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

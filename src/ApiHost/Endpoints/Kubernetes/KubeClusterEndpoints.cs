@@ -15,7 +15,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Kubernetes;
 
-/// <summary>The endpoints for Kubernetes clusters (docs/guides/kubernetes-clusters.md). Any role can read them. Only admins can change them.</summary>
+/// <summary>The endpoints for Kubernetes clusters (docs/guides/kubernetes-clusters.md). Only admins can change clusters.</summary>
 internal sealed class KubeClusterEndpoints(
     IRegistryDirectory<KubernetesCluster> directory, KubeClusterEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions)
 {
@@ -42,7 +42,8 @@ internal sealed class KubeClusterEndpoints(
             Body = new("KubernetesClusterRequest", static body => KubeClusterRequestReader.Read("", body)),
             BodyExample = """{"environment":"dev","worker_account":true,"namespaces":["shop"],"labels":{"region":"eu"}}""",
             ErrorCodes =
-                [ApiError.VersionConflict, ApiError.KubeClustersFull, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.ClusterUpgrading],
+                [ApiError.VersionConflict, ApiError.KubeClustersFull, ApiError.UnknownCredential, ApiError.CredentialScope,
+                    ApiError.ClusterUpgrading],
         }).RequireAuthorization(AccessPolicies.Admin);
         group.MapDelete("/{id}", DeleteClusterAsync, new RouteDoc("Delete a Kubernetes cluster. Its credential is not deleted")
         {

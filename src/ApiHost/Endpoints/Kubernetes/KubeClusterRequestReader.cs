@@ -58,7 +58,8 @@ internal static class KubeClusterRequestReader
             body.Fail("server", RequiredMessage);
         if (!usesWorkerAccount && cluster.Credential is null)
             body.Fail("credential", RequiredMessage);
-        if (usesWorkerAccount && cluster is not { Server: KubernetesCluster.InClusterServer, Credential: null, CertificateAuthority: null, TlsServerName: null })
+        if (usesWorkerAccount
+            && cluster is not { Server: KubernetesCluster.InClusterServer, Credential: null, CertificateAuthority: null, TlsServerName: null })
             body.Fail("worker_account", "cannot be combined with an API server URL, CA or credential, because the worker connects to its own cluster");
     }
 }

@@ -65,7 +65,7 @@ internal static class KubeNamespaceFinder
         _ => false,
     };
 
-    /// <summary>Checks both forms of targets: <c>TYPE[,TYPE] NAME...</c> and <c>TYPE/NAME...</c>. Operands such as <c>key=value</c> follow them.</summary>
+    /// <summary>Checks <c>TYPE[,TYPE] NAME...</c> and <c>TYPE/NAME...</c> targets. Operands such as <c>key=value</c> follow them.</summary>
     private static bool AreNamespaced(List<ShellWord> operands)
     {
         var targets = operands.TakeWhile(word => !word.Text.Contains('=', StringComparison.Ordinal) && !word.Text.EndsWith('-')).ToList();

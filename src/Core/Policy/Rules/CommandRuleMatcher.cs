@@ -19,7 +19,8 @@ internal static class CommandRuleMatcher
         if (!rule.OpaqueTypes.IsEmpty)
             return facts.Opaque.FirstOrDefault(o => rule.OpaqueTypes.Contains(o.Kind)) is { Kind: not null } opaque ? opaque.Detail : null;
         // Two approvals guard against destructive changes, which a dry run such as `kubectl delete --dry-run=server` cannot make.
-        return facts.Commands.FirstOrDefault(c => MatchesRule(rule, c) && !(rule.Effect == RuleEffect.TwoKeys && question.IsEnforcedRead(c)))?.Program;
+        return facts.Commands
+            .FirstOrDefault(c => MatchesRule(rule, c) && !(rule.Effect == RuleEffect.TwoKeys && question.IsEnforcedRead(c)))?.Program;
     }
 
     public static bool IsAllowedByEntry(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>

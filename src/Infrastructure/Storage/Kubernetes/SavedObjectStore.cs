@@ -46,7 +46,9 @@ internal sealed class SavedObjectStore(DatabaseExecutor database) : ISavedObject
 
     public Task<SavedObject?> FindPreviousAsync(SavedObjectId id, CancellationToken cancellationToken) => database.QueryAsSystemAsync(
         DatabaseExecutor.CreateCommand(FindPreviousSql, id.Tenant.Value, id.Session.Value, id.StepNumber, id.Position),
-        static async (rows, token) => await rows.ReadAsync(token) ? new SavedObject(rows.GetInt64(0), rows.GetFieldValue<byte[]>(1)) : null,
+        static async (rows, token) => await rows.ReadAsync(token)
+            ? new SavedObject(rows.GetInt64(0), await rows.GetFieldValueAsync<byte[]>(1, token))
+            : null,
         cancellationToken);
 
     public Task RemoveAsync(SavedObjectId id, CancellationToken cancellationToken) => database.ExecuteBatchAsync(

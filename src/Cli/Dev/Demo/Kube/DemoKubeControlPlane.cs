@@ -90,6 +90,7 @@ internal sealed class DemoKubeControlPlane(CliContext context, DemoKubeFiles fil
         new ProcessStartInfo("sh", ["-c", LaunchScript, name, DemoKubePrograms.FindServer(context, name) ?? name, .. arguments])
         {
             WorkingDirectory = files.Folder,
+            UseShellExecute = false,
             RedirectStandardInput = true,
         })!);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Kube;
 
@@ -46,7 +47,7 @@ internal sealed class SimulatedNodes(DemoKubeClient api)
     {
         var containers = pod["spec"]!["containers"]!.AsArray();
         var isReady = !containers.Any(IsBroken);
-        var now = TimeProvider.System.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+        var now = WireTimeFormatter.FormatTimestamp(TimeProvider.System.GetUtcNow());
         var statuses = containers.Select(container => new JsonObject
         {
             ["name"] = container!["name"]!.ToString(),
