@@ -25,9 +25,11 @@ internal sealed class AnswerReader
     /// <exception cref="EndOfStreamException">The input has ended.</exception>
     internal async Task<string> AskAsync(string prompt, bool isSecret = false)
     {
+        var isHidden = isSecret && IsInteractive && !Console.IsInputRedirected;
+        // Polling the keyboard turns off the terminal's echo. Do that before the prompt appears, so that a pasted secret is never shown.
+        if (isHidden) _ = Console.KeyAvailable;
         await _context.Error.WriteAsync(Terminal.TerminalTextEscaper.EscapeLine(prompt));
         await _context.Error.FlushAsync(_context.CancellationToken);
-        var isHidden = isSecret && IsInteractive && !Console.IsInputRedirected;
         // Reading from the console blocks and ignores cancellation, so Ctrl-C would have no effect on this thread.
         var answer = await Task.Run(() => isHidden ? ReadWithoutEcho() : _input.ReadLine()).WaitAsync(_context.CancellationToken);
         if (!IsInteractive || isHidden || answer is null)

@@ -74,7 +74,7 @@ function Run({ listed }: { listed: Session }) {
           </span>
         ))}
         <span className="grow">{listed.runbook_id === 'command' ? <Command command={listed.title ?? ''} inline /> : <span className="mono">{listed.runbook_id}</span>}</span>
-        <Link to="/executions/$id" params={{ id: String(id) }} className="small" aria-label={`Run ${id}`}>
+        <Link to="/executions/$id" params={{ id: String(id) }} className="small" title={`Open run ${id}`}>
           {look && listed.state !== 'completed' ? <Mark look={look} /> : <span className="tone-ok">ok</span>}
         </Link>
         <span className="small muted">

@@ -49,7 +49,7 @@ export function InvestigationPage() {
         </>
       )}
       actions={(i) => (
-        <div className="row">
+        <div className="row wrap">
           <button type="button" className="button" onClick={() => evidence.mutate()} disabled={evidence.isPending}>
             Download evidence
           </button>
