@@ -1,7 +1,6 @@
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
