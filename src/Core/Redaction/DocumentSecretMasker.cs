@@ -8,6 +8,10 @@ namespace Cavra.Actors.Redaction;
 /// </summary>
 public static class DocumentSecretMasker
 {
+    private const int MaxElementLength = 4096;
+
+    private static readonly string[] ElementNames = ["password", "passwd", "secret"];
+
     public static string MaskSecrets(string document, RedactionRules rules)
     {
         var bytes = Encoding.UTF8.GetBytes(document);
@@ -32,6 +36,12 @@ public static class DocumentSecretMasker
         value = value.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) ? value["Bearer ".Length..] : value;
         var isPlaceholder = value is ['<', var first, .. var rest] && char.IsAsciiLetter(first) && rest.IndexOfAny('>', '\n') is >= 0 and var end
             && rest[end] == '>';
-        return !isPlaceholder && !SecretFalsePositiveFilter.IsFalsePositive(text, match);
+        return !isPlaceholder && !FollowsPlaceholder(text, match) && !SecretFalsePositiveFilter.IsFalsePositive(text, match);
     }
+
+    // The rule for XML elements also matches the rest of the line after a `<password>` placeholder, which has no closing tag.
+    private static bool FollowsPlaceholder(string text, RedactionRuleMatch match) =>
+        Array.Find(ElementNames, n => text.AsSpan(0, match.Start).EndsWith($"<{n}>", StringComparison.OrdinalIgnoreCase)) is { } name
+        && !char.IsAsciiLetterOrDigit(text[match.Start])
+        && !text.AsSpan(match.Start..Math.Min(text.Length, match.End + MaxElementLength)).Contains($"</{name}", StringComparison.OrdinalIgnoreCase);
 }

@@ -12,6 +12,8 @@ internal static partial class BlockCommandExtractor
     private const string UnmarkedNote = "The document does not mark this block as a shell command. Make sure that it is one.";
     private const string RootPromptNote = "The # at the start of a line is treated as a root prompt, not as a comment.";
     private const string CommentNote = "Lines that start with # are comments and do not run. If the # is a root prompt, edit the command to remove it.";
+    private const string DialogNote = "Blocks have no terminal, so the lines typed at the database client's prompt are piped to the client.";
+    private const string BacktickNote = "The block has an unmatched backtick, which is a shell syntax error. It is left out of the command.";
 
     /// <summary>Returns the block's code, its commands and a note for the user. Returns null if the block has no commands.</summary>
     /// <param name="info">The text after the opening fence, or null if the block has no fence.</param>
@@ -22,23 +24,36 @@ internal static partial class BlockCommandExtractor
         var source = info is null && block.Text.TrimStart().StartsWith('<') && PreElementRegex().Match(block.Text) is { Success: true } element
             ? WebUtility.HtmlDecode(CodeTagRegex().Replace(element.Groups["code"].Value, "")).Trim('\n')
             : block.Text;
-        if (words.Contains("ignore"))
+        if (words.Contains("ignore") || ExtractFromSource(block, source, words, label) is not var (command, note))
             return null;
+        return RemoveStrayBacktick(command) is { } repaired ? (source, repaired, BacktickNote) : (source, command, note);
+    }
+
+    private static (string Command, string? Note)? ExtractFromSource(MarkdownBlock block, string source, string[] words, string label)
+    {
         List<string> lines = [.. source.Split('\n')];
+        if (!words.Contains("run") && ClientDialogConverter.Convert(lines) is { } converted)
+        {
+            var piped = MarkdownCommandBlock.Parse(converted, block.Line);
+            var script = piped.Transcript.HasPrompts ? piped.Script : RemoveOutput(piped.Script, isShell: true, isScript: false).Command;
+            if (HasCommand(script))
+                return (script, DialogNote);
+        }
+
         var code = source == block.Text && block.Code is { } parsed ? parsed : MarkdownCommandBlock.Parse(lines, block.Line);
         var isShell = code.IsMarkedShell || block.Shell is not null || (words is [var language, ..] && ShellLanguageRegex().IsMatch(language));
         if (!isShell && words.Length > 0 && !PlainLanguageRegex().IsMatch(words[0]) && !StartsWithProgram(code.Script))
             return null;
         if (code.IsMarkedRun || code.Script.StartsWith("#!", StringComparison.Ordinal))
-            return (source, code.Script, null);
+            return (code.Script, null);
         if (code.Transcript.HasPrompts)
-            return HasCommand(code.Script) ? (source, code.Script, code.Script.Split('\n').Any(IsRootCommand) ? CommentNote : null) : null;
+            return HasCommand(code.Script) ? (code.Script, code.Script.Split('\n').Any(IsRootCommand) ? CommentNote : null) : null;
         if (ReadRootPrompts(lines) is { } asRoot)
-            return (source, asRoot, RootPromptNote);
+            return (asRoot, RootPromptNote);
         var (command, isCertain) = RemoveOutput(code.Script, isShell, isScript: block.Shell is not null);
         if (!HasCommand(command) || (!isCertain && (code.IsMarkedShell ? block.Command is null : OutputLabelRegex().IsMatch(label))))
             return null;
-        return (source, command, command != code.Script.TrimEnd() ? OutputNote : isShell || isCertain ? null : UnmarkedNote);
+        return (command, command != code.Script.TrimEnd() ? OutputNote : isShell || isCertain ? null : UnmarkedNote);
     }
 
     /// <summary>Splits a script into its top-level commands, comments and lines of output.</summary>
@@ -65,6 +80,14 @@ internal static partial class BlockCommandExtractor
         && ShellLineClassifier.StartsWithKnownProgram(first) && ShellLineClassifier.Classify(first) == ShellLineKind.Command
         && !KeywordRegex().IsMatch(first);
 
+    /// <summary>Removes a closing backtick that is left over from inline code. Returns null if the command has none, or is valid with it.</summary>
+    private static string? RemoveStrayBacktick(string command) =>
+        command.Count(c => c == '`') == 1 && StrayBacktickRegex().Replace(command, "") is var repaired && repaired != command
+        && !command.StartsWith("#!", StringComparison.Ordinal) && HasSyntaxError(command) && !HasSyntaxError(repaired) ? repaired : null;
+
+    private static bool HasSyntaxError(string script) =>
+        ShellScriptParser.Parse(NotebookPlaceholders.Replace(script, _ => "value"), true).Error is not null;
+
     private static bool HasCommand(string script) => MarkdownRunbookHeuristics.GetCommandLines(script).Any();
 
     private static bool IsRootCommand(string line) => line.TrimStart() is ['#', ' ', .. var text]
@@ -73,7 +96,7 @@ internal static partial class BlockCommandExtractor
     // A line of output can start with a word that could be the name of a program.
     private static bool IsProbablyOutput(string statement, bool mayFollowCommand) =>
         (mayFollowCommand && (!statement.Trim().Contains(' ', StringComparison.Ordinal) || ProseRegex().IsMatch(statement)))
-        || ShellScriptParser.Parse(NotebookPlaceholders.Replace(statement, _ => "value"), true).Error is not null;
+        || HasSyntaxError(statement);
 
     /// <summary>Returns the commands of a block in which every command follows a <c>#</c> prompt, or null for any other block.</summary>
     private static string? ReadRootPrompts(List<string> lines)
@@ -161,6 +184,10 @@ internal static partial class BlockCommandExtractor
     // Matches a line that starts with a capitalized word, or with a field of a structured log.
     [GeneratedRegex(@"^\s*([A-Z][a-z]+\s|(time|ts|level|msg|err|error)=)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex LogLineRegex();
+
+    // Matches a backtick at the end of a word, and any remark in parentheses after it.
+    [GeneratedRegex(@"(?<=[^\s=\\])`( \([A-Za-z]+ [^()\n]*\)$|(?=[ \t]*$| [|>]))", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    private static partial Regex StrayBacktickRegex();
 
     [GeneratedRegex(@"^\s*function\s+[\w-]+\s*\{", RegexOptions.None, 1000)]
     private static partial Regex FunctionKeywordRegex();

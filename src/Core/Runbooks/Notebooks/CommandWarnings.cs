@@ -17,6 +17,9 @@ internal static class CommandWarnings
         if (lines.Exists(MarkdownRunbookHeuristics.OpensShell))
             return "This command opens an interactive shell, but blocks run without a terminal. Later commands will not run inside that shell. "
                 + "To run them on another machine, change the target. To run a command in a container or as another user, edit that command.";
+        if (lines.Zip(lines.Skip(1)).Any(pair => StartsDialog(pair.First) && !StartsDialog(pair.Second)))
+            return "This block starts an interactive client, but blocks run without a terminal. The lines after it run in the shell, not in "
+                + "the client. Edit the command to pipe those lines to the client, or run it yourself.";
         if (NeverExits(command))
             return $"This command does not exit by itself. Cavra stops it when the timeout expires ({ShortTimeout} by default) and marks the run as failed.";
         if (lines.Exists(MarkdownRunbookHeuristics.PrintsSecret))
@@ -25,4 +28,7 @@ internal static class CommandWarnings
             return "This command is interactive, but blocks run without a terminal or input. Edit the command so that it does not prompt, or run it yourself.";
         return ShellDefinitionCollector.Analyze(command) is { LastingSetting: { } setting } ? $"`{setting}` applies only to this block." : null;
     }
+
+    private static bool StartsDialog(string line) =>
+        line.Split(' ')[0] is "telnet" or "ftp" or "sftp" && !line.Contains("<<", StringComparison.Ordinal);
 }

@@ -27,6 +27,10 @@ public sealed class NotebookBuilderTests
     [InlineData("<pre><code>ls /a &amp;&amp; ls /b</code></pre>", "ls /a && ls /b")]
     [InlineData("1. Run `queuectl drain orders`, and use `kubectl exec` to check `app.conf`.", "queuectl drain orders")]
     [InlineData("- Check the service with `systemctl status web`.", "systemctl status web")]
+    [InlineData("```bash\ndf -h /data`\n```", "df -h /data")]
+    [InlineData("```bash\n./clean.sh '<path>'` (Where the path is on disk)\n```", "./clean.sh '<path>'")]
+    [InlineData("```bash\nrm -r /srv/`hostname\n```", "rm -r /srv/`hostname")]
+    [InlineData("```bash\necho 'a`\nb'\n```", "echo 'a`\nb'")]
     public void Build_CommandInAnyForm_IsOfferedAsTyped(string page, string expected) =>
         GetBlocks(page).ShouldHaveSingleItem().Command.ShouldBe(expected);
 
@@ -40,6 +44,21 @@ public sealed class NotebookBuilderTests
     [InlineData("<!--\n```sh\nrm -r /srv\n```\n-->")]
     public void Build_BlockWithoutCommands_RemainsText(string page) => Build(page).Cells.ShouldHaveSingleItem().ShouldBe(new(1, page));
 
+    [Theory]
+    [InlineData("$ redis-cli\ndb:6379> info\n# Server\nrole:master\ndb:6379>\n$ pwd", "printf '%s\\n' 'info' | redis-cli\npwd")]
+    [InlineData("mysql shop\nmysql> SELECT 'a'\n    -> FROM t;\n-> Table scan", @"printf '%s\n' 'SELECT '\''a'\''' 'FROM t;' | mysql shop")]
+    [InlineData("$ sudo -u app psql\napp=# \\dt\nNo relations.\napp=# \\q", @"printf '%s\n' '\dt' '\q' | sudo -u app psql")]
+    [InlineData("$ psql\napp=# DELETE FROM jobs\nWHERE id = 1;\napp=# \\q", "psql")]
+    [InlineData("$ psql\napp=# DELETE FROM jobs", "psql")]
+    [InlineData("$ cd /srv && redis-cli\ndb:6379> info", "cd /srv && redis-cli")]
+    public void Build_DatabaseClientDialog_PipesOnlyCompleteInput(string dialog, string expected) =>
+        GetBlocks($"```\n{dialog}\n```").ShouldHaveSingleItem().Command.ShouldBe(expected);
+
+    [Fact]
+    public void Build_SecretInClientDialog_IsDeliveredInVariable() =>
+        GetBlocks("```\n$ redis-cli -h <host>\ndb:6379> auth <password>\n```", new("host", "db", null), new("password", null, "sealed"))[0].Command
+            .ShouldBe("""printf '%s\n' 'auth '"${input_password}"'' | redis-cli -h db""");
+
     [Fact]
     public void Build_CommandInListItem_KeepsSurroundingTextInOrder() =>
         Build("---\ntitle: x\n---\n# Disk\n\n1.  Look:\n\n    ```sh\n    df\n    ```\n\n    Then wait.\n2.  Done.\n").Cells.Select(c => c.Text)
@@ -47,6 +66,7 @@ public sealed class NotebookBuilderTests
 
     [Theory]
     [InlineData("kubectl exec -it web -- bash", "interactive shell", null)]
+    [InlineData("telnet relay 25\nhelo shop.test", "run in the shell", null)]
     [InlineData("vim /etc/app.conf", "is interactive", null)]
     [InlineData("kubectl logs -f web", "does not exit", "30s")]
     [InlineData("kubectl get secret db -o yaml", "may print a secret", null)]
