@@ -24,7 +24,8 @@ internal static partial class BlockCommandExtractor
         var source = info is null && block.Text.TrimStart().StartsWith('<') && PreElementRegex().Match(block.Text) is { Success: true } element
             ? WebUtility.HtmlDecode(CodeTagRegex().Replace(element.Groups["code"].Value, "")).Trim('\n')
             : block.Text;
-        if (words.Contains("ignore") || ExtractFromSource(block, source, words, label) is not var (command, note))
+        var normalized = words.Contains("run") ? source : HostRangePromptRegex().Replace(source, "$$ ");
+        if (words.Contains("ignore") || ExtractFromSource(block, normalized, words, label) is not var (command, note))
             return null;
         return RemoveStrayBacktick(command) is { } repaired ? (source, repaired, BacktickNote) : (source, command, note);
     }
@@ -144,6 +145,7 @@ internal static partial class BlockCommandExtractor
                 : ShellLineClassifier.Classify(line);
             var isProgram = kind == ShellLineKind.Command && (StartsWithProgram(line) || ShellLineClassifier.HasOption(line));
             isInOutput = kind is ShellLineKind.Output or ShellLineKind.Sentence || (!isScript && LogLineRegex().IsMatch(line))
+                || ListingTotalRegex().IsMatch(line)
                 || (kind == ShellLineKind.UnknownProgram && IsProbablyOutput(statement, mayFollowCommand: isCertain && !isScript))
                 || (isInOutput && !(isAfterBreak && isProgram) && !(StartsWithProgram(line) && ShellLineClassifier.HasOption(line)));
             // Output that mentions a command is not a command block, and neither is a list of single words.
@@ -184,6 +186,14 @@ internal static partial class BlockCommandExtractor
     // Matches a line that starts with a capitalized word, or with a field of a structured log.
     [GeneratedRegex(@"^\s*([A-Z][a-z]+\s|(time|ts|level|msg|err|error)=)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex LogLineRegex();
+
+    // Matches a prompt that stands for several hosts, such as `db-0[123]# `.
+    [GeneratedRegex(@"^[a-z][\w.-]{0,100}\[[\d,-]{1,20}\][$#] +", RegexOptions.Multiline, 1000)]
+    private static partial Regex HostRangePromptRegex();
+
+    // Matches the first line that `ls -l` prints.
+    [GeneratedRegex(@"^\s*total [\d.]+[KMGT]?\s*$", RegexOptions.None, 1000)]
+    private static partial Regex ListingTotalRegex();
 
     // Matches a backtick at the end of a word, and any remark in parentheses after it.
     [GeneratedRegex(@"(?<=[^\s=\\])`( \([A-Za-z]+ [^()\n]*\)$|(?=[ \t]*$| [|>]))", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]

@@ -31,6 +31,8 @@ public sealed class NotebookBuilderTests
     [InlineData("```bash\n./clean.sh '<path>'` (Where the path is on disk)\n```", "./clean.sh '<path>'")]
     [InlineData("```bash\nrm -r /srv/`hostname\n```", "rm -r /srv/`hostname")]
     [InlineData("```bash\necho 'a`\nb'\n```", "echo 'a`\nb'")]
+    [InlineData("```bash\ndb-0[123]# ceph -s\nHEALTH_OK\n```", "ceph -s")]
+    [InlineData("```sh\nls -l\ntotal 80\n-rw------- 1 app app 854 key\n\nchmod 000 key\n```", "ls -l\nchmod 000 key")]
     public void Build_CommandInAnyForm_IsOfferedAsTyped(string page, string expected) =>
         GetBlocks(page).ShouldHaveSingleItem().Command.ShouldBe(expected);
 
