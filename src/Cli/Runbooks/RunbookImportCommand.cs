@@ -82,10 +82,10 @@ internal static partial class RunbookImportCommand
         if (imported.MissingParts.Count(m => m.IsOpenPoint) is > 0 and var openCount)
             context.Error.WriteLine(
                 $"{path}: {openCount} of the items listed above affect{(openCount == 1 ? "s" : "")} how the runbook runs. "
-                + "Resolve and delete the entries under "
-                    + $"{ImportOpenPoints.Field} before you save the runbook.");
+                + "Fix each problem listed under "
+                    + $"{ImportOpenPoints.Field} and delete its entry before you save the runbook.");
         foreach (var referencedJob in imported.UsedRunbookIds)
-            context.Error.WriteLine($"{path}: uses {referencedJob}, which was not checked. Import and save that job first.");
+            context.Error.WriteLine($"{path}: refers to another job, {referencedJob}, which was not checked. Import and save that job first.");
     }
 
     /// <summary>Prints the parts that could not be imported to standard error.</summary>

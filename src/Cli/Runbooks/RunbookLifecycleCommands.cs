@@ -16,7 +16,7 @@ internal static class RunbookLifecycleCommands
     internal static Command CreateRemoveCommand(CliContext context)
     {
         var id = CreateIdArgument();
-        return new Command("remove", "Delete all versions of a runbook that has never run") { id }.WithApiHandler(context, "admin", async call =>
+        return new Command("remove", "Delete a runbook and all its versions (only if it has never run)") { id }.WithApiHandler(context, "admin", async call =>
         {
             PrintStateChange(call, await call.Api.DeleteAsync(GetRunbookPath(call.GetValue(id)), call.CancellationToken));
             return ExitCodes.Ok;

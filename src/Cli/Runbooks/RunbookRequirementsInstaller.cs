@@ -30,7 +30,7 @@ internal sealed class RunbookRequirementsInstaller(CliContext context, CliOutput
     internal async Task WriteLockFilesAsync(RunbookFile file, CancellationToken cancellationToken)
     {
         if (_options.AllowedHosts.Count == 0)
-            throw new CliFailureException($"No downloads are allowed. Add the servers that host the roles and collections to {GalaxyOptions.VariableName}.",
+            throw new CliFailureException($"No download servers are configured. Add the servers that host the roles and collections to {GalaxyOptions.VariableName}.",
                 ExitCodes.Usage);
         var hasRequirements = false;
         foreach (var path in file.GetFolderPaths())

@@ -37,7 +37,7 @@ internal static class RunbookValidateCommand
     /// <summary>Validates the files without a server, using the same rules. Referenced runbooks are resolved from local files.</summary>
     private static async Task<int> ValidateOfflineAsync(CliContext context, IReadOnlyList<string> files, CliOutputPrinter printer, string reason)
     {
-        printer.PrintStatus($"validated offline, without the server's policy, hosts and saved runbooks: {reason.Split('\n')[0]}");
+        printer.PrintStatus($"validated offline, without checking the server's policy, hosts or saved runbooks: {reason.Split('\n')[0]}");
         var allValid = true;
         var readResults = files.Select(file => (Path: file, File: ReadFileOrNull(context, file, out var problem), Problem: problem)).ToList();
         var specifiedFiles = readResults.Select(r => r.File).OfType<RunbookFile>().ToList();

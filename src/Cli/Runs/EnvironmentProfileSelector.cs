@@ -11,8 +11,8 @@ internal static class EnvironmentProfileSelector
     {
         var option = new Option<string?>("--environment", "-e")
         {
-            Description = "Environment to run in: dev, staging or prod. For prod, the profile is prod-critical if the runbook supports only prod, "
-                + "and prod-standard otherwise.",
+            Description = "Environment to run in: dev, staging or prod. In prod, a runbook that supports no other environment uses the "
+                + "prod-critical profile. All other runbooks use prod-standard.",
             HelpName = "ENV",
         };
         option.AcceptOnlyFromAmong("dev", "staging", "prod");

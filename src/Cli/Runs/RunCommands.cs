@@ -29,7 +29,7 @@ internal static class RunCommands
         RunControlCommands.CreateRollbackCommand(context),
     };
 
-    internal static RunIdArgument CreateIdArgument() => new("ID") { Description = "Run ID, or a ticket to select its active or latest run" };
+    internal static RunIdArgument CreateIdArgument() => new("ID") { Description = "Run ID or ticket ID. A ticket ID selects the ticket's active or latest run." };
 
     internal static Option<bool> CreateVerboseOption(string description) => new("--verbose", "-v") { Description = description };
 

@@ -11,8 +11,8 @@ internal static class RunCompareCommand
 
     internal static Command Create(CliContext context)
     {
-        var first = new RunIdArgument("A") { Description = "ID or ticket of the first run, such as a successful one" };
-        var second = new RunIdArgument("B") { Description = "ID or ticket of the second run" };
+        var first = new RunIdArgument("A") { Description = "Run ID or ticket ID of the baseline run, such as one that succeeded" };
+        var second = new RunIdArgument("B") { Description = "Run ID or ticket ID of the run to compare with the baseline" };
         var command = new Command("compare", "Compare the inputs, runbook, steps and output of two runs")
         {
             first,

@@ -11,7 +11,7 @@ internal static class RunControlCommands
         var afterHost = new Option<bool>("--after-host") { Description = "In a rolling update, finish all steps on the current host before pausing" };
         var now = new Option<bool>("--now")
         {
-            Description = "Stop the running command immediately instead of letting it finish. Its changes are not rolled back.",
+            Description = "Stop the running command immediately instead of letting it finish. Changes that the command has made are not rolled back.",
         };
         return CreateControlCommand(
             context,

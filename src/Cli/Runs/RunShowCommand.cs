@@ -22,7 +22,7 @@ internal static class RunShowCommand
         var id = RunCommands.CreateIdArgument();
         var atEvent = new Option<long?>("--at")
         {
-            Description = "Show the run as it was at an earlier point, given as the ID of an event in the run's history",
+            Description = "ID of an event in the run's history. The run is shown as it was at the time of that event.",
             HelpName = "EVENT",
         };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Runs;
 internal static class RunStartCommand
 {
     internal static Command Create(CliContext context) =>
-        AddStartOptions(context, new Command("start", "Start a run of a runbook"), new SessionRequestOptions());
+        AddStartOptions(context, new Command("start", "Run a runbook"), new SessionRequestOptions());
 
     internal static Command CreateRerunCommand(CliContext context) => AddStartOptions(
         context,

@@ -18,7 +18,7 @@ internal static class ScheduleCommands
         CreateRunNowCommand(context),
         CreatePauseOrResumeCommand(context, "pause", "Pause a schedule", needsReason: true),
         CreatePauseOrResumeCommand(context, "resume", "Resume a paused schedule\n"
-            + "The next run starts at the next scheduled time.", needsReason: false),
+            + "Runs start again at their scheduled times.", needsReason: false),
         Resource.CreateRemoveCommand(context, "operator", "Remove a schedule and its history\n"
             + "Runs that the schedule has already started are not stopped."),
     };

@@ -24,7 +24,7 @@ internal static class DevCommands
         var groups = CreateRepeatableOption("--group", "Approver group that the user belongs to, such as sre or dba (repeatable)");
         var owner = new Option<string?>("--owner")
         {
-            Description = "If the token is for a service account, the person who owns the account. Approvals made with the token are attributed to "
+            Description = "Person who owns the service account (service account tokens only). Approvals made with the token are attributed to "
                 + "this person.",
             HelpName = "NAME",
         };

@@ -24,7 +24,7 @@ public sealed class BreakGlassVoteTests(ConsoleFixture fixture)
 
         (await card.GetByRole(AriaRole.Group, new() { Name = "Output of earlier steps" }).InnerTextAsync()).ShouldContain("prepared");
         await card.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
-        await card.GetByText("Select the role you are reviewing as.").WaitForAsync();
+        await card.GetByText("Select a role for this review.").WaitForAsync();
         await card.GetByLabel("Admin with break-glass access").CheckAsync();
         await card.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
         await adminApprover.Page.GetByText("Approved.").WaitForAsync();

@@ -47,7 +47,7 @@ export function AccountForm({ account, onClose, onDone }: { account?: ServiceAcc
     >
       {!account && field('name', 'Name', 'Lowercase letters, digits, dots, underscores and hyphens', { first: true })}
       <div className="pair">
-        {field('kind', 'Account type', 'AI agent accounts can all be stopped with a single action', { choices: kinds })}
+        {field('kind', 'Account type', 'You can stop all AI agent accounts at once', { choices: kinds })}
         {field('role', 'Permissions', 'Service accounts cannot approve steps', { choices: roles })}
         {field('owner', 'Owner', `The owner cannot approve this account’s runs (default: ${me.subject})`)}
         {field('team', 'Team (optional)', 'Team to contact about this account')}

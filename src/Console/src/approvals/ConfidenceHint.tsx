@@ -8,7 +8,7 @@ export function ConfidenceHint({ rules, className = '' }: { rules: readonly Rule
   return (
     <p className={`muted small ${className}`}>
       <code>confidence_score</code> is a number from 0 to 1 that the runbook’s author sets for each step (default: 0). Cavra does not calculate it. In
-      dev and staging, a score at or above the step’s threshold (default: 0.95) can approve the step automatically.
+      dev and staging, a step can be approved automatically if its score meets its threshold (default: 0.95).
     </p>
   )
 }

@@ -48,7 +48,7 @@ export function Decide({ session, step, approval, digest, obstacle, ticket, name
       return
     }
     if (asks && !role) {
-      setProblem('Select the role you are reviewing as.')
+      setProblem('Select a role for this review.')
       return
     }
     setBusy(true)

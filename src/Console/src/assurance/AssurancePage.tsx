@@ -22,8 +22,8 @@ export function AssurancePage() {
       </div>
       <p className="muted">
         {part === 'drills'
-          ? 'If your teams practice rollbacks on a schedule, this page records who was notified about each drill, who acknowledged it, and which deliveries failed.'
-          : 'Use this page if you run Cavra as a service for your own customers. It shows the handoff request, which lists the recurring checks that your workers take over. Viewing the request does not run anything or send data outside this instance.'}
+          ? 'A drill is a scheduled rehearsal of a rollback. This page shows who was notified about each drill, who acknowledged it, and which notifications could not be delivered.'
+          : 'Use this page if you run Cavra as a service for your own customers. It shows the request that hands off recurring checks to your workers. Viewing the request does not run anything or send data outside this instance.'}
       </p>
       <div className="panel">
         <Tabs tabs={parts} value={part} onChange={(id) => void navigate({ search: { part: id === 'drills' ? undefined : id }, replace: true })} label="Assurance sections" />

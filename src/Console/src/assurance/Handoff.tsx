@@ -37,7 +37,7 @@ export function Handoff() {
     <div className="stack handoff">
       {!live && (
         <Note tone="wait" icon="info">
-          <strong>Synthetic preview.</strong> The endpoint {path} is unavailable, so this page shows sample data instead of a real tenant.
+          <strong>Synthetic preview.</strong> The endpoint {path} is unavailable, so this page shows sample data instead of your tenant’s data.
         </Note>
       )}
       <div className="cards">

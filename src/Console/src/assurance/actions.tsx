@@ -152,7 +152,7 @@ export function useActions(health: Health | undefined): Action[] {
       ask: {
         verb: 'Send',
         needsReason: false,
-        effect: 'Sends the retry worker’s health status to the configured connectors, unless they received the same status within the last hour.',
+        effect: 'Sends the health status of the retry worker to the configured connectors. Nothing is sent if they received the same status within the last hour.',
         run: async () => {
           const answer = await post(`${audit}/worker-health-alerts/deliver`, { body: by })
           const told = (answer['plan'] as { selected_providers?: string[] } | undefined)?.selected_providers

@@ -32,6 +32,6 @@ it('claims a run only when one was recorded', () => {
   const schedule = { window_end: '2026-01-02T11:00:00Z' }
   const run = { generated_at: '2026-01-02T10:05:00Z', status: 'completed', dry_run: true, schedule, summary: { selected_retry_count: 1 } }
   expect(runResult({ run }, false)).toEqual({ tone: 'ok', text: 'Dry run recorded: 1 retry would be sent.' })
-  expect(runResult({ run }, true).text).toMatch(/^The retry worker did not run again, .* \d\d:05\. The result of that run is valid until \d\d:00/)
+  expect(runResult({ run }, true).text).toMatch(/^The retry worker was not started, .* \d\d:05\. The result of that run is valid until \d\d:00/)
   expect(runResult({ run: { ...run, status: 'failed' } }, false).tone).toBe('bad')
 })

@@ -64,9 +64,9 @@ export interface RunAnswer {
 export function runResult({ run }: RunAnswer, isRepeated: boolean): { tone: Tone; text: string } {
   if (isRepeated) {
     const [from, until] = [run.generated_at, run.schedule.window_end].map((at) => minute(Date.parse(at)))
-    return { tone: 'wait', text: `The retry worker did not run again, because nothing has changed since its run at ${from}. The result of that run is valid until ${until}.` }
+    return { tone: 'wait', text: `The retry worker was not started, because nothing has changed since it last ran at ${from}. The result of that run is valid until ${until}.` }
   }
-  if (run.status === 'failed') return { tone: 'bad', text: 'The retry worker failed. The failed run has been logged.' }
+  if (run.status === 'failed') return { tone: 'bad', text: 'The retry worker failed. The error has been logged.' }
   const selected = count(run.summary.selected_retry_count, 'retry', 'retries')
   return { tone: 'ok', text: run.dry_run ? `Dry run recorded: ${selected} would be sent.` : `The retry worker sent ${selected}.` }
 }

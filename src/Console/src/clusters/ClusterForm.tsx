@@ -57,7 +57,7 @@ export function ClusterForm({ cluster, onClose, onDone }: ClusterFormProps) {
         <Field label="Log in with" hint={fields.worker_account === 'true' ? workerHint : undefined} choices={logins} {...bind('worker_account')} />
         {fields.worker_account !== 'true' && (
           <>
-            <CredentialPicker label="Credential" hint="A token, or a PEM client certificate and its key. Steps never receive it." environment={fields.environment} {...bind('credential')} />
+            <CredentialPicker label="Credential" hint="A token, or a PEM client certificate and its key. The credential is never exposed to runbook steps." environment={fields.environment} {...bind('credential')} />
             <Field label="API server" hint="For example, https://k8s.example.com:6443" mono {...bind('server')} />
             <Field label="TLS server name (optional)" hint="The name in the server’s certificate, if it differs from the host name in the URL" mono {...bind('tls_server_name')} />
             <Field label="CA certificate (optional)" hint="In PEM format. Default: the worker’s trusted CAs." lines={3} {...bind('certificate_authority')} />
@@ -68,7 +68,7 @@ export function ClusterForm({ cluster, onClose, onDone }: ClusterFormProps) {
         <Field label="Allowed namespaces (optional)" hint="Separated by commas. Default: all namespaces." mono {...bind('namespaces')} />
         <Field label="Default namespace (optional)" hint="For commands that do not specify a namespace" mono {...bind('default_namespace')} />
         <Field label="Impersonate the requester" hint="Records the user, run and ticket in the cluster’s audit log" choices={yesOrNo} {...bind('impersonate')} />
-        <Field label="Let read-only steps read Helm Secrets" hint="Required for helm list. The Secrets contain the values of each release." choices={yesOrNo} {...bind('allow_helm_secrets')} />
+        <Field label="Allow read-only steps to access Helm Secrets" hint="Required for helm list. The Secrets contain the values of each release." choices={yesOrNo} {...bind('allow_helm_secrets')} />
       </FormSection>
     </FormDialog>
   )

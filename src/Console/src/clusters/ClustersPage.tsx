@@ -43,7 +43,7 @@ export function ClustersPage() {
       table={(items) => <Table kind="cluster" id={(cluster) => cluster.name} rows={items} columns={columns} className="rows hosts-table" />}
       empty={
         <Empty icon="clusters" title="No clusters yet">
-          <p>Add the clusters in which your runbooks use kubectl, oc or helm.</p>
+          <p>Add the clusters that your runbooks manage with kubectl, oc or helm.</p>
         </Empty>
       }
     >

@@ -24,7 +24,7 @@ const today: Today[] = [
   ['rb-partner-keys', 0.7 * hour, 'failed', { environment: 'prod', at: 0, trouble: 'partner north-sea-ferries-and-freight has not confirmed the November 3 key rotation' }],
   ...spread(40, 'rb-service-health', 1 * hour, 14 * hour, 'completed', () => ({})),
   ...spread(16, 'rb-disk-pressure', 1 * hour, 14 * hour, 'completed', () => ({})),
-  ['rb-rolling-restart', 26 * minute, 'paused', { environment: 'prod', ticket: 'KERN-78', by: 'omar', reason: 'web-2 is slow to respond, waiting for the network team' }],
+  ['rb-rolling-restart', 26 * minute, 'paused', { environment: 'prod', ticket: 'KERN-78', by: 'omar', reason: 'waiting for the network team to investigate slow responses from web-2' }],
   [
     'rb-database-failover',
     7 * minute,

@@ -23,7 +23,7 @@ export const runbooks: readonly DemoRunbook[] = [
     description: 'Responds to the DiskFull alert. Deletes rotated logs and keeps the current ones.',
     owner: 'sre',
     environments: ['dev', 'staging', 'prod'],
-    inputs: [{ name: 'path', type: 'string', default: '/var/log', description: 'Directory on the full volume.' }],
+    inputs: [{ name: 'path', type: 'string', default: '/var/log', description: 'Directory on the volume that is out of space.' }],
     prechecks: [look('Check disk usage', '/usr/bin/df', '-h', '/var/log')],
     steps: [
       { ...look('Compress old logs', '/usr/bin/gzip', '-r', '/var/log/archive'), rollback: undo('/usr/bin/gunzip', '-r', '/var/log/archive') },

@@ -29,7 +29,7 @@ export function Again({ former, runbook }: { former: Session; runbook: RunbookTe
           run {former.session_id}
         </Link>
         .
-        {same && given.length === 0 && declared.length > 0 && ' The previous run has no saved inputs. Either it had no inputs or they were too large to save.'}
+        {same && given.length === 0 && declared.length > 0 && ' The previous run has no saved inputs. Either none were provided, or they were too large to save.'}
         {same && lost.length > 0 && (
           <>
             {' '}

@@ -15,7 +15,7 @@ interface Props {
 
 // As SecretInput has it.
 const secretName = /(password|passwd|passphrase|passcode|secret|token|(^|[_-])(pass|pwd)|(api|access|private|secret|auth|encryption)[_-]?key)$/i
-const isPublic = 'Anyone who can view the run can see this value. Put secrets in a step credential instead.'
+const isPublic = 'Anyone who can view the run can see this value. Store secrets as credentials instead.'
 
 /** A form from the runbook's declared inputs. The API checks them; the pattern here only says so earlier. */
 export function Inputs({ inputs, given, onChange, files = {} }: Props) {

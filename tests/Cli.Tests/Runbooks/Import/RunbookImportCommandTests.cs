@@ -41,7 +41,7 @@ public sealed class RunbookImportCommandTests
             "site.yml: to run this playbook unchanged instead of converting its tasks, import it with --connector ansible.\n"
             + "site.yml:2: not imported: the role common; hint: import the role's tasks and copy the steps here, "
                 + "or run the playbook unchanged with connector: ansible\n"
-            + "site.yml: 1 of the items listed above affects how the runbook runs. Resolve and delete the entries under open_points before you save the runbook.\n");
+            + "site.yml: 1 of the items listed above affects how the runbook runs. Fix each problem listed under open_points and delete its entry before you save the runbook.\n");
     }
 
     [Fact]
