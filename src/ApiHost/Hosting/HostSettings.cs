@@ -49,7 +49,7 @@ internal static class HostSettings
     public static readonly Setting CliPrompt = new("CLI:PROMPT", "consent", "consent, login or select_account",
         "The OpenID Connect `prompt` parameter that the CLI sends. Some providers issue refresh tokens only with `consent`.");
     public static readonly Setting CliPublicSecret = new("CLI:PUBLIC_SECRET", "", "text",
-        "The client secret of a Google desktop app. Anyone who can reach the server can read it, so never use a confidential client's secret.");
+        "The CLI's client secret, for a Google OAuth client of type Desktop app. Anyone who can reach the server can read this value, so never use a confidential client's secret.");
     public static readonly Setting AiAgentClientIds = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
         "OAuth client IDs that AI agents use to sign in on behalf of users (docs/guides/ai-agents.md).");
     public static readonly Setting AiAgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
@@ -57,7 +57,7 @@ internal static class HostSettings
     public static readonly Setting<int> RateLimit = Setting.DefineInteger("API:RATE_LIMIT", 500, 1, 1_000_000,
         "Maximum requests per second for each user or service account. Excess requests get a 429 response.");
     public static readonly Setting<int> RateBurst = Setting.DefineInteger("API:BURST", 1000, 1, 1_000_000,
-        "Maximum burst of requests for each user or service account.");
+        "Maximum number of requests that each user or service account can send in a burst.");
     public static readonly Setting AllowedOrigins = new("API:ALLOWED_ORIGINS", "", "origins, separated by commas or spaces",
         "Origins allowed to open WebSockets, in addition to the server's own origin and CAVRA_PUBLIC_URL.");
     public static readonly Setting TrustedProxies = new("API:TRUSTED_PROXIES", "", "comma-separated IP addresses and networks such as 10.1.0.0/16",

@@ -32,7 +32,7 @@ internal static class AssuranceFieldParser
             subjectId ?? fields.ReadLabel("schedule_id", "The drill schedule ID"),
             fields.ReadChoice("provider", "The notification provider", null, AssuranceNames.Providers.AsSpan()),
             (sharedFields ?? fields).ReadLabel("acknowledged_by",
-                "The name or role of the person who is acknowledging. The response also includes the authenticated user"),
+                "The name or role of the person who acknowledges the notification. The authenticated user is reported separately in the response"),
             ReadAcknowledgementState(fields, sharedFields is null
                 ? defaultState
                 : ReadAcknowledgementState(sharedFields, defaultState, allowedStates), allowedStates),

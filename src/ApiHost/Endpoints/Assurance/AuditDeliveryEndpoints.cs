@@ -41,7 +41,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry, new(
-            "Record a decision on a retry plan, such as accepting or deferring it. This request does not retry any deliveries")
+            "Record a decision, such as acceptance or deferral, on a plan to retry failed deliveries. This request does not start the retries")
         {
             ResponseExample = AssuranceExamples.Acknowledgement,
             ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
@@ -52,7 +52,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
     private void MapRetryWorkerEndpoints(IEndpointRouteBuilder group)
     {
         handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker, new(
-            "Run the worker that retries failed deliveries. The default is a dry run. A live run performs only accepted retries")
+            "Run the worker that retries failed deliveries. By default, this is a dry run. Otherwise, only retries that have been accepted are performed")
         {
             ResponseExample = AssuranceExamples.RetryWorkerRun,
             BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
@@ -60,7 +60,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
         group.MapGet(
             "/worker-runs",
             ListRetryWorkerRunsAsync,
-            new RouteDoc("List retry worker runs, newest first")
+            new RouteDoc("List runs of the retry worker, newest first")
             {
                 ResponseExample = AssuranceExamples.EvidenceList,
                 UsesPlainErrors = true,
@@ -71,7 +71,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
         group.MapGet(
             "/worker-dashboard",
             GetRetryWorkerDashboardAsync,
-            new RouteDoc("Get statistics for retry worker runs")
+            new RouteDoc("Get statistics for runs of the retry worker")
             {
                 ResponseExample = AssuranceExamples.WorkerDashboard,
                 UsesPlainErrors = true,

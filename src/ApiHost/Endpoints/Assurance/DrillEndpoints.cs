@@ -41,7 +41,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
                     new("provider", "Filter by notification provider, such as slack"),
                     new("metadata_kind", "Filter by record type"),
                     new("acknowledgement_state", "Filter by acknowledgement state"),
-                    new("connector_delivery_source", "Filter deliveries by the operation that sent them"),
+                    new("connector_delivery_source", "Filter deliveries by the operation that triggered them"),
                     new("delivery_success", "Filter deliveries by whether they succeeded", Schema: QueryParameterDoc.BooleanSchema),
                     new("alert_level", "Filter by alert level"),
                     new("audit_id", "Filter by audit package ID"),
@@ -181,7 +181,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
             NextDrillAt = fields.ReadTimestamp("next_drill_at", "When the next drill is due (default: calculated from the last drill and 'cadence')"),
             LastDrillAt = fields.ReadTimestamp("last_drill_at", "When the last drill took place"),
             Providers = ReadProviders(fields, "providers", "Providers to notify (default: all)"),
-            MaintenanceWindows = ReadTimeWindows(fields, "maintenance_windows", "Maintenance windows, during which no notifications are sent"),
+            MaintenanceWindows = ReadTimeWindows(fields, "maintenance_windows", "Maintenance windows. No notifications are sent during these periods"),
             OwnerCalendar = ReadTimeWindows(fields, "owner_calendar", "Periods when the owner is unavailable"),
         };
         return () => GetScheduleGrain(request.Actor, id).SaveScheduleAsync(request.Actor, schedule, request.TraceId);

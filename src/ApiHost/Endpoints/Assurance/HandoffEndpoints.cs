@@ -35,7 +35,7 @@ internal sealed class HandoffEndpoints(IGrainFactory grains, IAssuranceReader re
         group.MapGet(
             "",
             ListHandoffsAsync,
-            new RouteDoc("List active worker handoffs (recurring checks), newest first")
+            new RouteDoc("List active worker handoffs (sets of recurring checks), newest first")
             { ResponseExample = $$"""{"items":[{{ResponseExample}}],"next_cursor":null}""", QueryParameters = QueryParameterDoc.PagingParameters }
         );
         group.MapGet("/{id}", GetHandoffAsync, new RouteDoc("Get a worker handoff and its recurring checks")

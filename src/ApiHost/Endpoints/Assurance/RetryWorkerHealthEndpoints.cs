@@ -12,7 +12,7 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
 {
     private const int MaxMinutes = 525_600;
     private const string ExpectedIntervalDescription = "Expected interval between worker runs, in minutes (default: 30)";
-    private const string StaleAgeDescription = "Age in minutes after which a retry plan is stale (default: 120)";
+    private const string StaleAgeDescription = "Number of minutes after which a retry plan is considered stale (default: 120)";
     private static readonly string[] HealthEvidenceKinds =
     [
         AssuranceNames.GetMetadataKind(AssuranceNames.HealthAlertPlan),
@@ -46,7 +46,7 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
         group.MapGet(
             "/worker-health-alerts",
             ListHealthAlertsAsync,
-            new RouteDoc("List worker health alerts with their deliveries and acknowledgements, newest first")
+            new RouteDoc("List health alerts for the retry worker, with their deliveries and acknowledgements, newest first")
             {
                 ResponseExample = AssuranceExamples.EvidenceList,
                 UsesPlainErrors = true,
@@ -64,16 +64,16 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
         group.MapGet(
             "/worker-health-alert-dashboard",
             GetHealthAlertDashboardAsync,
-            new RouteDoc("Get statistics for worker health alerts") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
+            new RouteDoc("Get statistics for alerts about the health of the retry worker") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
         );
         handler.MapPost(group, "/worker-health-alerts/deliver", "HealthAlertRequest", BindDeliverHealthAlert, new(
-            "Send a worker health alert to connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
+            "Send an alert about the health of the retry worker to notification connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
         {
             ResponseExample = AssuranceExamples.DeliveredHealthAlert,
             BodyExample = """{"provider":"all","suppression_window_minutes":60}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/worker-health-alerts/{id}/acknowledgements", "HealthAcknowledgementRequest", BindAcknowledgeHealthAlert, new(
-            "Acknowledge a worker health alert")
+            "Acknowledge an alert about the health of the retry worker")
         {
             ResponseExample = AssuranceExamples.Acknowledgement,
             ErrorCodes = [ApiError.NotFound],

@@ -74,7 +74,7 @@ internal sealed class BreakGlassEndpoints(
             .MapPost(
                 "/{id}/review",
                 ReviewRequestAsync,
-                new RouteDoc("Review and close a break-glass request. This ends the access if it is still active")
+                new RouteDoc("Review and close a break-glass request. Any emergency access that it still grants is revoked")
                 {
                     ResponseType = typeof(BreakGlassItem),
                     ResponseExample = BreakGlassExamples.Reviewed,

@@ -39,7 +39,7 @@ internal sealed class CredentialEndpoints(
 
     private void MapQueryEndpoints(IEndpointRouteBuilder group)
     {
-        group.MapGet("", ListCredentialsAsync, new RouteDoc("List credentials without their values, one row per environment")
+        group.MapGet("", ListCredentialsAsync, new RouteDoc("List credentials, with one entry for each credential and environment. Secret values are never returned")
         {
             ResponseType = typeof(Page<Credential>),
             QueryParameters = QueryParameterDoc.PagingParameters

@@ -52,7 +52,7 @@ internal sealed class EvidenceControlEndpoints(EvidenceReportBuilder builder, Ev
     public void Dispose() => _slot.Dispose();
 
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/v1/evidence/controls", CheckControlsAsync, new RouteDoc("Check the runs in a time range against the audit controls")
+        routes.MapGet("/api/v1/evidence/controls", CheckControlsAsync, new RouteDoc("Check whether the runs in a time range comply with the audit controls")
         {
             ResponseType = typeof(ControlReport),
             QueryParameters = EvidenceReportEndpoints.FilterParameters,
@@ -72,7 +72,7 @@ internal sealed class EvidenceControlEndpoints(EvidenceReportBuilder builder, Ev
 
         if (!await _slot.WaitAsync(QueueTimeout, context.RequestAborted))
         {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.Overloaded, "Another audit control check is running. Try again later.");
+            await ProblemResponseWriter.WriteAsync(context, ApiError.Overloaded, "Another check of the audit controls is in progress. Try again later.");
             return;
         }
 

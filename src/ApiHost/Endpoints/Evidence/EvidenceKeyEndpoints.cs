@@ -16,7 +16,7 @@ internal sealed class EvidenceKeyEndpoints(EvidenceKeyRing keys, IEvidenceSigner
             .MapGet(
                 "",
                 ListPublicKeysAsync,
-                new RouteDoc("List the public keys that verify evidence. The first key is the current signing key")
+                new RouteDoc("List the public keys used to verify evidence signatures. The first key is the current signing key")
                 {
                     ResponseExample =
                         """{"keys":[{"kid":"NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs","pem":"-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n","use":"evidence","source":"local"}]}""",

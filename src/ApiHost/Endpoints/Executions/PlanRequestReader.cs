@@ -40,7 +40,7 @@ internal static class PlanRequestReader
 
     public static EnvironmentProfile? ReadEnvironmentProfile(JsonBody body) => body.OneOf<EnvironmentProfile>(
         "environment_profile",
-        "The environment profile. If the runbook supports only one environment, the default is that environment's strictest profile");
+        "The environment profile. If the runbook supports only one environment, defaults to the strictest profile for that environment");
 
     public static ValidationMode? ReadValidationMode(JsonBody body) =>
         body.OneOf<ValidationMode>("validation_mode", "The approval mode, which determines the steps that require approval (default: set by policy)");

@@ -123,7 +123,7 @@ internal sealed class SessionEndpoints(
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
             ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded],
         }).RequireAuthorization(AccessPolicies.Operator);
-        MapCommand("answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Answer a manual step, or mark it as failed")
+        MapCommand("answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Submit the answer for a manual step, or mark the step as failed")
         {
             BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
             ErrorCodes =
@@ -214,7 +214,7 @@ internal sealed class SessionEndpoints(
             new RouteDoc("Get a run")
             {
                 ResponseType = typeof(SessionView),
-                QueryParameters = [new("at", "Return the run as it was when the event with this ID occurred", Schema: QueryParameterDoc.IntegerSchema)],
+                QueryParameters = [new("at", "Return the state of the run at the time of the event with this ID", Schema: QueryParameterDoc.IntegerSchema)],
                 ErrorCodes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
             }
         );

@@ -39,7 +39,7 @@ internal static class HookBodyReader
             Kind = body.OneOf<HookKind>("kind", "The provider that sends the alerts. This cannot be changed later", required: true) ?? default,
             Rules = rules,
             StartsPerMinute = body.ReadInt32("starts_per_minute", "Maximum number of runs started per minute (default: 10)", 1, 60) ?? 10,
-            LiveRuns = body.ReadInt32("live_runs", "Maximum number of concurrent active runs (default: 20)", 1, 200) ?? 20,
+            LiveRuns = body.ReadInt32("live_runs", "Maximum number of runs that can be active at the same time (default: 20)", 1, 200) ?? 20,
         };
         var (secret, version) = (ReadSecret(body), body.ReadExpectedVersion());
         // Validate the rules as a whole only if each field is valid, to avoid follow-on errors.

@@ -46,7 +46,7 @@ internal sealed class HookEndpoints(
             QueryParameters = QueryParameterDoc.PagingParameters,
         });
         group.MapGet("/{id}/waiting", ListWaitingAlertsAsync,
-            new RouteDoc("List alerts that are queued because the webhook reached its run limits, in processing order")
+            new RouteDoc("List queued alerts in processing order. Alerts are queued when the webhook reaches its run limits")
             {
                 ResponseType = typeof(Page<HeldBackAlert>),
                 QueryParameters = QueryParameterDoc.PagingParameters,
@@ -77,7 +77,7 @@ internal sealed class HookEndpoints(
             ErrorCodes = [ApiError.VersionConflict, ApiError.InsecureTransport],
         }).RequireAuthorization(AccessPolicies.Admin);
         group.MapDelete("/{id}/waiting", DiscardWaitingAlertsAsync,
-            new RouteDoc("Discard all queued alerts without starting their runs") { ResponseType = typeof(DroppedAlerts) })
+            new RouteDoc("Discard all queued alerts without starting runs for them") { ResponseType = typeof(DroppedAlerts) })
             .RequireAuthorization(AccessPolicies.Admin);
         group.MapDelete("/{id}", DeleteHookAsync, new RouteDoc("Delete a webhook and its deliveries. Its active runs continue")
         {

@@ -75,8 +75,8 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
         if (reply.Problems.Length > 0 && !hasBreakGlass) return MarkAsRefused(result, reply.Problems[0]);
         return await sessions.FindActiveSessionAsync(hook.Tenant, sessionRequest.TicketId, cancellationToken) is { } activeSessionId
             ? MarkAsRefused(result, Refusal.Create(ApiError.TicketBusy,
-                $"The ticket already has an active run ({activeSessionId}). That run accepts only repeats of the "
-                    + "alert that started it."))
+                $"The ticket already has an active run ({activeSessionId}). An alert can be added to that run only if it repeats the "
+                    + "alert that started the run."))
             : result with { Outcome = AlertOutcome.Started };
     }
 

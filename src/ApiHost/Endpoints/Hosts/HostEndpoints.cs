@@ -32,7 +32,7 @@ internal sealed class HostEndpoints(
                 EnvironmentParameter, new("label",
                     "Label conditions that must all match, such as role=web, site=fra|ams"), new("source", "Filter by import source"),
                 new("text", "Search host names and addresses for this text"),
-                new("missing", "Set to true to list only imported hosts that are no longer in their import source", Schema: QueryParameterDoc.BooleanSchema),
+                new("missing", "Set to true to list only hosts that have been removed from the source they were imported from", Schema: QueryParameterDoc.BooleanSchema),
                 .. QueryParameterDoc.PagingParameters,
             ],
         });
@@ -45,7 +45,7 @@ internal sealed class HostEndpoints(
         }).RequireAuthorization(AccessPolicies.Read);
         group.MapGet("/{id}", GetHostAsync, new RouteDoc("Get a host") { ResponseType = typeof(InventoryHost) });
         group.MapGet("/{id}/history", ListHostHistoryAsync, new RouteDoc(
-            "List the steps that ran on a host in the last 30 days, newest first. This also works for deleted hosts")
+            "List the steps that ran on a host in the last 30 days, newest first, even if the host has since been deleted")
         {
             ResponseType = typeof(Page<HostStep>),
             QueryParameters = [new("failed", "Set to true to list only steps that failed on the host", Schema: QueryParameterDoc.BooleanSchema),

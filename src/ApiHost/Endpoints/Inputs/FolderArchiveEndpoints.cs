@@ -15,7 +15,7 @@ internal sealed record FolderArchiveAnswer(ImmutableArray<string> MissingParts);
 internal sealed class FolderArchiveEndpoints(FolderArchiveService folders)
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapPut("/api/v1/folder-archives/{id}", JoinPartsAsync,
-        new RouteDoc("Save a folder archive larger than 10 MiB from uploaded parts. The ID is the SHA-256 digest of the whole archive")
+        new RouteDoc("Assemble uploaded parts into a folder archive. Use this for archives larger than 10 MiB. The ID is the SHA-256 digest of the whole archive")
         {
             ResponseType = typeof(FolderArchiveAnswer),
             Body = new("FolderArchiveRequest", static body => ReadParts(body)),
@@ -35,7 +35,7 @@ internal sealed class FolderArchiveEndpoints(FolderArchiveService folders)
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         var (missing, refusal) = parts.Prepend(digest).All(InputFile.IsValidDigest)
             ? await folders.JoinPartsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, digest, parts, context.RequestAborted)
-            : ([], Refusal.Create(ApiError.ValidationFailed, "The archive's ID and each of its parts must be a SHA-256 digest in lowercase hex."));
+            : ([], Refusal.Create(ApiError.ValidationFailed, "The archive ID and each part ID must be a SHA-256 digest in lowercase hex."));
         if (refusal is not null) await ProblemResponseWriter.WriteAsync(context, refusal);
         else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new FolderArchiveAnswer(missing));
     }

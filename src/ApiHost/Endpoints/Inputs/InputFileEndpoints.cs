@@ -16,7 +16,7 @@ internal sealed class InputFileEndpoints(IInputFileStore files)
             .MapPost(
                 "/api/v1/input-files",
                 UploadInputFileAsync,
-                new RouteDoc("Upload a file to use as a runbook input. Pass the response as the input's value")
+                new RouteDoc("Upload a file to use as a runbook input. Use the returned object as the value of the input")
                 {
                     ResponseType = typeof(InputFileAnswer),
                     BodyMediaTypes = ["application/octet-stream"],

@@ -121,10 +121,10 @@ internal sealed class AdHocCommandEndpoints(
                 "hosts", "Host names or selectors to run the command on. By default, the command runs in a private sandbox on a worker", MaxHosts, MaxNameLength) ?? []],
             Cluster = body.ReadName(
                 "cluster", "The Kubernetes cluster that kubectl, oc and helm use (default: the cluster of the investigation or run)", MaxNameLength),
-            Namespace = body.ReadName("namespace", "The default namespace in the cluster. The command cannot change anything outside it", MaxNameLength),
+            Namespace = body.ReadName("namespace", "The default Kubernetes namespace. The command cannot change anything outside this namespace", MaxNameLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
-            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the Kubernetes objects that it changed", AdHocCommand.MaxTextLength),
+            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the modified Kubernetes objects", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");

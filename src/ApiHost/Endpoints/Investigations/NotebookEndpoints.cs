@@ -18,11 +18,11 @@ internal sealed class NotebookEndpoints(InvestigationRouteResolver resolver, Not
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/investigations/{id}/notebook").RequireAuthorization(AccessPolicies.Read);
-        group.MapGet("", GetNotebookAsync, new RouteDoc("Get an investigation's Markdown document as text and runnable command blocks")
+        group.MapGet("", GetNotebookAsync, new RouteDoc("Get an investigation's Markdown document, split into text blocks and runnable command blocks")
         {
             ResponseType = typeof(Notebook),
         });
-        group.MapPost("", UpdateNotebookAsync, new RouteDoc("Save placeholder values, set the target hosts, skip a block or reset the shell state")
+        group.MapPost("", UpdateNotebookAsync, new RouteDoc("Update an investigation's notebook: save placeholder values, set the target hosts, skip a block or reset the shell state")
         {
             ResponseType = typeof(Notebook),
             Body = new("NotebookChange", static body => ReadChange(body)),
@@ -49,7 +49,7 @@ internal sealed class NotebookEndpoints(InvestigationRouteResolver resolver, Not
     private static NamedValue ReadValue(JsonBody body)
     {
         var name = body.ReadName("name", "The placeholder's name", MaxNameLength, required: true);
-        var value = body.ReadString("value", "The value. If it is empty, the placeholder is left as written", NotebookProgress.MaxValueLength) ?? "";
+        var value = body.ReadString("value", "The value to substitute. If the value is empty, the placeholder is not replaced", NotebookProgress.MaxValueLength) ?? "";
         if (name is not null && !NotebookPlaceholders.IsValidName(name))
             body.Fail("name", "must be a placeholder name that consists of letters, digits and underscores, such as pod_name or $NAMESPACE");
         if (value.Any(char.IsControl)) body.Fail("value", "must be a single line without control characters");

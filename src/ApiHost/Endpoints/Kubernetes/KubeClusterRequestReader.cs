@@ -25,7 +25,7 @@ internal static class KubeClusterRequestReader
             "worker_account", "Whether to connect with the service account of an in-cluster worker, instead of an API server URL and a credential") ?? false;
         var server = body.ReadName("server", "The HTTPS URL of the API server", KubeClusterValidator.MaxServerLength);
         var namespaces = body.ReadNameList(
-            "namespaces", "The only namespaces that steps can access (default: all)", KubeClusterValidator.MaxNamespaces, MaxNameLength) ?? [];
+            "namespaces", "Restricts steps to these namespaces (default: all namespaces)", KubeClusterValidator.MaxNamespaces, MaxNameLength) ?? [];
         var cluster = new KubernetesCluster
         {
             Name = name,
@@ -42,7 +42,7 @@ internal static class KubeClusterRequestReader
                 ?? namespaces.FirstOrDefault(KubernetesCluster.IsValidNamespace) ?? "default",
             Namespaces = [.. namespaces.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
             Labels = HostRequestReader.ReadLabels(body, LabelShape),
-            AllowHelmSecrets = body.Flag("allow_helm_secrets", "Whether read-only steps can read Helm's release Secrets") ?? false,
+            AllowHelmSecrets = body.Flag("allow_helm_secrets", "Whether read-only steps can access the Kubernetes Secrets in which Helm stores releases") ?? false,
             Impersonate = body.Flag("impersonate", "Whether requests impersonate the person who started the run") ?? false,
         };
         ValidateConnection(body, cluster, usesWorkerAccount, hasServer: server is not null);

@@ -20,7 +20,7 @@ internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequest
             .MapPost(
                 "/backout",
                 BackOutOrchestrationAsync,
-                new RouteDoc("Switch new runs from separate workers to the server's built-in worker, and either cancel active runs or let them finish")
+                new RouteDoc("Send new runs to the server's built-in worker instead of standalone workers. Active runs are either cancelled or allowed to finish")
                 {
                     Body = new("BackoutRequest", static body => ReadBackoutRequest(body)),
                     BodyExample = """{"reason":"faulty worker release"}""",

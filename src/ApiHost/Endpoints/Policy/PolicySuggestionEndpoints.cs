@@ -42,7 +42,7 @@ internal sealed class PolicySuggestionEndpoints(IGrainFactory grains, PolicyData
             InputsJson = PlanRequestReader.ReadInputs(body),
         },
         body.ReadNameList(
-            "read_only", "The commands to declare read-only, given as prefixes such as 'ceph status'", MaxReadOnlyCommands, MaxCommandLength) ?? []);
+            "read_only", "Prefixes of the commands to treat as read-only, such as 'ceph status'", MaxReadOnlyCommands, MaxCommandLength) ?? []);
 
     private async Task SuggestAsync(HttpContext context)
     {

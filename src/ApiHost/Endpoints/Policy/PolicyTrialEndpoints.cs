@@ -17,7 +17,7 @@ internal sealed class PolicyTrialEndpoints(PolicyTrialRunner runner)
         routes
             .MapGroup("/api/v1/policy/trials")
             .RequireAuthorization(AccessPolicies.Admin)
-            .MapPost("", SimulatePolicyAsync, new RouteDoc("Simulate a policy against past runs and compare the results with the active policy")
+            .MapPost("", SimulatePolicyAsync, new RouteDoc("Evaluate past runs against a draft policy and compare the results with those of the active policy")
             {
                 ResponseType = typeof(PolicyTrialReport),
                 Body = new("PolicyTrial", static body => ReadTrialRequest(body)),

@@ -35,7 +35,7 @@ internal sealed class RunbookCatalogEndpoints(IGrainFactory grains, IRunbookStat
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/api/v1/runbook-catalog", BrowseCatalogAsync, new RouteDoc(
-            "Browse runbooks with their last run and success rate, sorted by title or, for a search, by relevance")
+            "List runbooks with their last run and success rate, sorted by title. Search results are sorted by relevance")
         {
             ResponseType = typeof(CatalogPage),
             QueryParameters =

@@ -79,7 +79,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         group.MapPost(
             "/validate",
             ValidateRunbookAsync,
-            new RouteDoc("Validate a runbook and return problems with their line and column")
+            new RouteDoc("Validate a runbook and return the line and column of each problem found")
             {
                 Body = RequestBodyDoc.External,
                 BodyMediaTypes = RunbookMediaTypes,

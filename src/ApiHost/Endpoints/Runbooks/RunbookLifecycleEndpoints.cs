@@ -19,7 +19,7 @@ internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
         MapStateChange("/{id}/retire", RunbookLife.Retired, "Archive a runbook to prevent new runs. Existing runs are kept");
         MapStateChange("/{id}/restore", RunbookLife.Restored, "Restore an archived runbook");
         group.MapDelete("/{id}", context => ChangeLifecycleAsync(context, RunbookLife.Removed, null),
-            new RouteDoc("Delete a runbook that has never run")
+            new RouteDoc("Delete a runbook that has never been run")
             {
                 ResponseType = typeof(RunbookLifeAnswer),
                 ErrorCodes = [ApiError.RunbookNotFound, ApiError.RunbookUsed],

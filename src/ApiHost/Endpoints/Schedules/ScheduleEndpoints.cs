@@ -78,7 +78,7 @@ internal sealed class ScheduleEndpoints(
             Body = new("ScheduleReason", static body => ReadReason(body)),
             BodyExample = """{"reason":"the storage is being moved"}""",
         }).RequireAuthorization(AccessPolicies.HumanOperator);
-        group.MapPost("/{id}/resume", ResumeScheduleAsync, new RouteDoc("Resume a paused schedule. It next runs at its next scheduled time")
+        group.MapPost("/{id}/resume", ResumeScheduleAsync, new RouteDoc("Resume a paused schedule. The next run starts at the usual time")
         {
             ResponseType = typeof(Schedule),
             Body = RequestBodyDoc.Empty,
@@ -158,7 +158,7 @@ internal sealed class ScheduleEndpoints(
     }
 
     private static Schedule ReadPreviewRequest(JsonBody body) =>
-        ScheduleRequestReader.Read(body.ReadName("name", "The schedule name. It determines the random delay (jitter) before each run", Schedule.MaxNameLength)
+        ScheduleRequestReader.Read(body.ReadName("name", "The schedule name, which is used to calculate the jitter (delay) before each run", Schedule.MaxNameLength)
             ?? "preview", body, isPreview: true);
 
     private static (Schedule Schedule, long? Version) ReadPutRequest(string name, JsonBody body) =>
@@ -176,7 +176,7 @@ internal sealed class ScheduleEndpoints(
         ScheduleRules.ValidateSchedule(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);
         if (schedule.OnlyReads && format.Level < FormatLevel.Fourth)
-            body.Fail("only_reads", "cannot be used until all servers are upgraded, because older servers would run every step");
+            body.Fail("only_reads", "cannot be used until all servers are upgraded, because older servers ignore this setting and would also run steps that make changes");
         version ??= IfMatchPrecondition.GetExpectedVersion(context);
         if (await body.ValidateOrWriteProblemAsync(context))
             await WriteScheduleResponseAsync(

@@ -50,7 +50,7 @@ internal static class ScheduleRequestReader
             CatchUp = body.OneOf<ScheduleCatchUp>("catch_up",
                 "How to handle runs that were missed while the server was down") ?? ScheduleCatchUp.Skip,
             MaxLateness = body.ReadString(
-                "max_lateness", "The maximum delay after which a missed run is still started, if 'catch_up' is 'once' (default: 1d)", MaxTextLength),
+                "max_lateness", "How late a missed run can still be started. Applies only if 'catch_up' is 'once' (default: 1d)", MaxTextLength),
             Overlap = body.OneOf<ScheduleOverlap>("overlap",
                 "What to do when a run is due and the previous run is still active") ?? ScheduleOverlap.Skip,
         };

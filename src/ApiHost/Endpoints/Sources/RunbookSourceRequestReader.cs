@@ -47,8 +47,8 @@ internal static class RunbookSourceRequestReader
             Inventory = body.ReadName("inventory",
                 "The path of an inventory file in the repository, in a format that 'cavra host import' supports", MaxPathLength),
             Environment = body.OneOf<TargetEnvironment>("environment",
-                "The default environment for imported hosts whose entry does not specify an environment"),
-            User = body.ReadName("user", "The default SSH user for imported hosts whose entry does not specify a user", 256),
+                "The environment to assign to imported hosts that do not specify one"),
+            User = body.ReadName("user", "The SSH user to assign to imported hosts that do not specify one", 256),
             KeyCredential = body.ReadName("key_credential", "The ID of the SSH key credential to assign to imported hosts that do not have one", 128),
             Policy = body.ReadName(
                 "policy", "The path of the tenant's policy file in the repository. An admin must accept each change", MaxPathLength),

@@ -78,7 +78,7 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
             .MapPost(
                 "/{id}/unregister",
                 UnregisterWorkerAsync,
-                new RouteDoc("Remove a worker so that its name can be registered with a different key. If the worker is still running, it will register again")
+                new RouteDoc("Remove a worker so that its name can be reused with a different key. A worker that is still running will register itself again")
                 {
                     ResponseType = typeof(WorkerView),
                     Body = ReasonBodyDoc,

@@ -20,7 +20,7 @@ internal sealed class ApiServerMetrics
         _serverMetrics = server;
         _socketDrops = meter.CreateCounter<long>(
             "websocket_drops_total",
-            description: "Run event WebSocket connections closed by the server before the run finished, by reason"
+            description: "Number of WebSocket event streams that the server closed before the run finished, by reason"
         );
         _deliveryDuration = CreateSecondsHistogram(
             meter,
@@ -34,9 +34,9 @@ internal sealed class ApiServerMetrics
             description: "Commands blocked by policy, a digest mismatch or the sandbox, grouped by rule"
         );
         meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _openEventSockets),
-            description: "Open WebSocket connections that stream run events");
+            description: "Number of open WebSocket connections that stream run events");
         meter.CreateObservableGauge("agent_channels_open", () => Volatile.Read(ref _openWorkerChannels),
-            description: "Open connections from workers");
+            description: "Number of open connections from workers");
 
         // Initialize each series to zero, so that rate queries include its first increment.
         foreach (var kind in SerializedSessionEvent.Kinds) _deliveryDuration.Record(double.NaN, new KeyValuePair<string, object?>("kind", kind));

@@ -26,7 +26,7 @@ internal sealed partial class DatabaseGaugeCollector : PeriodicService
         ("credential_leases_open", "Active credential leases"),
         ("credential_lease_gaps",
             "Credential leases that need attention: active leases that could not be revoked or renewed, and leases that expired in the last day but were not confirmed as revoked"),
-        ("reminder_overdue_seconds", "Age of the oldest overdue timer, such as a timeout, in any active run"),
+        ("reminder_overdue_seconds", "Age of the oldest overdue timer (such as a timeout) across all active runs"),
     ];
 
     private readonly IInstallationCountReader _counts;

@@ -30,7 +30,7 @@ internal sealed class HostCaEndpoints(
         MapCaUpdate("", "Create the SSH certificate authority (CA) if it does not exist",
             "host_ca.create", (store, tenant) => store.TryCreateAuthorityAsync(tenant));
         MapCaUpdate("/rotate",
-            "Rotate the SSH CA. The old and new keys both sign certificates until you retire the old key", "host_ca.rotate",
+            "Rotate the SSH CA key. Certificates are signed with both the old and new keys until you retire the old key", "host_ca.rotate",
             (store, tenant) => store.TryStartRotationAsync(tenant));
         MapCaUpdate("/retire", "Retire the previous SSH CA key", "host_ca.retire", (store, tenant) => store.TryRetireOldAuthorityAsync(tenant));
 
