@@ -66,7 +66,7 @@ export function FirstSteps() {
         <Step
           done={false}
           title="Write your own runbook"
-          text="A runbook is a YAML file that lists commands, along with the rollback and permissions for each command. The editor validates it as you type."
+          text="A runbook is a YAML file that lists commands, each with its rollback and permissions. The editor validates the file as you type."
         >
           {me.can('admin') ? (
             <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: '1' }} className="button small">

@@ -83,7 +83,7 @@ export function HookDetail({ name }: { name: string }) {
           <section className="panel" aria-label="Rules">
             <header>
               <h2>Rules</h2>
-              <span className="muted small">The first matching rule applies</span>
+              <span className="muted small">Only the first matching rule is applied</span>
             </header>
             <ol className="hook-rules inside">
               {hook.rules.map((r) => (

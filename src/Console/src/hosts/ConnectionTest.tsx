@@ -15,7 +15,7 @@ function Outcome({ run }: { run: Session }) {
     </Link>
   )
   if (run.state === 'completed') return <Note tone="ok" icon="completed">Connection successful. A worker logged in and ran a command. {link}</Note>
-  if (run.state === 'waiting_for_approval') return <Note tone="wait" icon="waiting">The connection test is waiting for approval, as the policy for {run.environment} requires. {link}</Note>
+  if (run.state === 'waiting_for_approval') return <Note tone="wait" icon="waiting">The connection test is waiting for approval, which is required by the {run.environment} policy. {link}</Note>
   if (run.state === 'queued') return <Note icon="queued">The connection test is waiting for a worker. {link}</Note>
   if (live(run) && run.state !== 'paused') return <Note tone="run" icon="running">Testing the connection…</Note>
   return (

@@ -16,7 +16,7 @@ export function HostAccess({ host }: { host: Host }) {
     <section className="panel" aria-label="Access">
       <header>
         <h2 className="grow">Access</h2>
-        <span className="small muted">Users access this host only through runs, subject to policy and approvals</span>
+        <span className="small muted">Users can access this host only by starting a run. Policy checks and approvals apply.</span>
       </header>
       <dl className="facts inside">
         <dt>

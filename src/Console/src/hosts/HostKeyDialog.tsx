@@ -42,7 +42,7 @@ export function HostKeyDialog({ host: current, onClose }: { host: Host; onClose:
       {scan.isPending && <p role="status">Connecting to {host.address} port {host.port}…</p>}
       <WrongNote>{(scan.error ?? save.error)?.message}</WrongNote>
       {isSaved && <Note tone="ok" icon="completed">These keys are already saved.</Note>}
-      {isChanged && <WrongNote>The host no longer presents the saved keys. This is expected if the host was reinstalled. If it was not, another machine may be impersonating the host.</WrongNote>}
+      {isChanged && <WrongNote>The host no longer presents the saved keys. This is expected if the host was reinstalled. Otherwise, another machine may be impersonating the host.</WrongNote>}
       {keys.length > 0 && (
         <>
           <dl className="facts mono" aria-label="Fingerprints">

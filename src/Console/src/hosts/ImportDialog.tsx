@@ -87,9 +87,9 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
         <CredentialPicker label="SSH key" environment={fields.environment} {...bind('key_credential')} />
       </FormSection>
       <FormSection title="Advanced" collapsed={!refused}>
-        <Field label="Existing hosts from other sources" choices={[['', 'Reject the import'], ['yes', 'Move them to this source']]} {...bind('adopt')} />
-        <Field label="If more than half of the hosts are missing" choices={[['', 'Reject the import'], ['yes', 'Import anyway']]} {...bind('allow_missing')} />
-        <Field label="Environment names (optional)" mono hint="Maps names in the file to environments, e.g. test=staging, qa=staging" {...bind('environment_map')} />
+        <Field label="If hosts already exist in another source" choices={[['', 'Reject the import'], ['yes', 'Move them to this source']]} {...bind('adopt')} />
+        <Field label="If more than half of this source’s hosts are missing from the file" choices={[['', 'Reject the import'], ['yes', 'Import anyway']]} {...bind('allow_missing')} />
+        <Field label="Environment names (optional)" mono hint="Maps environment names in the file to Cavra environments, e.g. test=staging, qa=staging" {...bind('environment_map')} />
       </FormSection>
     </FormDialog>
   )

@@ -19,7 +19,7 @@ export function BlockOutput({ id, canCancel }: { id: number; canCancel: boolean 
   const cancel = () =>
     confirm({
       title: `Cancel run ${id}?`,
-      effect: 'Cavra stops the command. If the command has already started, Cavra runs its rollback, if it has one.',
+      effect: 'The command is cancelled. If it has already started and has a rollback, Cavra runs the rollback.',
       verb: 'Cancel run',
       run: (reason) => post('/api/v1/executions/{id}/cancel', { params: { path: { id } }, body: { reason } }),
     })

@@ -58,7 +58,7 @@ function Connectors() {
           <Note tone="wait" icon="waiting">
             No connectors are configured, so approvers see requests only in the CLI and on the <Link to="/approvals">Approvals</Link> page.
           </Note>
-          <p>To notify Slack, Teams, PagerDuty, email or a webhook, add a connector to the server’s configuration file and restart the server:</p>
+          <p>To send notifications through Slack, Teams, PagerDuty, email or a webhook, add a connector to the server’s configuration file and restart the server:</p>
           <Command command={example} />
         </div>
       )}

@@ -71,7 +71,7 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
           </button>
         )}
       </div>
-      {isFromMySource && <p className="muted">You added or edited the repository that this proposal came from, so another admin must accept it.</p>}
+      {isFromMySource && <p className="muted">Another admin must accept this proposal because it came from a repository that you added or edited.</p>}
       {isOutdated && (
         <Note tone="wait" icon="waiting">
           The active policy has changed since this proposal was made. To apply this change, propose it again.

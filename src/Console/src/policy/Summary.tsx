@@ -83,7 +83,7 @@ function Profile({ profile, hostLimit }: { profile: ProfileSummary; hostLimit: n
         <dd>{profile.reads_need_approval ? '1 approver' : 'No approval'}</dd>
         <dt>Changes</dt>
         <dd>
-          1 approver{profile.environment !== 'prod' && <div className="small muted">or none if the step’s confidence_score is high enough</div>}
+          1 approver{profile.environment !== 'prod' && <div className="small muted">No approval is required if the step’s confidence_score is high enough</div>}
         </dd>
         <dt>High risk</dt>
         <dd>

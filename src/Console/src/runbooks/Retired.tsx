@@ -13,7 +13,7 @@ export function useUnstartable(ids: readonly (string | null | undefined)[]): (id
 /** Beside a runbook that starts nothing any more. */
 export const Unstartable = ({ why }: { why: 'retired' | 'missing' | undefined }) =>
   why && (
-    <Chip tone="bad" title={why === 'retired' ? 'Archived runbooks cannot be started' : 'The runbook was not found, so runs cannot start'}>
+    <Chip tone="bad" title={why === 'retired' ? 'Archived runbooks cannot be started' : 'Runs cannot start because the runbook was not found'}>
       {why === 'retired' ? 'archived' : why}
     </Chip>
   )

@@ -28,7 +28,7 @@ export function Runs({ id }: { id: string }) {
     return (
       <div className="panel">
         <Empty icon="sessions" title={`No runs in the last ${days} days`}>
-          <p>After this runbook has run, this tab shows its success rate, run times, and any steps that fail or vary in duration.</p>
+          <p>After this runbook has run, this tab shows its success rate and run durations, and lists steps that fail or vary in duration.</p>
         </Empty>
       </div>
     )
@@ -51,7 +51,7 @@ function Numbers({ id, statistics: { total, complete } }: { id: string; statisti
     <section className="panel" aria-label={`Last ${days} days`}>
       <dl className="run-numbers">
         <div>
-          <dt>Runs in last {days} days</dt>
+          <dt>Runs in the last {days} days</dt>
           <dd>
             <Link to="/executions" search={{ runbook: id }}>{`${total.runs.toLocaleString('en')}${complete ? '' : '+'}`}</Link>
             {live > 0 && <span className="small muted">{live} active</span>}

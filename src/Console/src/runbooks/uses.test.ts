@@ -12,7 +12,7 @@ it('finds newer versions, and those that another runbook has to take first', () 
 
 it('tells who starts nothing any more from who keeps the steps', () => {
   expect(usersText(['schedule nightly', 'runbook rb-b'])).toBe(
-    'Still referenced by schedule nightly, which can no longer start it. This runbook’s steps are still included in runbook rb-b.',
+    'This runbook is still referenced by schedule nightly, but it can no longer be started. This runbook’s steps are still included in runbook rb-b.',
   )
   expect(usersText([])).toBe('')
 })

@@ -11,7 +11,7 @@ export function usersText(usedBy: readonly string[]): string {
   const runbooks = usedBy.filter((u) => u.startsWith('runbook '))
   const starters = usedBy.filter((u) => !u.startsWith('runbook '))
   return [
-    starters.length > 0 && `Still referenced by ${starters.join(', ')}, which can no longer start it.`,
+    starters.length > 0 && `This runbook is still referenced by ${starters.join(', ')}, but it can no longer be started.`,
     runbooks.length > 0 && `This runbook’s steps are still included in ${runbooks.join(', ')}.`,
   ]
     .filter(Boolean)

@@ -31,12 +31,12 @@ const every: Entry = { name: 'every', label: 'Interval', hint: 'For example, 15m
 const about: readonly Entry[] = [
   { name: 'time_zone', label: 'Time zone', hint: 'For example, Europe/Berlin' },
   { name: 'quiet', label: 'Quiet hours (optional)', hint: 'One period per line, e.g. sat-sun, mon-fri 09:00-17:00 or 2026-12-24..2027-01-02', lines: true },
-  { name: 'jitter', label: 'Jitter (optional)', hint: 'Maximum random delay, e.g. 10m. Prevents schedules from starting at the same time.' },
+  { name: 'jitter', label: 'Jitter (optional)', hint: 'Maximum random delay before each run, e.g. 10m. Use it to keep scheduled runs from all starting at once.' },
   { name: 'catch_up', label: 'Missed runs (while the server was down)', choices: [['skip', 'Skip them'], ['once', 'Start one catch-up run']] },
 ]
 const lateness: Entry = { name: 'max_lateness', label: 'Max catch-up delay (optional)', hint: 'Default: 1d' }
 const run: readonly Entry[] = [
-  { name: 'only_reads', label: 'Steps to run', choices: [['', 'All steps'], ['yes', 'Read-only steps (checks that the runbook still works)']] },
+  { name: 'only_reads', label: 'Steps to run', choices: [['', 'All steps'], ['yes', 'Read-only steps (to check that the runbook still works)']] },
   { name: 'validation_mode', label: 'Approval mode', choices: [['', 'Policy default'], ...['per_step', 'per_phase', 'critical_only', 'final_only'].map((m) => [m, sentence(m)] as const)] },
   { name: 'ticket_id', label: 'Ticket (optional)', hint: 'Default: SCHEDULE- followed by the schedule name' },
   { name: 'reason', label: 'Reason (optional)', hint: 'Shown to approvers' },

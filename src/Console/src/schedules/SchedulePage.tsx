@@ -82,7 +82,7 @@ function Actions({ schedule, onChange }: { schedule: Schedule; onChange: () => v
         Run now
       </button>
       {schedule.paused ? (
-        <button type="button" className="button" onClick={() => confirm({ title: `Resume ${schedule.name}?`, effect: 'Runs start again at the next scheduled time.', verb: 'Resume', needsReason: false, run: () => act(post('/api/v1/schedules/{id}/resume', { params, body: {} })) })}>
+        <button type="button" className="button" onClick={() => confirm({ title: `Resume ${schedule.name}?`, effect: 'The next run starts at its scheduled time.', verb: 'Resume', needsReason: false, run: () => act(post('/api/v1/schedules/{id}/resume', { params, body: {} })) })}>
           Resume
         </button>
       ) : (

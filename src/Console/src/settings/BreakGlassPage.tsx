@@ -30,7 +30,7 @@ export function BreakGlassPage() {
       </div>
       <p className="muted">
         Use break-glass access when no approver is available. An admin can then approve or reject steps for one ticket, for up to four hours. Each
-        decision is flagged, and break-glass access cannot be used again until it has been reviewed. Emergency changes by on-call engineers
+        decision is flagged. Nobody can use break-glass access again until the previous use has been reviewed. Emergency changes by on-call engineers
         are also reviewed here.
       </p>
       {me.can('admin') && <Ask />}

@@ -19,7 +19,7 @@ const flags: Record<string, { name: string; on: string; off: string }> = {
   'worker_orchestration.enabled': {
     name: 'Worker orchestration',
     on: 'New runs are assigned to workers.',
-    off: 'New runs execute on the Cavra API server instead of on a worker. They go through the same states and use the same sandbox.',
+    off: 'New runs execute on the Cavra API server instead of on a worker. Run states and sandboxing do not change.',
   },
   'ui.task_workspace.enabled': { name: 'Task workspace', on: 'The run page shows all tabs.', off: 'The run page shows only steps, approvals and output.' },
 }
@@ -66,13 +66,13 @@ export function AdvancedPage() {
           <li>
             <div className="item-text">
               <Link to="/assurance">Release assurance</Link>
-              <div className="muted">If your teams practice rollbacks on a schedule, this page records who was notified about each drill and who acknowledged it.</div>
+              <div className="muted">Track scheduled rollback drills, including who was notified about each drill and who acknowledged it.</div>
             </div>
           </li>
           <li>
             <div className="item-text">
               <Link to="/assurance" search={{ part: 'handoff' }}>SaaS handoff</Link>
-              <div className="muted">If you run Cavra as a service for your own customers, this page tracks the recurring checks that you hand over to workers.</div>
+              <div className="muted">If you host Cavra for your own customers, use this page to track the recurring operational checks that are assigned to workers.</div>
             </div>
           </li>
         </ul>

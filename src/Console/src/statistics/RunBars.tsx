@@ -20,7 +20,7 @@ export function RunBars({ label, edges, filters, onRange }: Props) {
       ) : (
         <p className="histogram-lane faint">{error ? 'Could not load run counts.' : 'Loading…'}</p>
       )}
-      {countedSince !== undefined && <p className="small muted">This time range contains too many runs to count them all. Counts are complete only from {rangeText(countedSince, countedSince)} onward.</p>}
+      {countedSince !== undefined && <p className="small muted">There are too many runs in this time range to count. Counts are complete only from {rangeText(countedSince, countedSince)} onward.</p>}
     </>
   )
 }

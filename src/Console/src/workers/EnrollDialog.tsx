@@ -36,7 +36,7 @@ export function EnrollDialog({ registered, onClose }: { registered: readonly str
     <FormDialog title="Enroll a worker" verb="Create certificate" isReady={name !== '' && !taken} problem={wrong.other} save={async () => setEnrolled(await enroll(name))} onRefused={setRefused} onClose={onClose}>
       <p className="muted">A worker runs steps on a machine in your network. It connects to Cavra with a client certificate and needs no inbound ports.</p>
       <Field label="Name" mono first hint="Letters, digits, dots, dashes and underscores, such as db-east-1" value={workerId} onChange={setWorkerId} problem={taken ?? wrong.at.worker_id} />
-      <Field label="Environments" hint="Used only in the command that starts the worker. The certificate is valid for all environments." choices={['dev', 'staging', 'prod', 'dev,staging'].map((e) => [e, e.replace(',', ' and ')])} value={environments} onChange={setEnvironments} />
+      <Field label="Environments" hint="This choice only affects the worker’s start command. The worker’s certificate is valid for all environments." choices={['dev', 'staging', 'prod', 'dev,staging'].map((e) => [e, e.replace(',', ' and ')])} value={environments} onChange={setEnvironments} />
     </FormDialog>
   )
 }
@@ -48,7 +48,7 @@ function Instructions({ enrolled, environments, onClose }: { enrolled: Enrolled;
   --cert worker.crt --key worker.key --ca ca.crt --data /var/lib/cavra-worker --environments ${environments}`
   return (
     <Dialog wide title={`Set up ${enrolled.worker_id}`} onClose={onClose} footer={<button type="button" className="button primary" onClick={onClose}>Done</button>}>
-      <p>1. Download these files and copy them to the worker’s machine. Cavra does not have the private key, so you cannot download it again later.</p>
+      <p>1. Download these files and copy them to the worker’s machine. You cannot download the private key again later, because it is never sent to the server.</p>
       <div className="row wrap">
         {Object.entries(files).map(([name, content]) => (
           <button key={name} type="button" className="button" onClick={() => save(name, 'application/octet-stream', content)}>

@@ -17,7 +17,7 @@ export function Evidence({ session, last }: { session: Session; last: number }) 
     <div className="stack evidence">
       <section className="stack tight">
         <h2>Run history</h2>
-        <p className="muted">View the run as it was after any event, including its steps, output, timeline and plan. This does not change the run.</p>
+        <p className="muted">Select an event to see the run’s steps, output, timeline and plan at that point. This does not change the run.</p>
         <div className="row">
           <input
             type="range"
@@ -57,7 +57,7 @@ function Chain({ session, last }: { session: Session; last: number }) {
         <Note tone="ok" icon="completed">
           <strong>Intact.</strong> Hash chain verified
           for {found.events === 1 ? 'the stored event' : `all ${count(found.events, 'stored event')}`}.
-          {last >= found.events ? ' This page has loaded all of the run’s events, and none are missing.' : ` Events loaded so far: ${last}.`}
+          {last >= found.events ? ' All of the run’s events are loaded, with no gaps.' : ` Events loaded so far: ${last}.`}
           <div className="faint small">
             Latest hash: <code className="mono hash">{found.head}</code>
           </div>

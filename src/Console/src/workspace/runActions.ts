@@ -120,7 +120,7 @@ const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollou
   word: stuck ? 'Retry rollback' : isRollout ? 'Stop and roll back' : 'Roll back',
   ask: {
     ...(stuck
-      ? { title: `Retry the rollback of step ${stuck}?`, effect: 'The earlier steps are rolled back afterward. The run is then marked as failed.' }
+      ? { title: `Retry the rollback of step ${stuck}?`, effect: 'After this rollback, the earlier steps are rolled back. The run is then marked as failed.' }
       : {
           title: 'Roll back the run?',
           effect: 'Any running step is stopped, and all steps that ran are rolled back in reverse order. The run is then marked as failed.',

@@ -100,7 +100,7 @@ public static class AuditRetryPlanner
         var (action, reason) =
             progress.Failures >= policy.MaxRetryAttempts ? ("suppress",
                 $"the delivery failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts")
-            : now < nextRetryAt ? ("wait", $"it is too early to retry: the last failure was less than {delay} minutes ago")
+            : now < nextRetryAt ? ("wait", $"the delivery cannot be retried yet because it last failed less than {delay} minutes ago")
             : ("retry", "the delivery failed and can be retried");
         return new(
             delivery.DeliveryId,

@@ -40,12 +40,12 @@ public static class SaasContractBuilder
                 DescribeOperation(
                     AutomationOperation,
                     "the tenant, the scope, how often to run, and the required checks",
-                    "whether each automated check is ready, any blocking issues, and the private modules that are required"
+                    "the readiness of each automated check, any blocking issues, and the required private modules"
                 ),
                 DescribeOperation(
                     HandoffOperation,
                     "tenant, worker mode, required checks and worker targets",
-                    "the handoff status; the scheduler, evidence store and retry policy to use; and the private modules that are required"
+                    "the handoff status, scheduler, evidence store, retry policy and required private modules"
                 )
             ),
         };
@@ -114,7 +114,7 @@ public static class SaasContractBuilder
                 ["automation_scope"] = automation.AutomationScope,
                 ["automation_cadence"] = automation.AutomationCadence,
                 ["required_checks"] = ToJsonArray(automation.RequiredChecks),
-                ["automation_boundary"] = "this API defines only the public request format; a separate, private service runs the SaaS operating automation",
+                ["automation_boundary"] = "this API defines only the public request format; a separate, private service runs the automated operational checks",
             },
             "Automated operational checks require a separate, private service that manages the schedules and the systems being checked.",
             summary,

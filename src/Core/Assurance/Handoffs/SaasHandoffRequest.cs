@@ -109,8 +109,8 @@ public sealed record SaasAutomationRequest(
     public static SaasAutomationRequest FromFields(PublicFieldReader fields) => new(
         fields.ReadLabel("tenant_id", "The tenant ID"),
         fields.ReadLabel("requested_by", "The requester (default: community)", "community"),
-        fields.ReadLabel("automation_scope", "The automation scope (default: trial-to-paid-customer-scale)", "trial-to-paid-customer-scale"),
-        fields.ReadLabel("automation_cadence", "The automation cadence (default: daily)", "daily"),
+        fields.ReadLabel("automation_scope", "A label that describes what the automated checks cover (default: trial-to-paid-customer-scale)", "trial-to-paid-customer-scale"),
+        fields.ReadLabel("automation_cadence", "How often the automated checks run (default: daily)", "daily"),
         fields.ReadLabels("required_checks", "The required checks (default: all seven)", SaasContractBuilder.Checks),
         [.. StatusFields.Select(f => KeyValuePair.Create(f, fields.ReadExactChoice(f, StatusDescription, "unknown", StatusValues.AsSpan())))],
         fields.ReadLabels("blockers", BlockersDescription));

@@ -76,7 +76,7 @@ public static class RetryWorkerHealthEvaluator
         var retryable = plan is null ? 0 : CountRetryableDeliveries(plan, failing);
         ImmutableArray<HealthAlert> alerts =
         [
-            .. CreateAlertIf(missed, "critical", "missed_worker_run", "The audit retry worker did not run within the expected interval."),
+            .. CreateAlertIf(missed, "critical", "missed_worker_run", "The worker that retries failed audit deliveries did not run within the expected interval."),
             .. CreateAlertIf(failed, "critical", "failed_worker_run", "The last run of the audit retry worker failed."),
             .. CreateAlertIf(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be retried."),
             .. CreateAlertIf(
@@ -165,7 +165,7 @@ public static class RetryWorkerHealthEvaluator
     private static string GetRecommendation(string category) =>
         category switch
         {
-            "missed_worker_run" => "Run the audit retry worker manually. It then continues to run on its schedule.",
+            "missed_worker_run" => "Run the audit retry worker manually. Scheduled runs continue afterward.",
             "failed_worker_run" => "Review the last run, then run the worker again.",
             "retryable_deliveries" => "Accept the retries proposed in the latest retry plan, then run the audit retry worker in live mode.",
             "connector_failure" => "Review the failed deliveries, and check the connector's URL, credentials and responses.",
