@@ -29,7 +29,7 @@ internal static class VaultSettingDefinitions
             "Vault URL (docs/guides/vault.md). Default: use the built-in encrypted store. Workers also read the CAVRA_VAULT__* settings."
         ),
         new("VAULT:CLUSTER", "default", "text", "Name of the Vault cluster in metrics and lease records."),
-        new("VAULT:NAMESPACE", "", "text", "Namespace (Vault Enterprise)."),
+        new("VAULT:NAMESPACE", "", "text", "The Vault namespace to use (Vault Enterprise only)."),
         new("VAULT:CA_FILE", "", "a path", "PEM file with the CA for Vault's certificate. Default: the system trust store."),
         new("VAULT:TIMEOUT", "10s", "1s to 60s", "Timeout for each Vault request."),
         new("VAULT:AUTH", "approle", "approle, kubernetes, jwt, cert, aws or endpoint", "The worker's auth method."),
@@ -37,8 +37,8 @@ internal static class VaultSettingDefinitions
         new("VAULT:AWS_STS_ENDPOINT", "", "an https URL", "For aws auth: the STS endpoint that Vault uses. Required."),
         new("VAULT:AWS_REGION", "", "text", "For aws auth: the signing region. Default: the region in the STS endpoint's hostname, or us-east-1."),
         new("VAULT:AWS_SERVER_ID", "", "text", "For aws auth: the auth method's `iam_server_id_header_value`."),
-        new("VAULT:AWS_CONTAINER_ENDPOINT", "", "a URL", "For aws auth: the ECS credential endpoint. Default: not used."),
-        new("VAULT:AWS_METADATA_ENDPOINT", "", "a URL", "For aws auth: the EC2 instance metadata service. Default: not used."),
+        new("VAULT:AWS_CONTAINER_ENDPOINT", "", "a URL", "For aws auth: the URL of the ECS credential endpoint. If unset, the endpoint is not used."),
+        new("VAULT:AWS_METADATA_ENDPOINT", "", "a URL", "For aws auth: the URL of the EC2 instance metadata service. If unset, the service is not used."),
         new(
             "VAULT:SERVER:AUTH",
             "",
@@ -50,10 +50,10 @@ internal static class VaultSettingDefinitions
                 "VAULT:".Length, "SERVER:"), Meaning = $"Same as `{setting.VariableName}`, but used when the server logs in to Vault." }),
         new("VAULT:SERVER:TOKEN_FILE", "", "a path", "For token auth: file that contains the server's token, read for every request."),
         new("VAULT:REVOKER_TOKEN_FILE", "", "a path",
-            "Server only: file with a token for revoking the leases of lost workers. Default: the server's own Vault token."),
+            "Server only: file that contains the token used to revoke the Vault leases of unreachable workers. Default: the server's own Vault token."),
         new("VAULT:SSH_ROLE", "", "MOUNT/ROLE, where {tenant} is replaced by the tenant name",
-            "Server only: the Vault SSH secrets engine role that signs certificates."),
-        new("VAULT:SSH_TOKEN_FILE", "", "a path", "Server only: file with a token that can use the SSH role. Default: the server's own Vault token."),
+            "Server only: the role in Vault's SSH secrets engine that is used to sign certificates."),
+        new("VAULT:SSH_TOKEN_FILE", "", "a path", "Server only: file that contains a token allowed to use the SSH role. Default: the server's own Vault token."),
         new("VAULT:TRANSIT_KEY", "", "MOUNT/KEY", "Server only: the ecdsa-p256 transit key that signs evidence. Default: a local key."),
     ];
 }

@@ -83,16 +83,16 @@ internal sealed record CommandToRun
     [JsonPropertyName("command"), Description("The shell command to run.")]
     public required string Command { get; init; }
 
-    [JsonPropertyName("hosts"), Description("Host names, or selectors such as role=web. Default: an empty sandbox.")]
+    [JsonPropertyName("hosts"), Description("Host names, or selectors such as role=web. If omitted, the command runs in an empty sandbox on a worker.")]
     public string[]? Hosts { get; init; }
 
     [JsonPropertyName("cluster"), Description("The Kubernetes cluster for kubectl, oc and helm (see list_kube_clusters). Use instead of hosts.")]
     public string? Cluster { get; init; }
 
-    [JsonPropertyName("rollback"), Description("If the command makes a change, the shell command that rolls it back. With a cluster, 'auto' restores the changed Kubernetes objects.")]
+    [JsonPropertyName("rollback"), Description("The shell command that rolls back this command's change, if it makes one. For a command on a Kubernetes cluster, specify 'auto' to restore the objects that the command changed.")]
     public string? Rollback { get; init; }
 
-    [JsonPropertyName("no_rollback"), Description("If the change is irreversible, the reason why it cannot be rolled back.")]
+    [JsonPropertyName("no_rollback"), Description("The reason why the change cannot be rolled back. Set this only for an irreversible change.")]
     public string? NoRollback { get; init; }
 
     /// <summary>Converts the command to the API's request format.</summary>

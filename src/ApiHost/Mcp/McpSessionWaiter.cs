@@ -103,7 +103,7 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory gra
                 $"Step {step["step_number"]} of run {sessionId} {step["state"]} at {step["ended_at"]}, exit code {step["exit_code"] ?? "none"}. "
                     + "The last lines of its output follow. "
                     + (step["is_preview"] is null
-                        ? "Approvers see these lines for information only. They are not part of what is approved."
+                        ? "Approvers see these lines for information only. The approval does not cover them."
                         : "These lines show what would change. The approval becomes invalid if the preview changes."),
                 step["output"]!.ToString());
     }

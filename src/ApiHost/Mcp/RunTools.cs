@@ -63,7 +63,7 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
     [McpServerTool(Name = "get_run", Title = "Follow a run", ReadOnly = true, OpenWorld = false)]
     [Description(
         "Returns a run's status: its steps, failures, pending approvals and latest output. The tool can wait until the run finishes or needs human input. "
-            + "If an approval is already pending, it waits for the decision and its result."
+            + "If an approval is already pending, the tool waits for the approver's decision and then for the step's result."
     )]
     public Task<CallToolResult> GetSessionAsync(
         RequestContext<CallToolRequestParams> call,
@@ -93,7 +93,7 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
     }
 
     [McpServerTool(Name = "read_output", Title = "Read a step's output", ReadOnly = true, OpenWorld = false)]
-    [Description("Returns the last 32 KiB of a step's output, or the output from a given offset. Secrets are masked.")]
+    [Description("Returns the last 32 KiB of a step's output, or the output starting at a given byte offset. Secrets are masked.")]
     public async Task<CallToolResult> ReadStepOutputAsync(
         [Description("The run ID.")] long run,
         [Description("The step number, starting at 1.")] long step,

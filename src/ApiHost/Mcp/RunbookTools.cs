@@ -51,7 +51,7 @@ internal sealed class RunbookTools(InProcessApiClient api)
 
     [McpServerTool(Name = "propose_runbook", Title = "Propose a runbook", Destructive = false, OpenWorld = false)]
     [Description(
-        "Proposes a new or improved runbook when no existing runbook is suitable. It cannot run until an admin accepts it."
+        "Proposes a new or improved runbook when no existing runbook is suitable. The proposed runbook cannot run until an admin accepts it."
     )]
     public async Task<CallToolResult> ProposeRunbookAsync(
         [Description("The runbook ID, e.g. rb-rotate-logs.")] string runbook_id,

@@ -16,17 +16,17 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
     public void Map(IEndpointRouteBuilder group)
     {
         group.MapPut(Path, context => HandleRequestAsync(context, SavedObjectAction.Save),
-            CreateDoc("Save a Kubernetes object before the worker's current step changes it", ApiError.FileTooLarge, ApiError.FilesFull) with
+            CreateDoc("Save a copy of a Kubernetes object before the worker's current step changes it", ApiError.FileTooLarge, ApiError.FilesFull) with
             {
                 BodyMediaTypes = ["application/octet-stream"],
             });
         group.MapGet(Path, context => HandleRequestAsync(context, SavedObjectAction.LoadPrevious),
-            CreateDoc("During a rollback, get the saved Kubernetes object for a step's previous change", ApiError.DigestMismatch) with
+            CreateDoc("Get the saved copy of the next Kubernetes object to restore during a step's rollback", ApiError.DigestMismatch) with
             {
                 ResponseExample = """{"position":1000001,"content":"H4sI"}""",
             });
         group.MapDelete(Path, context => HandleRequestAsync(context, SavedObjectAction.Remove),
-            CreateDoc("Delete a saved Kubernetes object that was restored or was never changed"));
+            CreateDoc("Delete the saved copy of a Kubernetes object that has been restored or was never changed"));
     }
 
     private static RouteDoc CreateDoc(string summary, params ApiError[] errors) => new(summary)

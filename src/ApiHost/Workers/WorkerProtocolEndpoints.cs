@@ -66,7 +66,7 @@ internal sealed class WorkerProtocolEndpoints(
         group.MapPost(
             "/{worker_id}/complete-step",
             stepResults.ReportStepResultAsync,
-            new RouteDoc("Report a step's result directly instead of over the worker's message channel")
+            new RouteDoc("Report a step's result in an HTTP request instead of over the worker's WebSocket or long-polling connection")
             {
                 Body = new("StepResult", FrameSchemaProvider.BuildRequestBodySchema<StepResultFrame>),
                 BodyExample =
@@ -138,7 +138,7 @@ internal sealed class WorkerProtocolEndpoints(
         group.MapGet(
             "/{worker_id}/sessions/{id}/kept-files",
             files.GetArtifactSizeLimitAsync,
-            new RouteDoc("Get the maximum size of the run's next artifact")
+            new RouteDoc("Get the size limit for the next artifact that the worker uploads for a run")
             {
                 ResponseExample = """{"bytes":1073741824,"limit":"CAVRA_KEPT_FILES__FILE"}""",
                 ErrorCodes = [ApiError.WorkerMismatch, ApiError.NotFound],
@@ -201,7 +201,7 @@ internal sealed class WorkerProtocolEndpoints(
             "/{worker_id}/drain",
             registrations.DrainWorkerAsync,
             new RouteDoc(
-                "Drain the worker: finish current runs and accept no new ones"
+                "Drain the worker so that it finishes its current runs and accepts no new ones"
             )
             { ResponseType = typeof(WorkerView), ErrorCodes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
         );

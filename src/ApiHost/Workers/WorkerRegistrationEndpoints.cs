@@ -88,11 +88,11 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
                 "The features that the worker supports, such as 'shell'. Runbooks can require them", MaxItems, MaxNameLength, required: true) ?? []],
             NetworkSegment = body.ReadName("network_segment", "The name of the network segment that the worker is in", MaxNameLength, required: true) ?? "",
             Environments = [.. body.ReadEnumList<TargetEnvironment>(
-                "environments", "The environments whose runs the worker accepts", 3, MaxNameLength, "each item", required: true)],
+                "environments", "The environments in which the worker can execute runs", 3, MaxNameLength, "each item", required: true)],
             MaxConcurrency = body.ReadInt32("max_concurrency", "Maximum number of concurrent runs (default: 1)", 1, MaxConcurrency) ?? 1,
             Version = body.ReadName("version", "The version of the worker software", MaxNameLength),
             Labels = ReadLabels(body),
-            Sandbox = [.. body.ReadNameList("sandbox", "The sandbox profiles that this machine supports", MaxItems, MaxNameLength) ?? []],
+            Sandbox = [.. body.ReadNameList("sandbox", "The sandbox profiles that the worker supports", MaxItems, MaxNameLength) ?? []],
         },
         ReadWorkerId(body));
 

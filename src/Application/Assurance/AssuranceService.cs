@@ -28,14 +28,14 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
     {
         if (connectors.Providers.IsEmpty)
             return ([],
-                AssuranceReply.CreateRefusal(ApiError.ValidationFailed, "connector config is not configured: no connector has assurance: true"));
+                AssuranceReply.CreateRefusal(ApiError.ValidationFailed, "connector config is not configured: set 'assurance: true' on at least one connector"));
         ImmutableArray<string> eligible = [.. connectors.Providers.Where(p => order.Providers.IsEmpty || order.Providers.Contains(p))];
         return eligible.IsEmpty
             ? (
                 [],
                 AssuranceReply.CreateRefusal(
                     ApiError.ValidationFailed,
-                    $"provider {string.Join(", ", order.Providers)} is not configured; configured: {string.Join(", ", connectors.Providers)}"
+                    $"provider {string.Join(", ", order.Providers)} is not configured; available providers: {string.Join(", ", connectors.Providers)}"
                 )
             )
             : (eligible, null);

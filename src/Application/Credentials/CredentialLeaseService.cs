@@ -248,7 +248,7 @@ public sealed partial class CredentialLeaseService(
     [LoggerMessage(5402, LogLevel.Warning, "Worker {WorkerId}, lease {LeaseId}: {News} {Detail}")]
     private partial void LogLeaseProblem(string workerId, string leaseId, LeaseChange news, string detail);
 
-    [LoggerMessage(5403, LogLevel.Warning, "Failed to notify the run about lease {LeaseId}; the update is still saved in the lease records")]
+    [LoggerMessage(5403, LogLevel.Warning, "Failed to notify the run about lease {LeaseId}; the update was saved in the lease records anyway")]
     private partial void LogSessionNotifyFailed(Exception error, string leaseId);
 
     [LoggerMessage(5404, LogLevel.Error, "Encrypted credential store error: {Problem}")]

@@ -35,7 +35,7 @@ public sealed partial class LeaseCleanupService(
             if (state is not null)
                 await EndLeaseAsync(lease, state.Value, state == LeaseState.Revoked
                     ? "revoked in Vault by the server because the worker did not revoke it"
-                    : "the server asked Vault to revoke the worker's token; Vault revokes its leases asynchronously");
+                    : "the server asked Vault to revoke the worker's token; Vault revokes the token's leases asynchronously");
             else if (lease.GetAbandonTime() <= now)
                 await EndLeaseAsync(lease, LeaseState.Expired, problem ?? lease.Detail ?? "revocation was not confirmed");
             else if (problem is not null && problem != lease.Detail)

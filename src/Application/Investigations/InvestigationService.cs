@@ -185,7 +185,7 @@ public sealed class InvestigationService(
             stored = newer;
         }
 
-        throw new StoreUnavailableException("Too many concurrent changes to the investigation; try again.");
+        throw new StoreUnavailableException("Other requests are changing the investigation at the same time. Try again.");
     }
 
     private static Investigation AddParticipant(Investigation investigation, Actor actor) =>

@@ -72,7 +72,7 @@ public sealed class NotebookService(
                 return new(null, closed);
         }
 
-        throw new StoreUnavailableException("Too many concurrent changes to the investigation; try again.");
+        throw new StoreUnavailableException("Other requests are changing the investigation at the same time. Try again.");
     }
 
     /// <summary>Returns the command with the block's shell and the state that earlier blocks left.</summary>

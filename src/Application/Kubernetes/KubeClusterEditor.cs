@@ -27,7 +27,7 @@ public sealed class KubeClusterEditor(
         // A server of an earlier release would run a cluster's commands without the cluster, and would pass its credential to steps.
         if (format is { Level: < FormatLevel.Seventh })
             return EditResult<KubernetesCluster>.FromRefusal(ApiError.ClusterUpgrading,
-                "Kubernetes clusters are unavailable until all Cavra servers and workers are upgraded. Some still run an earlier release.");
+                "Kubernetes support is unavailable until all Cavra servers and workers are upgraded. Some still run an earlier release.");
         // The credential was usually stored a moment ago, possibly through another server.
         await credentials.RefreshAsync(CancellationToken.None);
         return await PutItemAsync(

@@ -77,7 +77,7 @@ public sealed class PolicyProposalService(
         }
 
         if (clusterFormat.Level < FormatLevel.Fourth)
-            return Refusal.Create(ApiError.ClusterUpgrading, "Older servers would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
+            return Refusal.Create(ApiError.ClusterUpgrading, "Some servers run an older release and would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
         if (clusterFormat.Level < FormatLevel.Seventh && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { DeclaresTools: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `tools` section. Upgrade them first; see GET /api/v1/cluster.");

@@ -35,7 +35,7 @@ public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider t
 
     /// <summary>Creates the refusal for a tenant that has the maximum number of open proposals.</summary>
     protected static EditResult<T> RefuseTooManyProposals(int maxOpen) =>
-        EditResult<T>.FromRefusal(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin to review them. Try again after an admin has reviewed some.");
+        EditResult<T>.FromRefusal(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin to review them. Try again after some have been accepted or declined.");
 
     /// <summary>Runs before an acceptance is saved. Returns the final outcome, or null to continue and save the decision.</summary>
     protected abstract Task<EditResult<T>?> BeginAcceptanceAsync(ChangeAuthor author, T proposal, string? notes, CancellationToken cancellationToken);

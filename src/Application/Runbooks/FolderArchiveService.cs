@@ -55,7 +55,7 @@ public sealed class FolderArchiveService(IInputFileStore files, IClusterFormat f
         {
             return ([], Refusal.Create(size > InputFile.MaxFolderBytes ? ApiError.FileTooLarge : ApiError.ValidationFailed,
                 $"The parts add up to {size} bytes. Each part must be an uploaded file, and the total size must be more than {InputFile.MaxBytes >> 20} MiB "
-                + $"and at most {InputFile.MaxFolderBytes >> 20} MiB. Upload a smaller archive as a single file."));
+                + $"and at most {InputFile.MaxFolderBytes >> 20} MiB. If the archive is below this range, upload it as a single file."));
         }
 
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -89,7 +89,7 @@ internal sealed class SampleRelatedDataWriter(IScheduleStore schedules, IHookSto
             TenantId = Tenant,
             State = BreakGlassState.Reviewed,
             TicketId = ticket,
-            Reason = "The shop went down overnight and no approver is responding",
+            Reason = "The online shop is down and no approver is responding",
             Hours = 1,
             RequestedBy = SampleUsers.All[2].Subject,
             RequestedAt = requestedAt,

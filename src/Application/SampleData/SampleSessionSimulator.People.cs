@@ -14,7 +14,7 @@ internal sealed partial class SampleSessionSimulator
         ["Looks good", "Checked the dashboards", "Discussed with the team", "Go ahead", "Customer has been notified", "Pre-checks look fine"];
 
     private static readonly ImmutableArray<string> RejectionComments =
-        ["Not during the sale", "Wrong host, please check", "Wait for the backup to finish", "Please use the newer runbook"];
+        ["Do not run this until the sale is over", "Wrong host, please check", "Wait for the backup to finish", "Please use the newer runbook"];
 
     private bool SimulateVotes(Approval approval)
     {

@@ -79,7 +79,7 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
     // Never pass a mask on as a value. A step that needs the variable fails instead.
     private ShellVariable RedactVariable(ShellVariable variable) =>
         ShellStates.GetPlainValues(variable).Any(v => v is null || _redactor.ContainsSecret(v))
-        ? new(variable.Name) { Exported = variable.Exported, Problem = "its value contains a secret that the server detected but the worker missed" }
+        ? new(variable.Name) { Exported = variable.Exported, Problem = "its value contains a secret that the server detected but the worker did not mask" }
         : variable with { Problem = RedactText(variable.Problem) };
 
     private ImmutableArray<NamedValue> RedactValues(ImmutableArray<NamedValue> values) =>

@@ -18,7 +18,7 @@ public sealed record WorkerAcceptance(bool HasEligibleWorker, Refusal? Problem =
 /// <summary>Predicts the result of the workers' own policy check, so that a preview does not promise a run that no worker accepts.</summary>
 public static class WorkerAcceptancePredictor
 {
-    private const string Remedy = "Restart a worker with --policy accepted, or give it the active policy with CAVRA_POLICY__DATA.";
+    private const string Remedy = "To make a worker enforce the active policy, restart it with `--policy accepted` or set CAVRA_POLICY__DATA to a copy of that policy.";
 
     /// <param name="active">The tenant's active policy, which the plan was compiled with.</param>
     public static WorkerAcceptance Predict(SessionPlan plan, TenantId tenant, IEnumerable<WorkerView> workers, PolicyData active)

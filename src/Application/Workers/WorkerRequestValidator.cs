@@ -37,7 +37,7 @@ public static class WorkerRequestValidator
 
     public static string? FindInvalidField(AgentRegistration? request) => request switch
     {
-        null => "the registration is missing",
+        null => "the worker's registration data is missing",
         _ when !AreValidNames(request.Capabilities) => $"capabilities must be a list of at most {MaxItems} names, each with {NameRule}",
         _ when !AreValidNames(request.Sandbox) => $"sandbox must be a list of at most {MaxItems} names, each with {NameRule}",
         _ when !IsValidName(request.NetworkSegment, MaxNameLength) => $"network_segment must be {NameRule}",
@@ -67,7 +67,7 @@ public static class WorkerRequestValidator
         request is { SessionId.Value: > 0, StepNumber: >= 1 and <= MaxNumber, Attempt: >= 1 and <= MaxNumber }
         && IsValidName(request.AssignmentId.Value, MaxIdLength)
             ? null
-            : $"the step must have a session_id, an assignment_id, and a step_number and attempt from 1 to {MaxNumber}";
+            : $"session_id and assignment_id are required, and step_number and attempt must be from 1 to {MaxNumber}";
 
     public static string? FindInvalidField(SavedObjectRequest? request) =>
         request is { Session.Value: > 0, StepNumber: >= 1 and <= MaxNumber, Position: > 0, Content.Length: <= SavedObject.MaxBytes }

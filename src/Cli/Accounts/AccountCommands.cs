@@ -108,7 +108,7 @@ internal static class AccountCommands
     private static Option<string> CreateReasonOption() =>
         new("--reason")
         {
-            Description = "Reason to include in the error message for each blocked request",
+            Description = "Reason for blocking AI agents. Agents see it in the error message when a request is blocked.",
             Required = true,
             HelpName = "TEXT",
         };

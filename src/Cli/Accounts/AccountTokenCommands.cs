@@ -74,8 +74,8 @@ internal static class AccountTokenCommands
         if (call.Printer.TryPrintJson(token)) return ExitCodes.Ok;
         call.Printer.PrintLine(token.GetText("secret"));
         call.Printer.PrintStatus(
-            $"Token {token.GetText("id")} for {token.GetText("account.name")} expires {token.GetLocalTimeText("expires_at")}. It will not be shown again. Pass it to the "
-                + "program as CAVRA_TOKEN."
+            $"Token {token.GetText("id")} for {token.GetText("account.name")} expires {token.GetLocalTimeText("expires_at")}. It will not be shown again. To use it, set the "
+                + "CAVRA_TOKEN environment variable."
         );
         return ExitCodes.Ok;
     }

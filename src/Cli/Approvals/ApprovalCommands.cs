@@ -34,7 +34,7 @@ internal static class ApprovalCommands
     private static Command CreateDecisionCommand(CliContext context, string verb, string description, bool approved)
     {
         var id = RunCommands.CreateIdArgument();
-        (id.Arity, id.Description) = (ArgumentArity.ZeroOrOne, "Run ID or ticket. On a terminal, omit it to choose a request and review it first.");
+        (id.Arity, id.Description) = (ArgumentArity.ZeroOrOne, "Run ID or ticket. In an interactive terminal, omit it to select and review a pending request.");
         var step = new Option<int?>("--step", "-s") { Description = "Step number (optional if only one approval is pending)", HelpName = "N" };
         var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the decision", HelpName = "TEXT" };
         var role = new Option<string?>("--role")

@@ -10,7 +10,7 @@ internal static class ApprovalListCommand
 {
     internal static Command Create(CliContext context, string name)
     {
-        var id = new RunIdArgument("ID") { Description = "Run ID or ticket. Shows its approval requests in full.", Arity = ArgumentArity.ZeroOrOne };
+        var id = new RunIdArgument("ID") { Description = "Run ID or ticket for which to show approval requests in full", Arity = ArgumentArity.ZeroOrOne };
         var state = new Option<string>("--state")
         {
             Description = "Approval requests to list: open (still pending), decided or all",
@@ -18,7 +18,7 @@ internal static class ApprovalListCommand
             HelpName = "open|decided|all",
         };
         state.AcceptOnlyFromAmong("open", "decided", "all");
-        var verbose = RunCommands.CreateVerboseOption("Show each request in full, with its commands, its rollback and why it needs approval");
+        var verbose = RunCommands.CreateVerboseOption("Show each request in full, including the commands, the rollback and the reason approval is required");
         var command = new Command(name, "List pending approvals\nThe requests that expire soonest are listed first.") { id, state, verbose };
         return command.WithApiHandler(context, "approver", async call =>
         {

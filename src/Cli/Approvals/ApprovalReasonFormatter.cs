@@ -14,7 +14,7 @@ internal static class ApprovalReasonFormatter
     private static readonly Dictionary<string, string> RemediesByRuleId = new(StringComparer.Ordinal)
     {
         ["gate.below-confidence"] = "set `confidence_score: 0.95` if you are confident that the step is safe",
-        ["two-key.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated, so that only one approval is required",
+        ["two-key.high-blast"] = "to need only one approval, target fewer hosts, or lower `blast_radius` if it is overstated",
         ["gate.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated",
         ["two-key.irreversible"] = "replace `irreversible` with a `rollback` so that only one approval is required",
         ["gate.prod"] = "set `reading_asks_nobody` in the policy to auto-approve read-only steps, or use `--mode once` to approve all steps together",

@@ -49,13 +49,13 @@ internal static class AssuranceCommands
     {
         var messageType = new Argument<string>("TYPE")
         {
-            Description = "What to send: `drill` notifies the team that a drill is due, `audit` exports the record of who acknowledged those "
-                + "notifications, and `alert` reports problems with the job that retries failed exports",
+            Description = "Type of message to send. Use `drill` to remind the team that a rollback drill is due. Use `audit` to export a record of who "
+                + "acknowledged the reminders. Use `alert` to report problems with retrying failed exports.",
         };
         messageType.AcceptOnlyFromAmong("drill", "audit", "alert");
         var provider = new Option<string>("--provider", "-p")
         {
-            Description = "Comma-separated types of notification connector to send to, such as slack or splunk",
+            Description = "Where to send the message, as a comma-separated list of connector types such as slack or splunk",
             DefaultValueFactory = _ => "all",
             HelpName = "TYPE",
         };
@@ -121,7 +121,7 @@ internal static class AssuranceCommands
         };
         var provider = new Option<string>("--provider", "-p")
         {
-            Description = "Type of notification connector that the item relates to, such as slack or splunk",
+            Description = "Connector type, such as slack or splunk, of the notification, alert or retry plan that you are acknowledging",
             Required = true,
             HelpName = "TYPE",
         };
@@ -204,7 +204,7 @@ internal static class AssuranceCommands
     {
         var live = new Option<bool>("--live")
         {
-            Description = "Resend the deliveries whose retries were accepted with `cavra assurance ack`, instead of doing a dry run",
+            Description = "Retry failed deliveries instead of doing a dry run. Only retries accepted with `cavra assurance ack` are sent.",
         };
         var interval = new Option<int>("--interval")
         {

@@ -24,7 +24,7 @@ internal static class DrillScheduleCommand
         var title = new Option<string?>("--title") { Description = "Display name", HelpName = "TEXT" };
         var providers = new Option<string?>("--provider", "-p")
         {
-            Description = "Comma-separated types of notification connector to send drill reminders to, such as slack",
+            Description = "Where to send drill reminders, as a comma-separated list of connector types such as slack",
             HelpName = "TYPE",
         };
         var command = new Command(

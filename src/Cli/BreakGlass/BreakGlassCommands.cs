@@ -29,7 +29,7 @@ internal static class BreakGlassCommands
     {
         var ticket = new Option<string>("--ticket", "-t")
         {
-            Description = "Ticket that needs emergency access",
+            Description = "Ticket for which you need emergency access",
             Required = true,
             HelpName = "TICKET",
         };

@@ -80,7 +80,7 @@ internal static class ApiErrorTranslator
             _ when code == ApiError.RunbookNotFound => $"To see the available runbooks: {CliExecutable.Name} runbook list",
             _ when code == ApiError.SelfApproval && problem.GetText("detail").Contains("answer", StringComparison.Ordinal) => null,
             _ when code == ApiError.SelfApproval => "Someone other than the requester must approve or reject this step.",
-            _ when code == ApiError.NoQuestion => $"To see the open question and the command that answers it, run: {CliExecutable.Name} run show ID",
+            _ when code == ApiError.NoQuestion => $"To see the pending question and how to answer it, run: {CliExecutable.Name} run show ID",
             _ when ApiError.IsAnyOf(code, ApiError.AccountScope, ApiError.AccountBudgetUsed) =>
                 $"To see the account's limits, which an admin can change: {CliExecutable.Name} account show NAME",
             _ when code == ApiError.PersonRequired => "Use your personal token instead of a service account token.",
@@ -97,7 +97,7 @@ internal static class ApiErrorTranslator
                 $"The step has changed since you reviewed it. Review it with {CliExecutable.Name} run show ID, then try again.",
             // More specific not-found codes already identify the missing resource and need no hint.
             _ when code == ApiError.NotFound && status == HttpStatusCode.NotFound =>
-                "Check the ID, and that your token belongs to the right tenant.",
+                "Check that the ID is correct and that your token belongs to the right tenant.",
             _ => null,
         };
 

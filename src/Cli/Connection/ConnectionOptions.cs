@@ -25,7 +25,7 @@ internal static class ConnectionOptions
         });
         command.Add(new Option<string?>("--token")
         {
-            Description = "Bearer token (default: CAVRA_TOKEN, or your saved login). Prefer the variable, because other users can see "
+            Description = "Bearer token (default: CAVRA_TOKEN, or your saved login). Prefer the environment variable, because other users can see "
                 + "command-line arguments in the process list.",
             HelpName = "TOKEN",
         });

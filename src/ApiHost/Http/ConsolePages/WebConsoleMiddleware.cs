@@ -18,7 +18,7 @@ internal sealed class WebConsoleMiddleware(RequestDelegate next, ConsoleAssetSto
         "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
     private const string NotBuiltMessage =
-        "The console is not built. The API works without it.\nTo build it, install Node.js 20.19 or newer and start again with ./cavra up.\n";
+        "The console is not built. The API works without it.\nTo build the console, install Node.js 20.19 or newer and run ./cavra up again.\n";
 
     // The first path segment of each console page (src/Console/src/routes.tsx).
     private static readonly FrozenSet<string> PageRootSegments = new[]

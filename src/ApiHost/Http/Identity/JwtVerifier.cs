@@ -35,7 +35,7 @@ internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims
     {
         using var header = ParseJwtSegment(token.EncodedHeader);
         if (string.IsNullOrEmpty(token.Kid) || header.RootElement.TryGetProperty("crit", out _)) return CreateRejection(
-            "header", "has no key ID, or requires an unsupported extension");
+            "header", "has no key ID, or requires a JWT extension that this server does not support");
         var key = await keys.FindSigningKeyAsync(token.Kid, cancellationToken);
         if (key is null) return CreateRejection("signature", "uses a key that the identity provider does not publish (CAVRA_JWKS)");
         if (token.Alg != JwksParser.GetSigningAlgorithm(key)) return CreateRejection("header", "specifies an algorithm that does not match the key");

@@ -46,7 +46,7 @@ internal static class OpenApiDocumentBuilder
             {
                 ["title"] = "Cavra Actors",
                 ["version"] = "1",
-                ["description"] = "Runs operational runbooks for tickets, and waits for human approval where policy requires it.",
+                ["description"] = "Cavra runs operational runbooks to resolve tickets and waits for human approval when policy requires it.",
                 ["license"] = new JsonObject { ["name"] = "Apache License 2.0", ["identifier"] = "Apache-2.0" },
             },
             ["security"] = new JsonArray(new JsonObject { ["bearer"] = new JsonArray() }),

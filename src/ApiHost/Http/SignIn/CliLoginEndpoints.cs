@@ -24,7 +24,7 @@ internal sealed class CliLoginEndpoints(ApiSettings settings)
     {
         if (settings.CliLogin is not { } login)
             return ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, settings.IsDevelopment
-                ? "This is a development instance, which has no identity provider."
+                ? "CLI login is unavailable because this development instance has no identity provider."
                 : $"CLI login is not configured. Set {HostSettings.CliClientId.VariableName} on the server.");
         return ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
         {

@@ -48,7 +48,7 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSessionM
     public override async Task TicketReceived(TicketReceivedContext context)
     {
         if (await sessions.AcceptIssuerTokensAsync(context.Properties!, context.HttpContext.RequestAborted) is not null) return;
-        LogSignInFailed(logger, "the API rejected the provider's access token; see the previous log entry for the claim that failed");
+        LogSignInFailed(logger, "the API rejected the identity provider's access token; see the previous log entry for the claim that failed");
         await RedirectWithErrorAsync(context, "token_refused");
     }
 

@@ -92,7 +92,7 @@ internal sealed class SignInEndpoints(ApiSettings settings, BrowserSessionManage
         if (token is null || await browserSessions.SignInWithTokenAsync(context, token) is not { } caller)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.Unauthorized,
-                subject is null ? "The token is not valid for this server." : "No development identity has this name.");
+                subject is null ? "The token is not valid for this server." : "No development identity with this name was found.");
             return;
         }
 
