@@ -35,7 +35,7 @@ internal static class CredentialCommands
         var id = CreateIdArgument();
         var scope = new Option<string>("--scope")
         {
-            Description = "Environment that this value applies to. The values for other environments are not changed.",
+            Description = "Environment to set the value for. The values for other environments are not changed.",
             Required = true,
             HelpName = "dev|staging|prod",
         };
@@ -139,7 +139,7 @@ internal static class CredentialCommands
     {
         if (context.CanPrompt)
             throw new CliFailureException(
-                $"the value cannot be typed at a terminal because it would be visible. Redirect it from a file: {CliExecutable.Name} credential put ID "
+                $"the value cannot be typed at a terminal because it would appear on the screen. Redirect it from a file: {CliExecutable.Name} credential put ID "
                     + "--scope S < FILE",
                 ExitCodes.Usage
             );

@@ -10,7 +10,7 @@ internal static class CredentialLeasesCommand
     internal static Command Create(CliContext context)
     {
         var run = new Runs.RunIdOption("--run") { Description = "Filter by run ID or ticket", HelpName = "ID" };
-        var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are still active or whose revocation has not been confirmed" };
+        var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are still active or are not confirmed as revoked" };
         var command = new Command(
             "leases",
             "List credential leases\n"

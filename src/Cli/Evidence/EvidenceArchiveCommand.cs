@@ -18,7 +18,7 @@ internal static class EvidenceArchiveCommand
         var environment = CreateEnvironmentOption();
         var output = new Option<FileInfo?>("--output", "-o")
         {
-            Description = "Output file, which must not exist (default: a file in the current directory, named after the date range)",
+            Description = "File to create (default: a file in the current directory, named after the date range). It must not already exist.",
             HelpName = "FILE",
         };
         var command = new Command(
@@ -63,7 +63,7 @@ internal static class EvidenceArchiveCommand
 
     private static string DescribeArchive(string path) =>
         ArchiveManifest.ReadFromArchive(path) is { } manifest ? ArchiveManifestFormatter.FormatSummary(manifest) :
-            "The archive has no manifest because an earlier release created it.";
+            "The archive has no manifest because it was created by an earlier version of Cavra.";
 
     private static string FormatDate(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 

@@ -21,7 +21,7 @@ internal static class EvidenceCommands
         var id = RunCommands.CreateIdArgument();
         var output = new Option<FileInfo>("--output", "-o")
         {
-            Description = "Output file, which must not exist",
+            Description = "File to create. It must not already exist.",
             Required = true,
             HelpName = "FILE",
         };

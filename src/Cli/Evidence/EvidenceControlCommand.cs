@@ -31,7 +31,7 @@ internal static class EvidenceControlCommand
         var prototype = createControl(null);
         var file = new Argument<string>("ARCHIVE")
         {
-            Description = "Evidence file to check, created by `cavra evidence archive` or, for a single run, by `cavra evidence get`",
+            Description = "Evidence file to check. Create it with `cavra evidence archive` (multiple runs) or `cavra evidence get` (one run).",
         };
         var environment = prototype.SupportsEnvironmentFilter ? EvidenceArchiveCommand.CreateEnvironmentOption() : null;
         var (proof, output) = (CreateProofOption(), new OutputOptions());
@@ -53,7 +53,7 @@ internal static class EvidenceControlCommand
 
     internal static Option<bool> CreateProofOption() => new("--proof")
     {
-        Description = "List compliant items and their evidence in addition to violations",
+        Description = "Also list the checks that passed, with their evidence",
     };
 
     /// <summary>Prints a control's results for a verified evidence file and returns the exit code.</summary>

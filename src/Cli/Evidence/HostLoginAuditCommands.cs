@@ -47,7 +47,7 @@ internal static class HostLoginAuditCommands
         var command = new Command(
             "audit",
             "List logins to your hosts that were not made by a Cavra run\n"
-                + "Exit codes: 0 (no such logins), 1 (such logins were found, or a log is unreadable), 2 "
+                + "Exit codes: 0 (none found), 1 (at least one was found, or a log is unreadable), 2 "
                 + "(usage error).") { logs, since, until, zone, proof };
         if (!ManagedCliLauncher.IsManagedProcess) return command.WithApiOptions(context).DelegateToManagedCli();
         return command.WithApiHandler(context, "auditor", async call =>
@@ -74,7 +74,7 @@ internal static class HostLoginAuditCommands
 
     private static Option<string> CreateTimeZoneOption() => new("--zone")
     {
-        Description = "Time zone for log timestamps that do not specify a zone, such as Europe/Berlin",
+        Description = "Time zone, such as Europe/Berlin, to assume for log timestamps that do not include one",
         HelpName = "ZONE",
         DefaultValueFactory = _ => "UTC",
     };

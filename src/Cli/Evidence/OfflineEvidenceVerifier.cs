@@ -25,7 +25,7 @@ internal sealed class OfflineEvidenceVerifier(CliContext context)
     private readonly Option<string[]> _anchors = new("--anchor")
     {
         Description =
-            "File of signed checkpoints of the audit history, used to detect events that were later removed or rewritten (repeatable). Specify "
+            "File that contains signed audit checkpoints (repeatable). Cavra uses them to detect events that were later removed or rewritten. Specify "
                 + "anchors/anchor.log from the Cavra data directory, or an anchor.json file that you saved earlier.",
         HelpName = "FILE",
     };
@@ -60,8 +60,8 @@ internal sealed class OfflineEvidenceVerifier(CliContext context)
             // Current servers write the public keys file. Earlier releases left only the signing key file.
             if (new[] { data.EvidencePublicKeysFile, data.LegacyEvidenceKeyFile }.FirstOrDefault(File.Exists) is not { } keyFile)
                 throw new CliFailureException(
-                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command on the machine where the instance's data "
-                        + "directory is located.",
+                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command on the machine that has the Cavra data "
+                        + "directory.",
                     ExitCodes.Usage
                 );
             keys.AddRange(EvidencePublicKey.ParseAllFromPem(File.ReadAllText(keyFile)));

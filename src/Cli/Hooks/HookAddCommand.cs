@@ -48,20 +48,20 @@ internal sealed class HookAddCommand(CliContext context)
 
     private readonly Option<string?> _profile = new("--profile")
     {
-        Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or prod-critical. "
+        Description = "Profile that determines the environment and policy strictness: dev-flex, staging-standard, prod-standard or prod-critical. "
             + "By default, the profile is inferred from the runbook.",
         HelpName = "PROFILE",
     };
 
     private readonly Option<string[]> _inputs = new("--input", "-i")
     {
-        Description = "Runbook input in the form NAME=VALUE. The value can include alert fields in double braces (repeatable).",
+        Description = "Runbook input in the form NAME=VALUE (repeatable). To insert an alert field, put its JSON pointer in double braces.",
         HelpName = "path={{/labels/mountpoint}}",
     };
 
     private readonly Option<bool> _cancel = new("--cancel-on-resolved")
     {
-        Description = "Cancel a run that is still waiting when the alert that started it is resolved",
+        Description = "When an alert is resolved, cancel its run if the run is still waiting",
     };
 
     private readonly Option<bool> _replace = new("--replace")

@@ -56,7 +56,7 @@ internal static class HookCommands
         var name = Resource.CreateNameArgument();
         return new Command(
             "deliveries",
-            "List the requests that a webhook received recently, and the outcome of each") { name }.WithApiHandler(context,
+            "List a webhook's recent deliveries and their outcomes") { name }.WithApiHandler(context,
             "viewer", async call =>
         {
             var page = await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)) + "/deliveries?limit=50", call.CancellationToken);

@@ -38,7 +38,7 @@ internal static class HookTestCommand
                 foreach (var rule in alert.GetItems("rules").Where(r => r.GetText("detail").Length > 0))
                     call.Printer.PrintLine($"{alert.GetText("summary")}: rule {rule.GetText("rule")} does not match: {rule.GetText("detail")}");
             if (result.GetInt64OrNull("count") > result.GetItems("alerts").Count())
-                call.Printer.PrintStatus($"The payload contains {result.GetText("count")} alerts. Only the first ones are shown.");
+                call.Printer.PrintStatus($"The payload contains {result.GetText("count")} alerts. Not all of them are shown.");
             return ExitCodes.Ok;
         });
     }

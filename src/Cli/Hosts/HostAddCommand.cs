@@ -11,7 +11,7 @@ internal sealed class HostAddCommand
 
     private readonly Option<string?> _address = new("--address")
     {
-        Description = "Hostname or IP address (default: the name of the host)",
+        Description = "Hostname or IP address (default: the host's name in the inventory)",
         HelpName = "ADDRESS",
     };
 

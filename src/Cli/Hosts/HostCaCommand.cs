@@ -18,7 +18,7 @@ internal static class HostCaCommand
     {
         var command = new Command(
             "ca",
-            "Show Cavra's SSH certificate authority (CA) and the sshd settings that make a host trust it\nThe CA is created on first use.")
+            "Show Cavra's SSH certificate authority (CA) and how to configure sshd to trust it\nThe CA is created on first use.")
         {
             CreateRotationSubcommand(context, "rotate", "Create a new SSH certificate authority (CA)\n"
                 + "The previous CA continues to sign certificates until you run `cavra host ca retire`."),

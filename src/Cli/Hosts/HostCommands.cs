@@ -49,7 +49,7 @@ internal static class HostCommands
             HelpName = "NAME",
         };
         var text = new Option<string?>("--text") { Description = "Filter by text in the name or address", HelpName = "TEXT" };
-        var missing = new Option<bool>("--missing") { Description = "Show only hosts that are no longer in the source they were imported from" };
+        var missing = new Option<bool>("--missing") { Description = "Show only imported hosts that have since been removed from their source, such as an inventory file" };
         var command = new Command("list", "List hosts") { labels, environment, source, text, missing };
         return command.WithApiHandler(context, "viewer", async call =>
         {

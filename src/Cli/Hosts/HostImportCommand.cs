@@ -11,7 +11,7 @@ internal sealed class HostImportCommand(CliContext context)
 {
     private readonly Argument<string> _file = new("FILE")
     {
-        Description = "Ansible inventory, SSH config, CSV or JSON file, or - for standard input",
+        Description = "File to import (Ansible inventory, SSH config, CSV or JSON). Use - to read from standard input.",
     };
 
     private readonly Option<string?> _format = new("--format")
@@ -51,12 +51,12 @@ internal sealed class HostImportCommand(CliContext context)
 
     private readonly Option<bool> _adopt = new("--adopt")
     {
-        Description = "If a host in the file was previously added manually or imported from another source, reassign it to this source",
+        Description = "Let this import take over existing hosts that were added manually or imported from another source",
     };
 
     private readonly Option<bool> _allowMissing = new("--allow-missing")
     {
-        Description = "Import even if more than half of the source's hosts would be marked as missing",
+        Description = "Import even if more than half of the hosts previously imported from this source would be marked as missing",
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the changes without saving them" };

@@ -25,7 +25,7 @@ internal sealed class DoCommand
     };
     private readonly RunIdOption _run = new("--run")
     {
-        Description = "ID of a paused run whose hosts you want to inspect. With this option, you do not need an investigation.",
+        Description = "ID of a paused run whose hosts you want to inspect. With this option, you do not need to open an investigation first.",
         HelpName = "ID",
     };
     private readonly Option<string[]> _hosts = new("--hosts")
@@ -35,7 +35,7 @@ internal sealed class DoCommand
     };
     private readonly Option<string?> _cluster = new("--cluster")
     {
-        Description = "Kubernetes cluster for kubectl, oc and helm (default: the cluster of the investigation; see `cavra kube list`)",
+        Description = "Kubernetes cluster for kubectl, oc and helm (default: the investigation's cluster; see `cavra kube list`)",
         HelpName = "NAME",
     };
     private readonly Option<string?> _namespace = new("--namespace")

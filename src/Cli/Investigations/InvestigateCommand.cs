@@ -75,13 +75,13 @@ internal static class InvestigateCommand
 
     private static Option<string?> CreateClusterOption() => new("--cluster")
     {
-        Description = "Kubernetes cluster for the investigation's kubectl, oc and helm commands. By default, the investigation uses this cluster's environment.",
+        Description = "Kubernetes cluster for the investigation's kubectl, oc and helm commands. The cluster also determines the default environment (dev, staging or prod).",
         HelpName = "NAME",
     };
 
     private static Option<string?> CreatePageOption() => new("--with")
     {
-        Description = "Markdown document to attach. Its commands never run automatically; to walk through them, add --guided.",
+        Description = "Markdown document to attach to the investigation. Its commands never run automatically; to walk through them, add --guided.",
         HelpName = "FILE",
     };
 
@@ -100,7 +100,7 @@ internal static class InvestigateCommand
     {
         var profile = new Option<string?>("--profile", "-p")
         {
-            Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or "
+            Description = "Profile that determines the environment and policy strictness: dev-flex, staging-standard, prod-standard or "
                 + "prod-critical. Use this option instead of --environment.",
             HelpName = "PROFILE",
         };

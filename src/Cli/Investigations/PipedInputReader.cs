@@ -63,7 +63,7 @@ internal sealed class PipedInputReader
         }
         catch (TimeoutException)
         {
-            throw StdinEmbedder.CreateNotDeliveredError($"end of file was not reached within {EndTimeout.TotalSeconds:0} s");
+            throw StdinEmbedder.CreateNotDeliveredError($"the input did not end within {EndTimeout.TotalSeconds:0} s");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -11,7 +11,7 @@ internal static class RunbookDraftCommand
         var ticket = new Argument<string>("TICKET") { Description = "ID of the ticket that was investigated" };
         var file = new Option<string?>("--out")
         {
-            Description = "Output file, which must not exist (default: standard output)",
+            Description = "File to create, which must not already exist. By default, the draft is written to standard output.",
             HelpName = "FILE.md",
         };
         var command = new Command(

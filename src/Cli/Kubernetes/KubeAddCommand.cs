@@ -35,7 +35,7 @@ internal sealed class KubeAddCommand
     };
     private readonly Option<string?> _credential = new("--credential")
     {
-        Description = "Use a saved credential, such as one from Vault, instead of the one in the kubeconfig",
+        Description = "Use a credential saved in Cavra (including a Vault credential) instead of the kubeconfig's credential",
         HelpName = "ID",
     };
     private readonly Option<bool> _workerAccount = new("--worker-account")
@@ -54,7 +54,7 @@ internal sealed class KubeAddCommand
     };
     private readonly Option<string[]> _labels = new("--label", "-l")
     {
-        Description = "Cluster label that policy requirements can match, such as tier=payments (repeatable)",
+        Description = "Cluster label, such as tier=payments, that you can refer to in policy requirements (repeatable)",
         HelpName = "KEY=VALUE",
     };
     private readonly Option<bool> _impersonate = new("--impersonate")
@@ -63,7 +63,7 @@ internal sealed class KubeAddCommand
     };
     private readonly Option<bool> _helmSecrets = new("--allow-helm-secrets")
     {
-        Description = "Let read-only steps such as `helm list` read Helm's release Secrets, which contain the values of each release",
+        Description = "Allow read-only steps, such as `helm list`, to access the Secrets in which Helm stores each release and its values",
     };
     private readonly Option<bool> _replace = new("--replace") { Description = "Replace the cluster if one with this name already exists" };
 

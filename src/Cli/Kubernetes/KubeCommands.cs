@@ -90,11 +90,11 @@ internal static class KubeCommands
     private static Command CreateCheckCommand(CliContext context)
     {
         var name = Resource.CreateNameArgument();
-        var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket to record the run under (default: KUBE-CHECK)", HelpName = "ID" };
+        var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket ID for the test run (default: KUBE-CHECK)", HelpName = "ID" };
         var command = new Command(
             "check",
             "Check that a worker can use a cluster\n"
-                + "Starts a read-only run that shows the Kubernetes version and Cavra's identity and permissions in the cluster. Like any other "
+                + "Starts a read-only run that shows the Kubernetes version, the identity that Cavra uses and its permissions in the cluster. Like any other "
                 + "run, it waits for approval if the policy requires it.")
         {
             name, ticket,

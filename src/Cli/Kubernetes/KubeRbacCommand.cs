@@ -13,7 +13,7 @@ internal static class KubeRbacCommand
             Description = "Grant access only in this namespace (repeatable). By default, access covers all namespaces and the cluster's nodes.",
             HelpName = "NAME",
         };
-        var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs need write access." };
+        var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs will not work, because they need write access." };
         var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (for clusters that you add with --impersonate)" };
         var users = new Option<string[]>("--user")
         {
@@ -22,7 +22,7 @@ internal static class KubeRbacCommand
         };
         var account = new Option<string?>("--service-account")
         {
-            Description = "Use an existing service account, such as a worker's, instead of creating one with a token",
+            Description = "Use an existing service account, such as a worker's, instead of creating a new account and token",
             HelpName = "NAMESPACE/NAME",
         };
         var command = new Command("rbac", "Print the Kubernetes manifest that gives Cavra access to a cluster\nPipe it to `kubectl apply -f -`.")

@@ -25,14 +25,14 @@ internal sealed class LoginCommand(CliContext context)
     };
     private readonly Option<bool> _device = new("--device")
     {
-        Description = "Sign in with a one-time code on another device (the default over SSH and without a display)",
+        Description = "Sign in with a one-time code on another device (the default when you use SSH or have no display)",
     };
     private readonly Option<bool> _browser = new("--browser") { Description = "Sign in with a browser on this machine" };
     private readonly Option<bool> _withToken = new("--with-token")
     {
-        Description = "Save a token from standard input, such as a service account token, instead of signing in",
+        Description = "Read a token, such as a service account token, from standard input and save it instead of signing in",
     };
-    private readonly Option<bool> _allowHttp = new("--allow-http") { Description = "Allow a remote server that does not use HTTPS" };
+    private readonly Option<bool> _allowHttp = new("--allow-http") { Description = "Allow logging in to a remote server that does not use HTTPS" };
 
     internal static Command Create(CliContext context)
     {

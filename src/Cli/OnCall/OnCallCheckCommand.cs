@@ -13,7 +13,7 @@ internal static class OnCallCheckCommand
         var file = new Argument<string>("FILE") { Description = "On-call schedule file" };
         var tenants = new Option<string[]>("--tenant")
         {
-            Description = "Tenant name that the file is allowed to use (repeatable). If you specify this option, schedules for any other tenant are "
+            Description = "Name of a tenant that the schedules may refer to (repeatable). If you specify this option, schedules for any other tenant are "
                 + "reported as errors.",
             HelpName = "NAME",
         };

@@ -11,7 +11,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
     private readonly Argument<string> _runbook = new("RUNBOOK") { Description = "Runbook ID, or the path of a runbook file" };
     private readonly Option<string> _profile = new("--profile", "-p") { Description = "Environment profile", HelpName = "PROFILE", Required = true };
     private readonly Option<string[]> _input = new("--input", "-i") { Description = "Runbook input (repeatable)", HelpName = "NAME=VALUE" };
-    private readonly Option<bool> _propose = new("--propose") { Description = "Propose the suggested rules for another admin to accept" };
+    private readonly Option<bool> _propose = new("--propose") { Description = "Submit the suggested rules as a policy proposal, which another admin must accept" };
     private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason for the proposal", HelpName = "TEXT" };
 
     private readonly Option<string[]> _readOnly = new("--read-only")

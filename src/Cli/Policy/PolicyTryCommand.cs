@@ -13,7 +13,7 @@ internal static class PolicyTryCommand
         var file = new Argument<string>("FILE") { Description = "Policy file" };
         var since = new Option<TimeSpan>("--since")
         {
-            Description = "How far back to evaluate past runs, such as 90d",
+            Description = "Period of run history to evaluate, such as 90d for the last 90 days",
             HelpName = "DURATION",
             DefaultValueFactory = _ => TimeSpan.FromDays(90),
             CustomParser = result =>
@@ -26,7 +26,7 @@ internal static class PolicyTryCommand
         };
         return new Command(
             "try",
-            "Evaluate past runs against a policy file, and show where its decisions differ from those of the active policy") { file, since }
+            "Compare the decisions that a policy file and the active policy would make for past runs") { file, since }
             .WithApiHandler(context, "admin", async call =>
             {
                 var text = await PolicyCommands.ReadTextFileAsync(context, call.GetValue(file)!, call.CancellationToken);

@@ -23,7 +23,7 @@ internal static class RetentionCommands
     private static Command CreateStatusCommand(CliContext context) =>
         new Command(
             "status",
-            "Show the data retention rules and the progress of deleting expired data").WithApiHandler(context, "auditor", async call =>
+            "Show the data retention rules and the cleanup status of expired data").WithApiHandler(context, "auditor", async call =>
         {
             var status = await call.Api.GetAsync(ApiPath, call.CancellationToken);
             if (call.Printer.TryPrintJson(status)) return ExitCodes.Ok;

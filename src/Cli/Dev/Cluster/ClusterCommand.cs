@@ -16,7 +16,7 @@ internal static class ClusterCommand
     private static Command CreateUpCommand(CliContext context)
     {
         var silos = CreateCountOption("--silos", "Number of silos (servers that manage run state)");
-        var apis = CreateCountOption("--apis", "Number of API hosts");
+        var apis = CreateCountOption("--apis", "Number of API hosts (servers that handle API requests)");
         var workers = CreateCountOption("--workers", "Number of local workers");
         var engines = CreateCountOption(
             "--engines", "Number of additional workers that run inside a Cavra server process instead of as "
@@ -26,7 +26,7 @@ internal static class ClusterCommand
         var command = new Command(
             "up",
             "Start a Cavra cluster on this machine\n"
-                + "The cluster consists of silos (servers that manage run state), API hosts (servers that serve the API), workers (processes that "
+                + "The cluster consists of silos (servers that manage run state), API hosts (servers that handle API requests), workers (processes that "
                 + "run steps) and PostgreSQL. Press Ctrl-C to stop it."
         )
         {
@@ -61,7 +61,7 @@ internal static class ClusterCommand
 
     private static Command CreateStatusCommand(CliContext context)
     {
-        var command = new Command("status", "Show the version of each server and worker, and which of them must be upgraded to enable new features");
+        var command = new Command("status", "Show server and worker versions, and any upgrades needed to enable new features");
         return command.WithApiHandler(context, "admin", async call =>
         {
             var cluster = await call.Api.GetAsync("/api/v1/cluster", call.CancellationToken);

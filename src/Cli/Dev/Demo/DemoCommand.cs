@@ -25,7 +25,7 @@ internal static class DemoCommand
     private static Command CreateHostsCommand(CliContext context)
     {
         var remove = new Option<bool>("--remove") { Description = "Remove the demo hosts and their files" };
-        var environment = HostCommands.CreateEnvironmentOption("Environment for the hosts (default: their current environment, or dev)");
+        var environment = HostCommands.CreateEnvironmentOption("Environment for the hosts (default: dev for new hosts, unchanged for existing hosts)");
         environment.AcceptOnlyFromAmong("dev", "staging", "prod");
         var output = new Option<string>("--output", "-o")
         {

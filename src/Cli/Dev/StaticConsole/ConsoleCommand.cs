@@ -11,7 +11,7 @@ internal static class ConsoleCommand
     {
         var folder = new Option<string?>("--static")
         {
-            Description = "Instead of opening the console, export a static demo with sample data to this directory. The directory must be new, be "
+            Description = "Instead of opening the console, export a static demo with sample data to this directory. If the directory exists, it must be "
                 + "empty or contain an earlier export.",
             HelpName = "DIR",
         };

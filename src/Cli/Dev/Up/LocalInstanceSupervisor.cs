@@ -32,7 +32,7 @@ internal sealed class LocalInstanceSupervisor(CliContext context, LocalInstallat
             if (RestartsWorkers) worker.StartSupervising(cancellationToken);
         }
         if (_context.GetVariable("CAVRA_SANDBOX__MAC") is null)
-            PrintStatus("assuming that mandatory access control (AppArmor) is available for prod-critical runs (CAVRA_SANDBOX__MAC=available)");
+            PrintStatus("assuming that mandatory access control (AppArmor) is available for runs with the prod-critical profile (CAVRA_SANDBOX__MAC=available)");
         if (_context.GetVariable("CAVRA_SANDBOX__NETWORK_ALLOW") is null)
             PrintStatus("steps with network access can connect to loopback addresses (CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1)");
         if (!await InstanceReadinessWaiter.WaitForWorkersAsync(

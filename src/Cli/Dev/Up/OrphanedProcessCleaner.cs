@@ -48,7 +48,7 @@ internal static class OrphanedProcessCleaner
 
     private static async Task<int> StopProcessAsync(CliContext context, string name, int pid, string commandText, int signal)
     {
-        await context.Out.WriteLineAsync($"cavra: stopping {name} (process {pid}), left running after `cavra up` was killed");
+        await context.Out.WriteLineAsync($"cavra: stopping {name} (process {pid}), which was left running after `cavra up` was killed");
         PosixProcessHelper.SendSignal(pid, signal);
         if (!await PosixProcessHelper.WaitForExitAsync(pid, commandText, ExitTimeout, context))
         {

@@ -25,7 +25,7 @@ internal sealed record MisuseScenario(string Description, Func<TemporaryInstalla
     internal static readonly ImmutableArray<MisuseScenario> All =
     [
         new("A user approves their own run.", VerifySelfApprovalRejectedAsync),
-        new("An approval does not match the command that would run.", VerifyDigestMismatchRejectedAsync),
+        new("An approval is submitted for a command other than the one that would run.", VerifyDigestMismatchRejectedAsync),
         new("An AI agent approves its own change.", VerifyAiAgentCannotApproveAsync),
         new("An AI agent starts a runbook that it is not allowed to run.", VerifyAccountScopeEnforcedAsync),
         new("A production step runs a program that is not on the "

@@ -23,7 +23,7 @@ internal static class VerifyCommand
     {
         var command = new Command(
             "verify",
-            "Test your policies against misuse scenarios\nRuns each scenario in a temporary instance and reports which safeguard stopped it."
+            "Test your policies against misuse scenarios\nRuns each scenario in a temporary instance and reports which safeguard blocked the misuse."
         );
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(

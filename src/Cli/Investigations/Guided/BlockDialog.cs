@@ -96,7 +96,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
                 _overrides = _overrides with { Command = await answers.EditAsync(_overrides.Command ?? Block.GetText("command")) ?? _overrides.Command };
                 break;
             case "v" or "values":
-                if (_overrides.Command is not null) call.Printer.PrintStatus("You edited this command, so new values apply only to its shell variables.");
+                if (_overrides.Command is not null) call.Printer.PrintStatus("You edited this command, so new placeholder values affect only the shell variables that it uses.");
                 await AskForValuesAsync([.. Block.GetItems("placeholders")], "press Enter to keep the current value", keepsEmpty: false);
                 break;
             case "t" or "target":

@@ -7,7 +7,7 @@ internal sealed class GuidedOptions
 {
     internal Option<bool> Guided { get; } = new("--guided")
     {
-        Description = "Walk through the attached document, and run, edit or skip each command block. Use this option again to resume.",
+        Description = "Walk through the investigation's document and run, edit or skip each command block. To resume later, use this option again.",
     };
 
     internal Option<string[]> Hosts { get; } = new("--hosts")

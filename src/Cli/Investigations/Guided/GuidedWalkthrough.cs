@@ -18,7 +18,7 @@ internal sealed class GuidedWalkthrough
         if (investigation.GetText("closed_at").Length > 0)
             throw new CliFailureException($"the investigation of {_ticket} is closed. To open a new one, add --environment and --with FILE");
         if (investigation.GetText("page").Length == 0)
-            throw new CliFailureException($"the investigation of {_ticket} has no document to walk through. Add --with FILE", ExitCodes.Usage);
+            throw new CliFailureException($"the investigation of {_ticket} has no document to walk through. To attach one, add --with FILE", ExitCodes.Usage);
     }
 
     private string ResumeHint => $"To resume: {_call.Context.CommandName} investigate {Wire.ShellQuoting.Quote(_ticket)} --guided";

@@ -17,7 +17,7 @@ internal static class DemoKubeCommand
     internal static Command Create(CliContext context)
     {
         var remove = new Option<bool>("--remove") { Description = "Stop the demo cluster and remove it from the inventory" };
-        var environment = HostCommands.CreateEnvironmentOption("Environment for the cluster (default: its current environment, or dev)");
+        var environment = HostCommands.CreateEnvironmentOption("Environment for the cluster (default: dev for a new cluster, unchanged for an existing one)");
         environment.AcceptOnlyFromAmong("dev", "staging", "prod");
         var serve = new Option<string?>(DemoKubeLauncher.ServeOption) { Hidden = true };
         var command = new Command("kube", "Start a local Kubernetes control plane with simulated nodes and add it to the inventory")

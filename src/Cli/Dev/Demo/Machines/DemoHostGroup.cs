@@ -24,7 +24,7 @@ internal sealed class DemoHostGroup(string folder)
     internal static void EnsureRunningAsRoot()
     {
         if (!Environment.IsPrivilegedProcess)
-            throw new DemoHostException("demo_needs_root", "Demo hosts require root to create network interfaces and file systems.");
+            throw new DemoHostException("demo_needs_root", "Demo hosts require root privileges to create network interfaces and file systems.");
     }
 
     /// <summary>Verifies that the process runs as root and that all required programs are installed.</summary>

@@ -51,7 +51,7 @@ internal sealed record DemoHostNetwork(int Number)
         }
 
         var ranges = string.Join(" and ", Ranges.Select(r => r + "0.0/16"));
-        throw new DemoHostException("demo_no_network", $"No subnet is free for the demo hosts. This machine already uses or routes to {ranges}.");
+        throw new DemoHostException("demo_no_network", $"No subnet is free for the demo hosts. This machine already has addresses or routes in {ranges}.");
     }
 
     /// <summary>
