@@ -9,13 +9,15 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 /// </summary>
 internal static class DeleteOptionsProtobufReader
 {
+    private const int MaxFields = 16;
+
     /// <exception cref="KubernetesRefusalException">The body is not a <c>DeleteOptions</c> message.</exception>
     internal static JsonObject Read(ReadOnlySpan<byte> body)
     {
-        if (!body.StartsWith("k8s\0"u8))
+        if (!body.StartsWith(ProtobufCodec.Magic))
             throw CreateError();
         // The envelope is a `runtime.Unknown`: 1 is the type, 2 the message, 3 its encoding and 4 its content type.
-        var envelope = ReadFields(body[4..]);
+        var envelope = ReadFields(body[ProtobufCodec.Magic.Length..]);
         if (envelope.Exists(field => field is not ({ Number: 1 or 2, Bytes: not null } or { Number: 3 or 4, Bytes: [] })))
             throw CreateError();
         var options = new JsonObject();
@@ -45,43 +47,8 @@ internal static class DeleteOptionsProtobufReader
         return preconditions;
     }
 
-    private static List<Field> ReadFields(ReadOnlySpan<byte> message)
-    {
-        const int maxFields = 16;
-        var fields = new List<Field>();
-        while (!message.IsEmpty)
-        {
-            var (tag, value) = (ReadVarint(ref message), ReadVarint(ref message));
-            var isBytes = (tag & 7) == 2;
-            if (fields.Count == maxFields || (isBytes ? value < 0 || value > message.Length : (tag & 7) != 0))
-                throw CreateError();
-            fields.Add(new(tag >> 3, value, isBytes ? message[..(int)value].ToArray() : null));
-            message = isBytes ? message[(int)value..] : message;
-        }
-
-        return fields;
-    }
-
-    private static long ReadVarint(ref ReadOnlySpan<byte> message)
-    {
-        long value = 0;
-        for (var shift = 0; shift < 64 && !message.IsEmpty; shift += 7)
-        {
-            var next = message[0];
-            message = message[1..];
-            value |= (long)(next & 0x7f) << shift;
-            if (next < 0x80)
-                return value;
-        }
-
-        throw CreateError();
-    }
+    private static List<ProtobufField> ReadFields(ReadOnlySpan<byte> message) => ProtobufCodec.ReadFields(message, MaxFields) ?? throw CreateError();
 
     private static KubernetesRefusalException CreateError() =>
         KubernetesRefusalException.ForBadRequest("the body of the DELETE request is not a DeleteOptions message that Cavra can read");
-
-    private readonly record struct Field(long Number, long Integer, byte[]? Bytes)
-    {
-        internal string Text => Encoding.UTF8.GetString(Bytes!);
-    }
 }

@@ -11,7 +11,7 @@ internal static class DryRunEnforcer
 {
     internal const string JsonType = "application/json";
     internal const string JsonPatchType = "application/json-patch+json";
-    private const string ProtobufType = "application/vnd.kubernetes.protobuf";
+    internal const string ProtobufType = "application/vnd.kubernetes.protobuf";
     private const string Option = "dryRun";
 
     private static readonly string[] SupportedTypes =

@@ -14,6 +14,12 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
     /// <summary>The maximum number of objects that one <c>deletecollection</c> request can delete.</summary>
     internal const int MaxCollectionSize = 500;
 
+    /// <summary>How many times one request saves an object that other clients keep changing.</summary>
+    internal const int MaxSaves = 5;
+
+    /// <summary>How many times a request is sent for one saved object whose status keeps changing.</summary>
+    private const int MaxSendsPerSave = 5;
+
     public void CheckConnect(KubernetesRequestInfo request) => ReversibilityRules.CheckRequest(request);
 
     public async Task<KubernetesResponse> InterceptAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
@@ -22,12 +28,44 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         if (request.Info.Group is "authorization.k8s.io" or "authentication.k8s.io")
             return await client.SendAsync(request, cancellationToken);
         ReversibilityRules.CheckRequest(request.Info);
-        return request.Info.Verb switch
+        if (request.Info.Verb == "deletecollection")
+            return await DeleteCollectionAsync(request, client, cancellationToken);
+        for (var attempt = 0; attempt < MaxSaves; attempt++)
         {
-            "delete" => await DeleteAsync(request, client, cancellationToken),
-            "deletecollection" => await DeleteCollectionAsync(request, client, cancellationToken),
-            _ => await WriteAsync(request, client, cancellationToken),
-        };
+            var response = request.Info.Verb == "delete"
+                ? await TryDeleteAsync(request, client, cancellationToken) : await TryWriteAsync(request, client, cancellationToken);
+            if (response is not null)
+                return response;
+        }
+
+        throw new KubernetesRefusalException(
+            $"'{request.Info}' was not applied, because another user or process changed the object each of the {MaxSaves} times that Cavra "
+            + "saved it for 'rollback: auto'. Retry the step when the object changes less often", 409);
+    }
+
+    /// <summary>Applies a request only to the saved object. Returns null if the object has changed and must be saved again.</summary>
+    private static async Task<KubernetesResponse?> SendIfUnchangedAsync(
+        KubernetesRequest request, ObjectChange change, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        var version = GetVersion(change.Before);
+        for (var attempt = 0; attempt < MaxSendsPerSave; attempt++)
+        {
+            if (version is null || VersionPrecondition.TryAdd(request, version) is not { } conditional)
+                return await client.SendAsync(request, cancellationToken);
+            var response = await client.SendAsync(conditional, cancellationToken);
+            if (response.StatusCode != 409)
+                return response;
+            var current = await ReadAsync(client, change.Path, cancellationToken);
+            // The conflict has another cause, such as the step's own UID precondition.
+            if (GetVersion(current) == version)
+                return response;
+            // A status update changes the version, but the saved object is still valid.
+            if (current is null || GetUid(current) != GetUid(change.Before) || !ObjectComparer.AreEquivalent(change.Before!, current))
+                return null;
+            version = GetVersion(current);
+        }
+
+        return null;
     }
 
     private static async Task<JsonObject?> ReadAsync(KubernetesApiClient client, string path, CancellationToken cancellationToken) =>
@@ -44,11 +82,9 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
 
     private static long? GetGeneration(JsonObject? item) => (long?)item?["metadata"]?["generation"];
 
-    private static JsonObject CreateDeleteOptions(KubernetesRequestInfo request) => new()
-    {
-        ["propagationPolicy"] = request.GetParameter("propagationPolicy") ?? (request.GetParameter("orphanDependents") == "true" ? "Orphan" : null),
-        ["gracePeriodSeconds"] = long.TryParse(request.GetParameter("gracePeriodSeconds"), CultureInfo.InvariantCulture, out var seconds) ? seconds : null,
-    };
+    private static string? GetVersion(JsonObject? item) => item?["metadata"]?["resourceVersion"]?.ToString();
+
+    private static string? GetUid(JsonObject? item) => item?["metadata"]?["uid"]?.ToString();
 
     // After any other error, such as a timeout, the API server may still have applied the request.
     private static bool IsRejected(KubernetesResponse response) => response.StatusCode is >= 400 and < 500;
@@ -89,7 +125,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         return new(request.CollectionPath, request.Name, before, after) { PreviousScale = (int?)scale?["spec"]?["replicas"] ?? 0 };
     }
 
-    private async Task<KubernetesResponse> WriteAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    private async Task<KubernetesResponse?> TryWriteAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
     {
         JsonObject? predicted = null;
         if (await CanDryRunAsync(request.Info, client, cancellationToken))
@@ -103,9 +139,14 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
 
         var change = await DescribeWriteAsync(request.Info, predicted, client, cancellationToken);
         var position = await SaveAsync(request.Info, change, cancellationToken);
-        var response = await client.SendAsync(request, cancellationToken);
-        if (IsRejected(response))
+        var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
+        if (response is null || IsRejected(response))
             await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
+        // An apply or update can also create an object, and no precondition covers that. The status shows whether the object existed.
+        else if (response.StatusCode == 200 && change.Before is null && request.Info.Verb != "create")
+            await TryUpdateAsync(saved.ReplaceAsync(position, change with { After = null }, cancellationToken));
+        else if (response.StatusCode == 201 && change.Before is not null)
+            await TryUpdateAsync(saved.ReplaceAsync(position, change with { Before = null, After = response.ParseObject() }, cancellationToken));
         else if (response.IsSuccess)
             await TryUpdateAsync(RecordResultAsync(position, change, response, client, cancellationToken));
         return response;
@@ -116,8 +157,8 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         long position, ObjectChange change, KubernetesResponse response, KubernetesApiClient client, CancellationToken cancellationToken)
     {
         var actual = change.PreviousScale is null ? response.ParseObject() : await ReadAsync(client, change.Path, cancellationToken);
-        // If the generation advanced twice, somebody else changed the object at the same moment. Keep the prediction, so that the rollback
-        // notices that change and does not revert it.
+        // If the generation advanced twice, somebody else changed the object just before a request without a precondition, or just after a
+        // scale request. Keep the prediction, so that the rollback notices that change and does not revert it.
         if (actual is null || GetName(actual).Length == 0 || GetGeneration(actual) > GetGeneration(change.Before) + 1)
             return;
         if (change.Before is not null && ObjectComparer.AreEquivalent(change.Before, actual))
@@ -126,15 +167,17 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
             await saved.ReplaceAsync(position, change with { Name = GetName(actual), After = actual }, cancellationToken);
     }
 
-    private async Task<KubernetesResponse> DeleteAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    private async Task<KubernetesResponse?> TryDeleteAsync(
+        KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
     {
         var target = request.Info;
         // Do not forward the request: it would delete an object that somebody creates in the meantime.
         if (await ReadAsync(client, target.ObjectPath!, cancellationToken) is not { } before)
             return KubernetesResponse.FromError(404, $"{target.QualifiedResource} \"{target.Name}\" not found");
-        var position = await SaveAsync(target, new(target.CollectionPath, target.Name, before, null) { IsDeletion = true }, cancellationToken);
-        var response = await client.SendAsync(request, cancellationToken);
-        if (IsRejected(response))
+        var change = new ObjectChange(target.CollectionPath, target.Name, before, null) { IsDeletion = true };
+        var position = await SaveAsync(target, change, cancellationToken);
+        var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
+        if (response is null || IsRejected(response))
             await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
         return response;
     }
@@ -164,7 +207,8 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
             .WithParameter("resourceVersion", list["metadata"]?["resourceVersion"]?.ToString());
         // Without a body, the API server would also read resourceVersion as a precondition for each object.
         if (request.Body.IsEmpty)
-            request = KubernetesRequest.Create(HttpMethod.Delete, target.Path, CreateDeleteOptions(target)) with { UserAgent = request.UserAgent };
+            request = KubernetesRequest.Create(HttpMethod.Delete, target.Path, VersionPrecondition.CreateDeleteOptions(target))
+                with { UserAgent = request.UserAgent };
         // A failed request may have deleted some of the objects, so keep them all. A rollback skips those that still exist.
         return await client.SendAsync(request with { Info = pinned }, cancellationToken);
     }

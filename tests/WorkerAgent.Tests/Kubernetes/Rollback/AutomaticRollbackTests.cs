@@ -171,19 +171,6 @@ public sealed class AutomaticRollbackTests
     }
 
     [RealKubernetesFact]
-    public async Task Rollback_ChangedBetweenReadAndWrite_IsConflict()
-    {
-        using var step = await RollbackTestStep.CreateAsync();
-        step.BeforeServerRequest = _ => step.Cluster.PatchAsync(step.Web, """{"spec":{"minReadySeconds":5}}""");
-        await step.ChangeAsync("PATCH", step.Web, """{"spec":{"replicas":3}}""");
-        step.BeforeServerRequest = _ => Task.CompletedTask;
-
-        (await step.RollBackAsync()).ShouldNotBeNull();
-
-        step.Output.ShouldContain("minReadySeconds: 5");
-    }
-
-    [RealKubernetesFact]
     public async Task Rollback_SecretConflict_MasksValues()
     {
         using var step = await RollbackTestStep.CreateAsync();

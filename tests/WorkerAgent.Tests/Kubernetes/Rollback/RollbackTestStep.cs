@@ -59,6 +59,8 @@ internal sealed class RollbackTestStep : IDisposable
                 contentType ?? (method == "PATCH" ? "application/merge-patch+json" : "application/json")),
             _client, CancellationToken.None);
 
+    internal Task<KubernetesResponse> SendAsync(KubernetesRequest request) => _interceptor.InterceptAsync(request, _client, CancellationToken.None);
+
     /// <summary>Sends a request as the step and asserts that it succeeds.</summary>
     internal async Task ChangeAsync(string method, string path, string? json = null, string? contentType = null)
     {
