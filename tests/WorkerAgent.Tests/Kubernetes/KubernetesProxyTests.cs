@@ -194,7 +194,8 @@ public sealed class KubernetesProxyTests
     {
         var space = await KubernetesTestNamespace.CreateAsync();
         var proxy = await LoopbackKubernetesProxy.StartAsync(space.CreateAccess(), ReadOnly);
-        using var watch = await proxy.OpenAsync("GET", space.CorePath + "/pods?watch=true");
+        // Without a version, the watch fails if the API server's pod cache lags behind etcd.
+        using var watch = await proxy.OpenAsync("GET", space.CorePath + "/pods?watch=true&resourceVersion=0");
         using var events = new StreamReader(await watch.Content.ReadAsStreamAsync());
 
         await space.CreatePodAsync("late");
