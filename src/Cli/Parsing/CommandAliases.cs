@@ -31,11 +31,15 @@ internal static class CommandAliases
         }
     }
 
-    /// <summary>Rewrites <c>help COMMAND</c> as <c>COMMAND --help</c>, and <c>NOUN update</c> as <c>NOUN add --replace</c>.</summary>
+    /// <summary>
+    /// Rewrites <c>help COMMAND</c> as <c>COMMAND --help</c>, <c>do COMMAND</c> as <c>do -- COMMAND</c>, and <c>NOUN update</c> as
+    /// <c>NOUN add --replace</c>.
+    /// </summary>
     internal static IReadOnlyList<string> ExpandArguments(Command root, IReadOnlyList<string> args) => args switch
     {
         [] => ["--help"],
         ["help", ..] => [.. args.Skip(1), "--help"],
+        ["do" or "exec", ..] => DoArgumentSplitter.InsertSeparator(root.Subcommands.First(c => c.Name == "do"), args),
         [var noun, var verb, ..] when ReplaceAliases.Contains(verb) && !args.Contains(ReplaceOption)
             && root.Subcommands.Where(c => c.Name == noun || c.Aliases.Contains(noun)).SelectMany(c => c.Subcommands)
                 .Any(c => c.Aliases.Contains(verb))

@@ -7,9 +7,6 @@ namespace Cavra.Actors.Cli.Parsing;
 /// <summary>Finds the mistakes in a command line and describes each one once, with a suggestion if it looks like a typo.</summary>
 internal static partial class UsageErrorFormatter
 {
-    /// <summary>The options of <c>cavra do</c> that version 0.1.0 passed on to the command, and that programs such as kubectl also have.</summary>
-    private static readonly string[] AmbiguousDoOptions = ["--cluster", "--namespace", "--context", "--server", "--json", "--jq"];
-
     /// <summary>Returns the error messages, or none if the command line is valid.</summary>
     internal static IReadOnlyList<string> GetErrors(ParseResult result)
     {
@@ -21,8 +18,6 @@ internal static partial class UsageErrorFormatter
         if (FindUnknownOption(result) is { } option)
             return [$"unknown option '{option}'.{FormatSuggestion(SuggestOption(command, option))}"
                 + (command.Name == "do" ? " If the option belongs to the command that you want to run, put -- before that command." : "")];
-        if (command.Name == "do" && FindAmbiguousDoOption(result) is { } ambiguous)
-            return [$"the option {ambiguous} could belong to cavra or to your command. Put cavra's options first, then --, then the command."];
         if (result.UnmatchedTokens is [var extra, ..]) return [$"unexpected argument '{extra}'."];
         return [.. result.Errors.Select(error => FormatParserError(command, error.Message)).Distinct()];
     }
@@ -35,34 +30,15 @@ internal static partial class UsageErrorFormatter
     private static string? FindUnknownOption(ParseResult result)
     {
         var command = result.CommandResult.Command;
-        var hasSeparator = result.Tokens.Any(t => t.Type == TokenType.DoubleDash);
-        var (isOptionValue, isInsideCommand) = (false, false);
+        var isOptionValue = false;
         foreach (var token in result.Tokens.TakeWhile(t => t.Type != TokenType.DoubleDash))
         {
-            if (token.Type == TokenType.Argument && !isOptionValue)
-            {
-                // `cavra do ls -la` needs no separator. Inside such a command, report only what looks like a typo of our own options.
-                if (OptionRegex().Match(token.Value) is { Success: true, Value: var name }
-                    && (!isInsideCommand || (name.StartsWith("--", StringComparison.Ordinal) && IsTypoOfOption(command, name)))) return name;
-                isInsideCommand = command.Name == "do" && !hasSeparator;
-            }
+            if (token.Type == TokenType.Argument && !isOptionValue && OptionRegex().Match(token.Value) is { Success: true } name) return name.Value;
             isOptionValue = token.Type == TokenType.Option
                 && command.Options.Any(o => o.ValueType != typeof(bool) && (o.Name == token.Value || o.Aliases.Contains(token.Value)));
         }
         return null;
     }
-
-    /// <summary>Returns an option that the parser would remove from an unquoted command, as in <c>cavra do helm list --namespace a</c>.</summary>
-    private static string? FindAmbiguousDoOption(ParseResult result)
-    {
-        var firstWord = result.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens).FirstOrDefault();
-        if (firstWord is null || firstWord.Value.Any(char.IsWhiteSpace)) return null;
-        return result.Tokens.SkipWhile(token => !ReferenceEquals(token, firstWord))
-            .FirstOrDefault(token => token.Type == TokenType.Option && AmbiguousDoOptions.Contains(token.Value))?.Value;
-    }
-
-    private static bool IsTypoOfOption(Command command, string name) =>
-        SuggestOption(command, name) is { } closest && closest.Length > "--abcd".Length && name.Order().SequenceEqual(closest.Order());
 
     private static string? SuggestOption(Command command, string name) =>
         TypoSuggester.FindClosest(name, command.Options.Where(o => !o.Hidden).SelectMany(o => o.Aliases.Prepend(o.Name)).Append("--help"));

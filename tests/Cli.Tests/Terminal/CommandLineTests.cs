@@ -1,3 +1,4 @@
+using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
@@ -45,9 +46,6 @@ public sealed class CommandLineTests
 
     [Theory]
     [InlineData("do --hsots web-1 -- uptime", "unknown option '--hsots'. Did you mean --hosts?")]
-    [InlineData("do uptime --hsots web-1", "unknown option '--hsots'. Did you mean --hosts?")]
-    [InlineData("do --hosts web-1 kubectl delete pod a --namespace shop", "the option --namespace could belong to cavra or to your command.")]
-    [InlineData("do kubectl get pods --context=eu", "the option --context could belong to cavra or to your command.")]
     [InlineData("run start --wacth", "unknown option '--wacth'. Did you mean --watch?")]
     [InlineData("run start rb-x -i a=1 --tiket=T-1", "unknown option '--tiket'. Did you mean --ticket?")]
     [InlineData("rnu list", "unknown command 'rnu' for 'cavra'. Did you mean cavra run?")]
@@ -65,6 +63,26 @@ public sealed class CommandLineTests
         lines.Length.ShouldBe(2, cli.Error);
         lines[0].ShouldContain(expected);
         api.Requests.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("do kubectl delete pod a --namespace shop", "kubectl delete pod a --namespace shop", "")]
+    [InlineData("do oc get pods -n shop --context=eu --cluster c --server s", "oc get pods -n shop --context=eu --cluster c --server s", "")]
+    [InlineData("exec gh pr list --json id --jq . --no-stdin", "gh pr list --json id --jq . --no-stdin", "")]
+    [InlineData("do --cluster eu --json helm list --timeout 5s --namespace a -tT-1", "helm list --namespace a", "--cluster --json --timeout -t")]
+    [InlineData("do -nt T-1 grep -n x --hosts=web-1 -- --reason", "grep -n x --reason", "-n -t --hosts")]
+    [InlineData("do kubectl+get+pods --cluster eu", "kubectl get pods", "--cluster")]
+    [InlineData("do /opt/my+app/run --json", "/opt/my app/run --json", "")]
+    public void Parse_DoWithoutSeparator_PassesNewerOptionsToTheCommand(string line, string command, string options)
+    {
+        using var cli = new CliTestHarness();
+
+        var result = CliApplication.Parse(
+            CliApplication.CreateRootCommand(cli.CreateContext()), [.. line.Split(' ').Select(w => w.Replace('+', ' '))]);
+
+        UsageErrorFormatter.GetErrors(result).ShouldBeEmpty();
+        string.Join(' ', result.GetRequiredValue<string[]>("COMMAND")).ShouldBe(command);
+        string.Join(' ', result.Tokens.Where(t => t.Type == TokenType.Option).Select(t => t.Value)).ShouldBe(options);
     }
 
     [Fact]

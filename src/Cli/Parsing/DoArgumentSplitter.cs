@@ -1,0 +1,53 @@
+using System.CommandLine;
+
+namespace Cavra.Actors.Cli.Parsing;
+
+/// <summary>Separates the options of <c>cavra do</c> from a command that is not preceded by <c>--</c>.</summary>
+internal static class DoArgumentSplitter
+{
+    /// <summary>
+    /// The options that version 0.1.0 accepted anywhere. Do not add to this list: existing scripts pass every other option to their command.
+    /// </summary>
+    private static readonly string[] TrailingOptions =
+    [
+        "--ticket", "-t", "--run", "--hosts", "--become", "--timeout", "--rollback", "--no-rollback", "--reason", "-r", "--use", "--input", "-i",
+        "--comment", "--as", "--api", "--token", "--output", "-o", "--help", "-h", "-?",
+    ];
+
+    /// <summary>Moves the words of the command after <c>--</c>, so that the parser does not take their options for those of Cavra.</summary>
+    /// <param name="args">The command line, starting with the name of <paramref name="command"/>.</param>
+    internal static IReadOnlyList<string> InsertSeparator(Command command, IReadOnlyList<string> args)
+    {
+        List<string> options = [args[0]];
+        List<string> words = [];
+        var index = 1;
+        for (; index < args.Count && args[index] != "--"; index++)
+        {
+            var argument = args[index];
+            if (words.Count == 0 ? !argument.StartsWith('-') : !TrailingOptions.Contains(GetOptionName(argument)))
+            {
+                words.Add(argument);
+                continue;
+            }
+            options.Add(argument);
+            if (IsFollowedByValue(command, argument) && index + 1 < args.Count && args[index + 1] != "--") options.Add(args[++index]);
+        }
+        return words.Exists(word => word.StartsWith('-')) && !IsQuotedCommand(words[0]) ? [.. options, "--", .. words, .. args.Skip(index + 1)] : args;
+    }
+
+    // A quoted shell command, such as 'df -h', takes no further words. A path that contains a space does.
+    private static bool IsQuotedCommand(string word) => word.Split(' ', '\t', '\n') is [var program, _, ..] && !program.Contains('/');
+
+    /// <summary>Removes an attached value, as in <c>--ticket=T-1</c> and <c>-tT-1</c>.</summary>
+    private static string GetOptionName(string argument) => argument is ['-', not '-', ..] ? argument[..2] : argument.Split('=', ':')[0];
+
+    private static bool IsFollowedByValue(Command command, string argument)
+    {
+        // Short flags can be combined with an option that takes a value, as in `-nt T-1`.
+        if (argument is ['-', not '-', _, ..] && FindOption(argument[..2])?.ValueType == typeof(bool))
+            return IsFollowedByValue(command, "-" + argument[2..]);
+        return FindOption(argument) is { } option && option.ValueType != typeof(bool);
+
+        Option? FindOption(string name) => command.Options.FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
+    }
+}
