@@ -33,6 +33,10 @@ internal sealed class LoginCommand(CliContext context)
         Description = "Read a token, such as a service account token, from standard input and save it instead of signing in",
     };
     private readonly Option<bool> _allowHttp = new("--allow-http") { Description = "Allow logging in to a remote server that does not use HTTPS" };
+    private readonly Option<bool> _allowSharedClient = new(ProviderConfirmation.OptionName)
+    {
+        Description = "Sign in without confirmation even if another saved server uses the same OAuth client ID",
+    };
 
     internal static Command Create(CliContext context)
     {
@@ -42,7 +46,7 @@ internal sealed class LoginCommand(CliContext context)
             "Log in to a Cavra server\n"
                 + "You sign in with the server's identity provider. The login is saved as the current context and is refreshed automatically.")
         {
-            login._server, login._name, login._device, login._browser, login._withToken, login._allowHttp,
+            login._server, login._name, login._device, login._browser, login._withToken, login._allowHttp, login._allowSharedClient,
         };
         command.Validators.Add(result =>
         {
@@ -105,6 +109,8 @@ internal sealed class LoginCommand(CliContext context)
     private async Task<SavedContext> SignInAsync(ParseResult parsed, string name, Uri server, CancellationToken cancellationToken)
     {
         var provider = await ProviderDiscovery.DiscoverAsync(context, server, cancellationToken);
+        await ProviderConfirmation.ConfirmAsync(
+            context, _store.Read(), server, provider.Client, parsed.GetValue(_allowSharedClient), cancellationToken);
         using var client = new OAuthClient(provider.Client, context.Time);
         var useDevice = parsed.GetValue(_device)
             || (!parsed.GetValue(_browser) && provider.DeviceEndpoint is not null && !BrowserLauncher.IsAvailable(context.GetVariable));

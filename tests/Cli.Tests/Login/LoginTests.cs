@@ -123,6 +123,25 @@ public sealed class LoginTests
     }
 
     [Fact]
+    public async Task Login_ClientOfAnotherSavedServer_NeedsConfirmationOnce()
+    {
+        await using var real = (await StartServerAndProviderAsync()).AddResponse("POST /token", FirstTokens).AddResponse("GET /api/v1/me", Me);
+        await using var other = (await StandInApi.StartAsync())
+            .AddResponse("GET /auth/cli", BuildLoginSettings(real)).AddResponse("GET /api/v1/me", Me);
+        using var cli = CreateCli();
+        (await cli.RunAsync("login", real.Address, "--context", "prod")).ShouldBe(0, cli.Error);
+        real.Requests.Clear();
+
+        (await cli.RunAsync("login", other.Address)).ShouldBe(2);
+
+        cli.Error.ShouldContain($"{other.Address} uses the identity provider {real.Address} (client ID cli).");
+        cli.Error.ShouldContain("uses the same client ID as your context prod");
+        real.Requests.Concat(other.Requests).ShouldAllBe(r => r.Method == "GET" && r.Path != "/api/v1/me");
+        (await cli.RunAsync("login", other.Address, "--allow-shared-client")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("login", other.Address)).ShouldBe(0, cli.Error);
+    }
+
+    [Fact]
     public async Task DeviceFlow_SlowDownThenOpaqueAccessToken_BacksOffAndUsesIdToken()
     {
         await using var api = (await StartServerAndProviderAsync())
@@ -215,11 +234,14 @@ public sealed class LoginTests
         api.Requests.Clear();
     }
 
+    private static string BuildLoginSettings(StandInApi provider) =>
+        $$"""{"issuer":"{{provider.Address}}","client_id":"cli","scope":"openid","redirect_uri":"http://127.0.0.1/callback"}""";
+
     private static async Task<StandInApi> StartServerAndProviderAsync(string issuerSuffix = "")
     {
         var api = await StandInApi.StartAsync();
         return api
-            .AddResponse("GET /auth/cli", $$"""{"issuer":"{{api.Address}}","client_id":"cli","scope":"openid","redirect_uri":"http://127.0.0.1/callback"}""")
+            .AddResponse("GET /auth/cli", BuildLoginSettings(api))
             .AddResponse("GET /.well-known/openid-configuration", $$"""
                 {"issuer":"{{api.Address}}{{issuerSuffix}}","authorization_endpoint":"{{api.Address}}/authorize","token_endpoint":"{{api.Address}}/token",
                  "device_authorization_endpoint":"{{api.Address}}/device"}
