@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -46,8 +47,10 @@ internal static class RunControlCommands
 
     /// <summary>Creates a command that sends a fixed directive after <paramref name="check"/> has accepted the run.</summary>
     internal static Command CreateNamedDirectiveCommand(
-        CliContext context, string name, string description, string directive, Func<ApiCommandContext, long, Task> check) =>
-        CreateControlCommand(context, name, description, [], _ => json => json.WriteString("directive", directive), "directive", check);
+        CliContext context, string name, string description, string directive, Func<ApiCommandContext, long, Task> check,
+        bool failIfRejected = false) =>
+        CreateControlCommand(
+            context, name, description, [], _ => json => json.WriteString("directive", directive), "directive", check, failIfRejected);
 
     internal static Command CreateRollbackCommand(CliContext context)
     {
@@ -64,7 +67,7 @@ internal static class RunControlCommands
 
     private static Command CreateControlCommand(
         CliContext context, string verb, string description, Symbol[] extraSymbols, Func<ApiCommandContext, Action<Utf8JsonWriter>?> getBodyWriter,
-        string? route = null, Func<ApiCommandContext, long, Task>? check = null)
+        string? route = null, Func<ApiCommandContext, long, Task>? check = null, bool failIfRejected = false)
     {
         var id = RunCommands.CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
@@ -83,16 +86,28 @@ internal static class RunControlCommands
         {
             if (check is not null) await check(call, call.GetValue(id));
             var reasonText = call.GetValue(reason) ?? await call.AskOrFailAsync("Reason", "--reason is required.");
-            var session = await call.Api.PostAsync(
+            JsonElement session;
+            try
+            {
+                session = await SendAsync(failIfRejected);
+            }
+            catch (CliFailureException e) when (e.Problem.GetByPath("errors.fail_if_rejected").ValueKind == JsonValueKind.Array)
+            {
+                // An older server rejects the field, so only the CLI's own check applies.
+                session = await SendAsync(false);
+            }
+            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
+
+            Task<JsonElement> SendAsync(bool withRejectionCheck) => call.Api.PostAsync(
                 RunCommands.GetSessionPath(call.GetValue(id), "/" + (route ?? verb)),
                 json =>
                 {
                     getBodyWriter(call)?.Invoke(json);
+                    if (withRejectionCheck) json.WriteBoolean("fail_if_rejected", true);
                     json.WriteString("reason", reasonText);
                 },
                 RunStartCommand.CreateIdempotencyKey(),
                 call.CancellationToken);
-            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
         });
     }
 }

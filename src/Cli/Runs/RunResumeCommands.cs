@@ -6,7 +6,7 @@ namespace Cavra.Actors.Cli.Runs;
 
 /// <summary>
 /// Implements <c>cavra run resume</c>, <c>retry</c> and <c>skip</c>. The API's <c>resume</c> directive both resumes and skips, so the CLI
-/// checks which of the two it would do.
+/// checks which of the two it would do. The server repeats the check for a rejected step, because the run can change in the meantime.
 /// </summary>
 internal static class RunResumeCommands
 {
@@ -16,7 +16,8 @@ internal static class RunResumeCommands
         "Resume a paused run\nThe run continues with its next step. This command does not skip a rejected step: use `cavra run retry` or "
             + "`cavra run skip` instead.",
         "resume",
-        CheckResumeAsync);
+        CheckResumeAsync,
+        failIfRejected: true);
 
     internal static Command CreateRetryCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
         context,
@@ -35,7 +36,6 @@ internal static class RunResumeCommands
     private static JsonElement FindResumeDirective(JsonElement session) =>
         session.GetItems("directives").FirstOrDefault(d => d.GetText("directive") == "resume");
 
-    // Do not leave this check to the server. An approver could reject a step while the user types the reason, and it would then be skipped.
     private static async Task<JsonElement> GetPausedSessionAsync(ApiCommandContext call, long id)
     {
         var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);

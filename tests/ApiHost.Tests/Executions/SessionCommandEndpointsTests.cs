@@ -119,6 +119,8 @@ public sealed class SessionCommandEndpointsTests(ApiFixture fixture)
         (await tenant.Approver.PostAsync($"{BasePath}/{id}/approve", new { step_number = 1, approved = false, notes = "no" })).Status.ShouldBe(200);
         var paused = await tenant.Viewer.WaitForStateAsync(id, "paused");
         paused.GetProperty("reason").GetString().ShouldBe("rejected");
+        (await tenant.Operator.PostAsync($"{BasePath}/{id}/directive", new { directive = "resume", reason = "r", fail_if_rejected = true }))
+            .ShouldBeProblem(409, "step_rejected");
         var cancelled = await tenant.Operator.PostAsync($"{BasePath}/{id}/directive", new { directive = "cancel", reason = "rejected" });
         cancelled.Status.ShouldBe(200, cancelled.Text);
         cancelled["state"].GetString().ShouldBe("cancelled");
@@ -142,7 +144,8 @@ public sealed class SessionCommandEndpointsTests(ApiFixture fixture)
         await tenant.SaveHarmlessRunbookAsync();
         var id = await tenant.StartSessionAsync("rb-harmless");
         (await tenant.Operator.PostAsync($"{BasePath}/{id}/pause", new { reason = "r" }))["state"].GetString().ShouldBe("paused");
-        var resumed = await tenant.Operator.PostAsync($"{BasePath}/{id}/directive", new { directive = "resume", reason = "r" });
+        var resumed = await tenant.Operator.PostAsync(
+            $"{BasePath}/{id}/directive", new { directive = "resume", reason = "r", fail_if_rejected = true });
         resumed.Status.ShouldBe(200, resumed.Text);
         resumed["state"].GetString().ShouldNotBe("paused");
     }

@@ -37,7 +37,11 @@ internal sealed class SessionCommandRequestHandler(
     };
 
     public static GiveDirective ReadDirectiveCommand(JsonBody body, Actor actor) =>
-        new(body.OneOf<DirectiveKind>("directive", "The action to take", required: true) ?? default, ReadReason(body)) { Actor = actor };
+        new(body.OneOf<DirectiveKind>("directive", "The action to take", required: true) ?? default, ReadReason(body))
+        {
+            Actor = actor,
+            FailIfRejected = body.Flag("fail_if_rejected", "If true, 'resume' fails instead of skipping a rejected step (default: false)") ?? false,
+        };
 
     public static AnswerStep ReadAnswerCommand(JsonBody body, Actor actor) => new()
     {

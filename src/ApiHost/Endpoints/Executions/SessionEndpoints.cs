@@ -121,7 +121,7 @@ internal sealed class SessionEndpoints(
         MapCommand("directive", SessionCommandRequestHandler.ReadDirectiveCommand, new("Resume, retry, roll back or cancel a paused run")
         {
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
-            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded],
+            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded, ApiError.StepRejected],
         }).RequireAuthorization(AccessPolicies.Operator);
         MapCommand("answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Submit the answer for a manual step, or mark the step as failed")
         {

@@ -84,7 +84,11 @@ public sealed record DecideStep : SessionCommand
 
 /// <summary>Tells a paused run to resume, retry, roll back or cancel.</summary>
 [GenerateSerializer, Alias("cavra.give-directive"), Immutable]
-public sealed record GiveDirective(DirectiveKind Directive, string Reason) : SessionCommand;
+public sealed record GiveDirective(DirectiveKind Directive, string Reason) : SessionCommand
+{
+    /// <summary>Whether to refuse a resume directive that would skip a rejected step.</summary>
+    [Id(0)] public bool FailIfRejected { get; init; }
+}
 
 /// <summary>Answers a manual step's question, or reports that the step could not be completed.</summary>
 [GenerateSerializer, Alias("cavra.answer-step"), Immutable]

@@ -93,6 +93,7 @@ public sealed record ApiError
     public static readonly ApiError RunbookUsed = Declare("runbook_used", 409, "The runbook has run history and cannot be deleted");
     public static readonly ApiError ScheduleRunning = Declare("schedule_running", 409, "The schedule has an active run");
     public static readonly ApiError StaleAssignment = Declare("stale_assignment", 409, "The worker's run assignment is no longer valid");
+    public static readonly ApiError StepRejected = Declare("step_rejected", 409, "Resuming the run would skip a rejected step");
     public static readonly ApiError TicketBusy = Declare("ticket_busy", 409, "The ticket already has an active run");
     public static readonly ApiError TokenEnded = Declare("token_ended", 409, "The token has expired or was revoked");
     public static readonly ApiError TooManyComments = Declare("too_many_comments", 409, "Comment limit reached");

@@ -44,6 +44,9 @@ internal static partial class SessionMachine
             $"{prefix}{action}{(skippedSteps.IsEmpty ? "" : $", skipping {StepNumberFormatter.FormatStepNumbers(skippedSteps)}")}", skippedSteps);
     }
 
+    private static bool WouldResumeSkipRejection(Session session) => session.Reason == SessionReason.Rejected
+        || CreateResumeDirective(session, "", GetStepsToRetry(session)).Steps.Any(number => session.Steps[number - 1].Reason == StepReason.Rejected);
+
     /// <summary>Formats the step's remaining hosts if it has succeeded on some of them; otherwise returns an empty string.</summary>
     private static string FormatRemainingHosts(Session session, int number)
     {

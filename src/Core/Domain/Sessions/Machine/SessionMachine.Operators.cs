@@ -71,6 +71,9 @@ internal static partial class SessionMachine
                 return HandleRetry(turn, command);
             case DirectiveKind.Resume when FindOpenQuestion(session) is { } question:
                 return RefuseWhileQuestionOpen(question);
+            case DirectiveKind.Resume when command.FailIfRejected && WouldResumeSkipRejection(session):
+                return SessionTurn.CreateRefusal(ApiError.StepRejected,
+                    "resuming would skip a rejected step: retry the step to request approval again, or skip it explicitly");
             default:
                 turn.EmitEvent(new SessionDirective { Directive = "resume", Reason = command.Reason });
                 ResumeAtStep(turn, GetResumeCursor(session), command.Reason);
