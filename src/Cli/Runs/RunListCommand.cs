@@ -41,17 +41,39 @@ internal static class RunListCommand
             var steps = call.Printer.IsJson ? "" : "&steps=false";
             var page = await call.Api.GetAsync($"/api/v1/executions?limit={call.GetValue(limit)}{query}{steps}", call.CancellationToken);
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
-            PrintRuns(call.Printer, page);
+            PrintRuns(call.Printer, page, await FindRunsAwaitingAnswerAsync(call, page));
             if (page.GetText("next_cursor") is { Length: > 0 } next) call.Printer.PrintStatus($"more: --cursor {next}");
             return ExitCodes.Ok;
         });
     }
 
-    private static void PrintRuns(CliOutputPrinter printer, JsonElement page)
+    /// <summary>Fetches each run that paused without a failure, because list items do not show whether a question is open.</summary>
+    private static async Task<HashSet<long?>> FindRunsAwaitingAnswerAsync(ApiCommandContext call, JsonElement page)
+    {
+        HashSet<long?> ids = [];
+        foreach (var run in page.GetItems("items").Where(r => r.GetText("state") == "paused" && r.GetText("reason").Length == 0))
+        {
+            var id = run.GetInt64OrNull("session_id") ?? 0;
+            try
+            {
+                var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+                if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not null) ids.Add(id);
+            }
+            catch (CliFailureException e) when (e.Code is not null)
+            {
+                // A service account can list runs that it cannot open. Show such a run as paused.
+            }
+        }
+        return ids;
+    }
+
+    private static void PrintRuns(CliOutputPrinter printer, JsonElement page, HashSet<long?> awaitingAnswer)
     {
         var runs = page.GetItems("items");
         JsonTableColumn[] first = [new("ID", "session_id"), new("TICKET", "ticket_id"), new("RUNBOOK", "runbook_id")];
-        var state = new JsonTableColumn("STATE", run => StateNameFormatter.FormatSessionState(run.GetText("state")));
+        var state = new JsonTableColumn("STATE", run => awaitingAnswer.Contains(run.GetInt64OrNull("session_id"))
+            ? StateNameFormatter.NeedsAnswer
+            : StateNameFormatter.FormatSessionState(run.GetText("state")));
         var reason = new JsonTableColumn("REASON", run => run.GetText("reason") is { Length: > 0 } text ? text : run.GetCommandSummary("detail"));
         var created = new JsonTableColumn("CREATED", run => run.GetLocalTimeText("created_at"));
         // Scripts depend on the columns of redirected output. A terminal shows the most useful ones first.

@@ -84,7 +84,7 @@ internal static class RunShowCommand
 
     private static string FormatSessionState(JsonElement session) => RunAnswerCommand.FindStepAwaitingAnswer(session) is null
         ? FormatStateWithReason(session, StateNameFormatter.FormatSessionState) + FormatStoppedBy(session)
-        : "paused, waiting for an answer";
+        : StateNameFormatter.NeedsAnswer;
 
     private static string FormatDuration(JsonElement result) =>
         result.GetInt64OrNull("execution_ms") is { } milliseconds ? ElapsedTimeFormatter.FormatMilliseconds(milliseconds) : "";

@@ -38,6 +38,37 @@ public sealed class RunShortcutCommandTests
         (await cli.RunAsync("run", verb, "7", "-r", "why")).ShouldBe(sent is null ? 1 : 0, cli.Error);
 
         api.Requests.Where(r => r.Method == "POST").Select(r => JsonElement.Parse(r.Body).GetText("directive")).SingleOrDefault().ShouldBe(sent);
+        api.Requests.Any(r => r.Body.Contains("\"fail_if_rejected\":true", StringComparison.Ordinal)).ShouldBe(verb == "resume" && sent is not null);
+    }
+
+    [Theory]
+    [InlineData("list", """{"text":"Done?"}""", true)]
+    [InlineData("show 7", """{"text":"Done?"}""", true)]
+    [InlineData("list", "null", false)]
+    public async Task PausedRun_OpenQuestion_HasTheSameStateNameAsInTheConsole(string line, string ask, bool needsAnswer)
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET /api/v1/executions", """{"items":[{"session_id":7,"state":"paused"}]}""")
+            .AddResponse("GET " + RunPath, $$"""{"session_id":7,"state":"paused","steps":[{"step_number":1,"state":"pending","ask":{{ask}} }]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync(["run", .. line.Split(' ')])).ShouldBe(0, cli.Error);
+
+        cli.Out.Contains("paused (needs answer)", StringComparison.Ordinal).ShouldBe(needsAnswer, cli.Out);
+    }
+
+    [Fact]
+    public async Task Resume_OlderServerRejectsTheField_IsSentAgainWithoutIt()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET " + RunPath, BuildSession("paused", null, extraFields: Continues))
+            .AddResponse($"POST {RunPath}/directive", """{"code":"validation_failed","errors":{"fail_if_rejected":["is unknown"]}}""", 400)
+            .AddResponse($"POST {RunPath}/directive", BuildSession());
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "resume", "7", "-r", "why")).ShouldBe(0, cli.Error);
+
+        api.Requests.Last(r => r.Method == "POST").Body.ShouldNotContain("fail_if_rejected");
     }
 
     [Fact]
