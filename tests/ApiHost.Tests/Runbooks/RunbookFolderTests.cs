@@ -46,7 +46,8 @@ public sealed class RunbookFolderTests(ApiFixture fixture)
     [Fact]
     public async Task PutFolderArchive_UploadedParts_SavesOnlyAnArchiveWithThatDigest()
     {
-        var admin = fixture.CreateTenant().Admin;
+        var tenant = fixture.CreateTenant();
+        var admin = tenant.Admin;
         var (first, second) = (new string('a', 6 << 20), new string('b', 5 << 20));
         var path = $"/api/v1/folder-archives/{ComputeDigest(first + second)}";
         var (ordered, reversed) = (CreatePartList(first, second), CreatePartList(second, first));
@@ -59,6 +60,8 @@ public sealed class RunbookFolderTests(ApiFixture fixture)
         (await admin.PutAsync(path, CreatePartList([.. Enumerable.Repeat(first, 86)]), "application/json")).ShouldBeProblem(413, "file_too_large");
         (await admin.PutAsync(path, ordered, "application/json"))["missing_parts"].GetArrayLength().ShouldBe(0);
         (await admin.PutAsync($"{RunbookPath}?folder=playbooks:{ComputeDigest(first + second)}", RunbookYaml, "application/yaml")).Status.ShouldBe(201);
+        (await tenant.Auditor.GetAsync("/api/v1/audit?action=folder.put"))["items"].EnumerateArray().ShouldHaveSingleItem()
+            .GetRawText().ShouldContain($"folder:{ComputeDigest(first + second)}");
     }
 
     private static string CreatePartList(params string[] parts)
