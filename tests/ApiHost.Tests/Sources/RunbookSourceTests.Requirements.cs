@@ -33,6 +33,20 @@ public sealed partial class RunbookSourceTests
     }
 
     [Fact]
+    public async Task InstallRequirements_ResultAboveSizeLimit_Fails()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/ansible-galaxy"), "needs Ansible: apt-get install ansible-core");
+        var folder = (await _git.RunGitAsync("rev-parse", "--show-toplevel")).Trim();
+        // Even the archive of an empty installation has headers.
+        var options = new GalaxyOptions([]) { MaxInstalledBytes = 100 };
+
+        var error = await Should.ThrowAsync<IOException>(
+            () => InstalledRequirements.InstallAsync(folder, [], Path.GetTempPath(), options, CancellationToken.None));
+
+        error.Message.ShouldContain("roles and collections exceed");
+    }
+
+    [Fact]
     public async Task Sync_RequirementOnServerThatIsNotAllowed_RefusesCommitAndNamesTheServer()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/ansible-galaxy"), "needs Ansible: apt-get install ansible-core");

@@ -13,6 +13,9 @@ public sealed record GalaxyOptions(IReadOnlyList<string> AllowedHosts)
     /// <summary>A file with the CA certificates to trust, or null for those of the system.</summary>
     public string? CaFile { get; init; }
 
+    /// <summary>The maximum size of the installed roles and collections, as a tar archive.</summary>
+    public long MaxInstalledBytes { get; init; } = 512 << 20;
+
     /// <summary>Opens a connection to an allowed server.</summary>
     public Func<DnsEndPoint, CancellationToken, ValueTask<Stream>> ConnectAsync { get; init; } = ConnectDirectlyAsync;
 

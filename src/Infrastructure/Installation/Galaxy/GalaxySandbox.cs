@@ -5,11 +5,12 @@ namespace Cavra.Actors.Installation.Galaxy;
 
 /// <summary>
 /// Runs ansible-galaxy with bubblewrap. It sees the system's programs and the step's folder, but no home directory, environment variables
-/// or network, apart from <see cref="GalaxyProxy"/>.
+/// or network, apart from <see cref="GalaxyProxy"/>. It cannot write to the disk, and returns its result as an archive of limited size.
 /// </summary>
 internal static class GalaxySandbox
 {
     private const string ScriptName = "install_requirements.py";
+    private const string ArchiveName = "requirements.tar";
     private const string TempBytes = "1073741824";
     private const int MaxErrorLength = 600;
     private static readonly TimeSpan InstallTimeout = TimeSpan.FromMinutes(5);
@@ -40,8 +41,18 @@ internal static class GalaxySandbox
             await using (var resource = typeof(GalaxySandbox).Assembly.GetManifestResourceStream("galaxy/" + ScriptName)!)
                 await resource.CopyToAsync(script, stop.Token);
             control.CreateSubdirectory("output");
-            if (await RunAsync([.. BuildArguments(folder, control.FullName, output, options), .. files], stop.Token) is { } message)
-                throw new IOException($"Cannot install the playbook's requirements. {proxy.LastProblem ?? message}");
+            var galaxy = FindProgram("ansible-galaxy", "ansible-core");
+            // Use Ansible's own interpreter. In a virtual environment, such as one from pipx, that is the only one that can import Ansible.
+            var interpreter = (await File.ReadAllLinesAsync(galaxy, stop.Token))[0].TrimStart('#', '!')
+                .Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            var sandbox = BuildArguments(galaxy, folder, control.FullName, options);
+            await using (var archive = File.Create(Path.Combine(output, ArchiveName)))
+            {
+                string[] install = [.. sandbox, "--", .. interpreter, "/run/galaxy/" + ScriptName, galaxy, .. files];
+                if (await RunAsync(install, archive, options.MaxInstalledBytes, stop.Token) is { } message)
+                    throw new IOException($"Cannot install the playbook's requirements. {proxy.LastProblem ?? message}");
+            }
+            await ExtractArchiveAsync(sandbox, interpreter, output, stop.Token);
         }
         catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
         {
@@ -55,11 +66,19 @@ internal static class GalaxySandbox
         }
     }
 
-    private static string[] BuildArguments(string folder, string control, string output, GalaxyOptions options)
+    // The archive is untrusted, so extract it in a second sandbox. With -I, Python does not import modules from the step's folder.
+    private static async Task ExtractArchiveAsync(string[] sandbox, string[] interpreter, string output, CancellationToken cancellationToken)
     {
-        var galaxy = FindProgram("ansible-galaxy", "ansible-core");
-        // Use Ansible's own interpreter. In a virtual environment, such as one from pipx, that is the only one that can import Ansible.
-        var interpreter = File.ReadLines(galaxy).First().TrimStart('#', '!').Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        const string Target = "/run/galaxy/output";
+        string[] extract =
+            [.. sandbox, "--bind", output, Target, "--", .. interpreter, "-I", "-m", "tarfile", "-e", $"{Target}/{ArchiveName}", Target];
+        if (await RunAsync(extract, Stream.Null, long.MaxValue, cancellationToken) is { } message)
+            throw new IOException($"Cannot extract the playbook's requirements. {message}");
+        File.Delete(Path.Combine(output, ArchiveName));
+    }
+
+    private static string[] BuildArguments(string galaxy, string folder, string control, GalaxyOptions options)
+    {
         var prefix = Path.GetDirectoryName(Path.GetDirectoryName(galaxy))!;
         var isEnvironment = File.Exists(Path.Combine(prefix, "pyvenv.cfg")) || Directory.Exists(Path.Combine(prefix, "conda-meta"));
         string[] certificates = options.CaFile is not { } file ? []
@@ -69,16 +88,15 @@ internal static class GalaxySandbox
             "--unshare-all", "--unshare-user", "--cap-drop", "ALL", "--die-with-parent", "--new-session", "--clearenv",
             "--proc", "/proc", "--remount-ro", "/proc", "--dev", "/dev", "--size", TempBytes, "--tmpfs", "/tmp",
             .. SystemPaths.Concat(isEnvironment ? [prefix] : []).SelectMany(path => new[] { "--ro-bind-try", path, path }),
-            "--ro-bind", folder, "/run/folder", "--ro-bind", control, "/run/galaxy", "--bind", output, "/run/galaxy/output", .. certificates,
+            "--ro-bind", folder, "/run/folder", "--ro-bind", control, "/run/galaxy", .. certificates,
             "--remount-ro", "/", "--chdir", "/run/folder", "--setenv", "HOME", "/tmp", "--setenv", "LANG", "C.UTF-8",
             "--setenv", "PATH", $"{Path.GetDirectoryName(galaxy)}:/usr/local/bin:/usr/bin:/bin", "--setenv", "ANSIBLE_LOCAL_TEMP", "/tmp/ansible",
             "--setenv", "ANSIBLE_NOCOLOR", "1", "--setenv", "GIT_TERMINAL_PROMPT", "0", "--setenv", "GIT_ALLOW_PROTOCOL", "https",
-            "--", .. interpreter, "/run/galaxy/" + ScriptName, galaxy,
         ];
     }
 
     /// <summary>Runs bubblewrap. Returns the last line of its error output if it fails; otherwise null.</summary>
-    private static async Task<string?> RunAsync(string[] arguments, CancellationToken cancellationToken)
+    private static async Task<string?> RunAsync(string[] arguments, Stream output, long maxOutputBytes, CancellationToken cancellationToken)
     {
         var startInfo = new ProcessStartInfo(FindProgram("bwrap", "bubblewrap"), arguments)
         {
@@ -93,7 +111,7 @@ internal static class GalaxySandbox
         try
         {
             process.StandardInput.Close();
-            var outputTask = process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancellationToken);
+            var outputTask = CopyOutputAsync(process, output, maxOutputBytes, cancellationToken);
             var error = new char[16 * MaxErrorLength];
             var length = await process.StandardError.ReadBlockAsync(error, cancellationToken);
             await Task.WhenAll(outputTask, process.StandardError.BaseStream.CopyToAsync(Stream.Null, cancellationToken));
@@ -106,6 +124,26 @@ internal static class GalaxySandbox
         finally
         {
             if (!process.HasExited) process.Kill(entireProcessTree: true);
+        }
+    }
+
+    private static async Task CopyOutputAsync(Process process, Stream output, long maxBytes, CancellationToken cancellationToken)
+    {
+        var (buffer, total) = (new byte[64 << 10], 0L);
+        try
+        {
+            while (await process.StandardOutput.BaseStream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
+            {
+                if ((total += count) > maxBytes)
+                    throw new IOException($"The playbook's roles and collections exceed {maxBytes >> 20} MiB. Remove entries from requirements.yml.");
+                await output.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+            }
+        }
+        catch (IOException)
+        {
+            // Otherwise, the process would block on the full pipe until the timeout.
+            process.Kill(entireProcessTree: true);
+            throw;
         }
     }
 

@@ -1,4 +1,7 @@
-"""Installs the roles and collections of requirements files. Runs in a sandbox whose only network access is the proxy on a Unix socket."""
+"""Installs the roles and collections of requirements files, and writes them to standard output as a tar archive.
+
+Runs in a sandbox that can write only to /tmp, and whose only network access is the proxy on a Unix socket.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +12,7 @@ import shutil
 import socket
 import subprocess
 import sys
+import tarfile
 import threading
 from pathlib import Path
 from typing import Any
@@ -18,8 +22,6 @@ from ansible import constants
 from ansible.playbook.role.requirement import RoleRequirement
 
 PROXY_SOCKET = "/run/galaxy/proxy"
-OUTPUT = Path("/run/galaxy/output/requirements")
-# Install into /tmp first, because its size is limited.
 STAGING = Path("/tmp/requirements")
 ERROR_START = re.compile(r"ERROR!|\[ERROR\]:|\[WARNING\]: - \S+ was NOT installed successfully:")
 
@@ -85,6 +87,9 @@ def remove_installation_details() -> None:
 
 
 def main(galaxy: str, *files: str) -> None:
+    # Keep Ansible's messages out of the archive.
+    output = os.fdopen(os.dup(1), "wb")
+    os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
     listener = socket.create_server(("127.0.0.1", 0))
     threading.Thread(target=forward_connections, args=(listener,), daemon=True).start()
     os.environ["https_proxy"] = os.environ["http_proxy"] = f"http://127.0.0.1:{listener.getsockname()[1]}"
@@ -96,7 +101,8 @@ def main(galaxy: str, *files: str) -> None:
         except Exception as error:  # Ansible's parser raises many types of errors for a malformed entry.
             sys.exit(f"{file}: {' '.join(str(error).split())}")
     remove_installation_details()
-    shutil.copytree(STAGING, OUTPUT, symlinks=True)
+    with output, tarfile.open(fileobj=output, mode="w|", format=tarfile.GNU_FORMAT) as archive:
+        archive.add(STAGING, STAGING.name)
 
 
 if __name__ == "__main__":
