@@ -81,7 +81,8 @@ internal sealed class InvestigationEndpoints(
             Investigation.MaxPageLength))
     {
         Cluster = body.ReadName("cluster",
-            "The default Kubernetes cluster for commands that do not specify hosts or a cluster. It also determines the default environment profile",
+            "The Kubernetes cluster to use when a command specifies neither hosts nor a cluster. If you omit the environment profile, the "
+                + "cluster's environment determines it",
             KubernetesCluster.MaxNameLength),
     };
 

@@ -38,11 +38,11 @@ internal sealed class NotebookEndpoints(InvestigationRouteResolver resolver, Not
         return new()
         {
             Values = values,
-            Hosts = body.ReadNameList(
-                "hosts", "The default hosts for command blocks, as names or selectors. If the list is empty, blocks run in a sandbox on a worker", MaxHosts,
-                MaxNameLength),
+            Hosts = body.ReadNameList("hosts",
+                "Names or selectors of the hosts that command blocks run on by default. Send an empty list to run them in a sandbox on a worker",
+                MaxHosts, MaxNameLength),
             Skip = body.ReadName("skip", "The ID of a block to mark as skipped", MaxNameLength),
-            ResetsShell = body.Flag("reset_shell", "Whether to discard the variables and working directory set by earlier command blocks") ?? false,
+            ResetsShell = body.Flag("reset_shell", "Set to true to reset the shell variables and working directory that earlier blocks set") ?? false,
         };
     }
 

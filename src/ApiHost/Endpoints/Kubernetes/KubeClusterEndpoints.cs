@@ -51,7 +51,8 @@ internal sealed class KubeClusterEndpoints(
             ErrorCodes = [ApiError.VersionConflict],
         }).RequireAuthorization(AccessPolicies.Admin);
         group.MapPost("/{id}/check", StartCheckAsync, new RouteDoc(
-            "Test the connection to a Kubernetes cluster. This starts a read-only run that shows the cluster version, identity and permissions")
+            "Test the connection to a Kubernetes cluster. Starts a read-only run that reports the Kubernetes version, the user that Cavra "
+                + "connects as, and that user's permissions")
         {
             Status = 201,
             ResponseType = typeof(SessionView),
