@@ -3,6 +3,7 @@
 runbook_id: rb-kube-drain
 title: Drain a Kubernetes node
 owner: operations
+match: {ticket_prefix: "KUBE-DRAIN-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: cluster, default: demo, pattern: "[a-z0-9][a-z0-9-]*", description: "Name of the cluster in Cavra's inventory"}

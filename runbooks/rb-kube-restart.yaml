@@ -2,6 +2,7 @@
 runbook_id: rb-kube-restart
 title: Restart a Kubernetes deployment
 owner: operations
+match: {ticket_prefix: "KUBE-RESTART-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: cluster, default: demo, pattern: "[a-z0-9][a-z0-9-]*", description: "Name of the cluster in Cavra's inventory"}

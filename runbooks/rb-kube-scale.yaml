@@ -2,6 +2,7 @@
 runbook_id: rb-kube-scale
 title: Scale a Kubernetes deployment
 owner: operations
+match: {ticket_prefix: "KUBE-SCALE-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: cluster, default: demo, pattern: "[a-z0-9][a-z0-9-]*", description: "Name of the cluster in Cavra's inventory"}

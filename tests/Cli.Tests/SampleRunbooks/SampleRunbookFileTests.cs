@@ -1,3 +1,4 @@
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
@@ -41,10 +42,10 @@ public sealed class SampleRunbookFileTests
     [MemberData(nameof(SampleNames))]
     public void Compile_SampleInEachOfItsEnvironments_HasNoProblems(string name)
     {
-        // The prod-critical profile allows neither shell steps nor Ansible, which needs the network. Samples with such steps use
-        // prod-standard in prod.
-        var usesShellOrAnsible = LoadSample(name).Runbook!.EnumerateAllSteps().Any(s => s.Step.Command.Shell || s.Step.Connector == "ansible");
-        var profiles = Enum.GetValues<EnvironmentProfile>().Where(p => !usesShellOrAnsible || p != EnvironmentProfile.ProdCritical);
+        // The prod-critical profile does not allow shell steps, Ansible or kubectl. Samples with such steps use prod-standard in prod.
+        var needsProdStandard = LoadSample(name).Runbook!.EnumerateAllSteps()
+            .Any(s => s.Step.Command.Shell || s.Step.Connector == "ansible" || s.Step.Cluster is not null);
+        var profiles = Enum.GetValues<EnvironmentProfile>().Where(p => !needsProdStandard || p != EnvironmentProfile.ProdCritical);
         foreach (var profile in profiles.Where(
             p => LoadSample(name).Runbook!.Environments.Contains(EnvironmentProfileCatalog.GetRules(p).Environment)))
             CompileSample(name, profile).Problems.Select(p => $"{profile}: {p.Code}: {p.Detail}").ShouldBeEmpty();
@@ -75,6 +76,12 @@ public sealed class SampleRunbookFileTests
         Profile = profile,
         Policy = PolicyData.Default,
         Hosts = SampleInventory.ForEnvironment(EnvironmentProfileCatalog.GetRules(profile).Environment),
+        KubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty.Add("demo", new()
+        {
+            Name = "demo",
+            Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
+            Server = "https://demo.example:6443",
+        }),
     });
 
     private static List<string> ListSampleNames() =>

@@ -40,11 +40,11 @@ internal sealed partial class TeamMemberCli(string user) : IDisposable
             CanPrompt = typed is not null,
             GetVariable = name => name switch { "HOME" => Home, "PATH" => Environment.GetEnvironmentVariable(name), _ => null },
             CurrentDirectory = Home,
-            // The CLI polls the provider every 100 ms instead of every 5 s.
+            // Skip the 5 s between device flow polls. Each poll still waits for the provider's response.
             Delay = async (_, cancellationToken) =>
             {
-                using var pollTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-                await pollTimer.WaitForNextTickAsync(cancellationToken);
+                cancellationToken.ThrowIfCancellationRequested();
+                await Task.Yield();
             },
         };
         return CliApplication.RunAsync(arguments, context).WaitAsync(TimeSpan.FromMinutes(3));

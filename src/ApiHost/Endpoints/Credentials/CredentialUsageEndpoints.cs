@@ -32,6 +32,9 @@ internal sealed class CredentialUsageEndpoints(
     private async Task ListUsesAsync(HttpContext context)
     {
         var (actor, id) = (AuthenticatedCaller.FromContext(context).Actor, NamedResourceHelper.GetResourceName(context));
+        var query = new QueryParameterReader(context);
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
         if (!credentials.GetItems(actor.Tenant).Values.SelectMany(rows => rows).Any(c => c.CredentialId == id && scope.CanRead(actor, c.Scope)))
         {
             await NamedResourceHelper.WriteNotFoundAsync(context, "credential");
@@ -50,6 +53,7 @@ internal sealed class CredentialUsageEndpoints(
                 .Select(s => new CredentialReference("repository", s.Name)),
             .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true).Select(r => new CredentialReference("runbook", r.RunbookId)),
         ];
-        await PaginationHelper.WritePageAsync(context, uses, use => $"{use.Kind} {use.Name}");
+        await PaginationHelper.WritePageAsync(
+            context, () => Task.FromResult(PaginationHelper.CreatePage(uses, use => $"{use.Kind} {use.Name}", limit, cursor)));
     }
 }
