@@ -80,7 +80,7 @@ internal static class InterpreterCatalog
         ("flock", new(Shell, ShellHint, CustomParser: ShellCommandArgumentParser.ParseFlockArguments)),
         ("watch", new(Shell, ShellHint, CustomParser: ShellCommandArgumentParser.ParseWatchArguments)),
         ("parallel", new(Shell, "pass the value after the ::: separator", CustomParser: ShellCommandArgumentParser.ParseParallelArguments)),
-        ("env", new(Other, "pass the command as separate arguments, not one string", Code: "S", CodeOptions: ["--split-string"], Values: "uC",
+        ("env", new(Other, "pass the command as separate arguments, not as a single string", Code: "S", CodeOptions: ["--split-string"], Values: "uC",
             EndsAtOperand: true)),
         ("alias let", AllOperandsAreCode),
 

@@ -124,7 +124,7 @@ internal sealed class ReadOnlyCommandVerifier
         }
         else if (ReadOnlyBuiltinRules.CanChangeShellState(program) || program == "time")
         {
-            throw new UnsupportedShellException($"{program} in a form that may change the shell or start a program");
+            throw new UnsupportedShellException($"a use of {program} that may change the shell's state or start a program");
         }
         else if ((!hasInput && DeclaredTool.IsDeclaredRead(_tools, program, arguments))
             || (_credentials.UsesKubeProxy && KubeProxyReadRules.IsReadOnlyCall(program, arguments)))

@@ -20,7 +20,7 @@ internal sealed partial class StrictShellParser
             else if (words is [] or [{ Literal: "export" }] && TryParseAssignment() is { } assignment)
             {
                 // Older versions of dash split the arguments of export into fields.
-                ThrowUnlessSupported(words.Count == 0 || assignment.Value.Pieces.All(p => p.IsQuoted), "an unquoted value in export");
+                ThrowUnlessSupported(words.Count == 0 || assignment.Value.Pieces.All(p => p.IsQuoted), "an unquoted value in an export command");
                 assignments.Add(assignment);
             }
             else

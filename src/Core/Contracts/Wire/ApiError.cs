@@ -57,10 +57,10 @@ public sealed record ApiError
     public static readonly ApiError ApprovalExpired = Declare("approval_expired", 409, "The approval has expired");
     public static readonly ApiError BreakGlassOver = Declare("break_glass_over", 409, "The break-glass request has expired");
     public static readonly ApiError ChangesHeldTargets = Declare("changes_held_targets", 409,
-        "The change affects a target that the paused run has locked");
+        "The change affects a target that is locked by the paused run");
     public static readonly ApiError ChannelClosed = Declare("channel_closed", 409, "The worker's connection is closed");
     public static readonly ApiError ClusterUpgrading = Declare("cluster_upgrading", 409, "Cluster upgrade in progress");
-    public static readonly ApiError CommandsRunning = Declare("commands_running", 409, "The investigation has active commands");
+    public static readonly ApiError CommandsRunning = Declare("commands_running", 409, "Commands are still running in the investigation");
     public static readonly ApiError ConditionInvalid = Declare("condition_invalid", 409, "A step's condition cannot be evaluated");
     public static readonly ApiError CredentialError = Declare("credential_error", 409, "Credential unavailable");
     public static readonly ApiError DigestMismatch = Declare("digest_mismatch", 409, "The step has changed since you reviewed it");

@@ -44,7 +44,7 @@ internal static class WorkerMatcher
         if (request.InProcess && !worker.InProcess)
             return new("engine", "cannot accept this run, which must use the server's built-in worker");
         return !request.InProcess && worker.InProcess
-            ? new("engine", "is the server's built-in worker, which accepts only runs started without worker orchestration")
+            ? new("engine", "is the server's built-in worker, which accepts only runs started with worker orchestration turned off")
             : null;
     }
 

@@ -66,6 +66,6 @@ internal sealed class StartAttemptLimiter
         if (minute != _minute) (_minute, _count) = (minute, 0);
         return _count++ < startsPerMinute * MaxAttemptsPerStart
             ? null
-            : $"the webhook tried to start {startsPerMinute * MaxAttemptsPerStart} runs in the last minute, and most were rejected";
+            : $"the webhook tried to start {startsPerMinute * MaxAttemptsPerStart} runs in the last minute, and most of the attempts were rejected";
     }
 }

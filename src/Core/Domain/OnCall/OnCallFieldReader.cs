@@ -23,7 +23,7 @@ internal sealed class OnCallFieldReader(JsonElement item, string location, List<
     {
         if (item.ValueKind != JsonValueKind.Object)
         {
-            errors.Add($"{location}: {FormatValue(item)} must be an object in braces.");
+            errors.Add($"{location}: {FormatValue(item)} must be a JSON object.");
             return false;
         }
 
@@ -65,7 +65,7 @@ internal sealed class OnCallFieldReader(JsonElement item, string location, List<
         if (value is { ValueKind: JsonValueKind.String } text && text.GetString()!.Trim() is { Length: > 0 } trimmed)
         {
             if (trimmed != text.GetString())
-                warnings.Add(FormatFieldMessage(name, value, $"has leading or trailing spaces and is read as \"{trimmed}\". Remove them."));
+                warnings.Add(FormatFieldMessage(name, value, $"has leading or trailing spaces and is read as \"{trimmed}\". Remove the spaces."));
             return trimmed;
         }
 

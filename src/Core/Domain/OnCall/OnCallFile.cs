@@ -52,7 +52,7 @@ public sealed record OnCallFile(ImmutableArray<OnCallSource> Schedules, Immutabl
         }
         catch (InvalidOperationException)
         {
-            return FromError("a string has an incomplete \\u escape. Replace it with the literal character.");
+            return FromError("a string has an incomplete \\u escape. Replace the escape with the character itself.");
         }
     }
 

@@ -65,7 +65,7 @@ public static class ScheduleRules
         if (times is null) return null;
         var field = schedule.Cron is null ? "every" : "cron";
         if (times.GetNextIgnoringQuietHours(now) is not { } first) reportError(field, "does not match any date, so the schedule would never run");
-        else if (IsTooFrequent(times, first)) reportError(field, "must schedule runs at least one minute apart");
+        else if (IsTooFrequent(times, first)) reportError(field, "must leave at least one minute between runs");
         else if (times.GetNextOccurrence(now) is null) reportError("quiet", "covers all scheduled run times, so the schedule would never run");
         else return times;
         return null;

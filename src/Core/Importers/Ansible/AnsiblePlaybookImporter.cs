@@ -99,7 +99,7 @@ internal static class AnsiblePlaybookImporter
         tasks.ImportTasks(play["post_tasks"], scope);
         if (play["serial"] is null && !isFatal && draft.Steps.Skip(firstStepIndex).Count(s => s is { ToDo: null, CanTargetMultipleHosts: true }) > 1)
         {
-            draft.ReportMissing(play.Line, "Ansible's behavior of continuing on the remaining hosts after a task fails on one host",
+            draft.ReportMissing(play.Line, "Ansible's failure handling, which continues on the remaining hosts after a task fails on one host",
                 "Cavra pauses after a step fails on any host, lists the failed hosts and lets you decide how to continue");
         }
 
@@ -132,7 +132,7 @@ internal static class AnsiblePlaybookImporter
 
     private static string GetWorkaround(string field) => field switch
     {
-        "vars_files" => "declare the variables that the steps need as inputs",
+        "vars_files" => "declare an input for each variable that the steps need",
         "remote_user" => "use 'cavra host add --user' to set the SSH user in the inventory",
         "environment" => "prefix the commands with the environment variables",
         "strategy" or "order" => "each step runs on all hosts, in name order, before the next step starts",

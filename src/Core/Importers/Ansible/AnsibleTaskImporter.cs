@@ -139,7 +139,7 @@ internal sealed class AnsibleTaskImporter(AnsibleVariableResolver variables, Run
         var script = AnsibleModuleTranslator.TranslateToScript(module.Name, module.Value, arguments, out var problem);
         var becomeUser = scope.BecomeUser;
         if (becomeUser?.Contains("{{", StringComparison.Ordinal) == true)
-            problem = new($"become_user: {becomeUser}", "add the command and set 'become' to the username");
+            problem = new($"become_user: {becomeUser}", "add the command and set 'become' to the name of the user to run it as");
         else if (becomeUser is not null && step.Hosts is null)
             problem = new(
                 $"become: {becomeUser}", "steps on the worker cannot run as another user, so add the command as a step and set 'hosts' on it");
@@ -167,7 +167,7 @@ internal sealed class AnsibleTaskImporter(AnsibleVariableResolver variables, Run
     private static string GetWorkaround(string name) => name switch
     {
         "notify" => "add the handler's command as a step after this one",
-        "tags" => "runs include every step; to skip steps, add a 'when' condition based on an input",
+        "tags" => "tags cannot select which steps run; to skip steps, add a 'when' condition based on an input",
         "no_log" => "step output is always saved, with credential values redacted; pass secrets as credentials",
         "remote_user" => "use 'cavra host add --user' to set the SSH user in the inventory",
         "timeout" => "set 'timeout' on the step and include a unit, such as 30s",

@@ -40,7 +40,7 @@ internal sealed partial class AnsibleVariableResolver(RunbookDraft draft)
     {
         var name = prompt.GetText("name") ?? "answer";
         if (prompt.GetText("encrypt") is { } hash)
-            draft.ReportMissing(prompt.Line, $"{name}: encrypt: {hash}", "Cavra does not hash the value, so save an already hashed value in the credential");
+            draft.ReportMissing(prompt.Line, $"{name}: encrypt: {hash}", "Cavra does not hash the value, so hash it before you save it as a credential");
         if (prompt["private"] is not RawScalar { IsTruthy: false })
             _references.TryAdd(name, SecretReferenceFactory.CreateAndReport(name, prompt.Line, draft));
         else if (AddInputIfNew(name, prompt.Line) is { } input)

@@ -97,7 +97,7 @@ internal sealed partial class AwxExportImporter
 
         foreach (var source in GetObjects("inventory_sources"))
         {
-            ReportMissing(source.Line, $"the inventory source {source.GetText("name")} (only the hosts that it listed at export time are included)",
+            ReportMissing(source.Line, $"the inventory source {source.GetText("name")} (its hosts are imported as they were at export time)",
                 "to keep the inventory in sync, set CAVRA_HOSTS__SOURCES");
         }
 

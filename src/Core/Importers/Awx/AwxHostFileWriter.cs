@@ -116,7 +116,7 @@ internal sealed class AwxHostFileWriter
         var name = _inventory.Key.Name;
         if (_secretNames.Count > 0)
             _export.ReportMissing(_inventory.Line, $"secrets in the variables of {name}: {FormatNameList(_secretNames)}",
-                "use 'cavra credential put' to save them, then assign SSH keys and sudo passwords to hosts and other secrets to steps");
+                "use 'cavra credential put' to save them; then assign SSH keys and sudo passwords to hosts, and assign other secrets to steps");
         if (_skippedNames.Count > 0)
             _export.ReportMissing(_inventory.Line, $"variables of {name} that are not plain text: {FormatNameList(_skippedNames)}",
                 $"add them to the playbook directory, for example in group_vars/{_inventory.GroupName}.yml");

@@ -111,7 +111,7 @@ internal sealed class AwxInventoryResolver
 
         if (inventory is { IsLocal: true })
         {
-            draft.AddOpenPoint(line, $"the inventory {key.Name}, because the playbook runs on the AWX server itself",
+            draft.AddOpenPoint(line, $"the inventory {key.Name}, which runs the playbook on the AWX server itself",
                 "choose an inventory host with the tools that the playbook needs, and run the plays on that host");
             return null;
         }
@@ -120,7 +120,7 @@ internal sealed class AwxInventoryResolver
             draft.ReportMissing(line, $"the inventory {key.Name}, which is missing from the AWX export",
                 $"add its hosts to the group {ToGroupName(key.Name)}, or set 'hosts' on the step");
         else if (FindConflictingHost(inventory) is { } host)
-            draft.AddOpenPoint(line, $"the inventory {key.Name}: {host.Name} is also in another inventory, with different groups or variables",
+            draft.AddOpenPoint(line, $"the inventory {key.Name}, whose host {host.Name} is also in another inventory with different groups or variables",
                 "each host can be defined only once, so merge its definitions in the host files");
         return new($"group={inventory?.GroupName ?? ToGroupName(key.Name)}", inventory is null ? [] : [inventory], IncludesAllHosts: true);
     }

@@ -192,7 +192,7 @@ public sealed class AnsibleImportTests
 
         var step = imported.Runbook.Steps[0];
         (step.Wave?.Rollout ?? step.Rollout)?.StopAfter.ToString().ShouldBe(stopAfter);
-        imported.Missing.Any(m => m.Contains("continuing on the remaining hosts", StringComparison.Ordinal)).ShouldBe(laterTasksDiffer);
+        imported.Missing.Any(m => m.Contains("continues on the remaining hosts", StringComparison.Ordinal)).ShouldBe(laterTasksDiffer);
     }
 
     [Fact]

@@ -41,11 +41,11 @@ public static class ChannelCloseReasons
         new(1000, Lost, "The server received nothing from the worker for four ping intervals."),
         new(1000, UnknownChannel, "The server restarted and no longer recognizes this channel."),
         new(1000, SendQueueFull, "The worker is not reading the messages that the server sends to it."),
-        new(1000, Unavailable, "The server could not save the worker's reports, and the failure lasted for one minute."),
+        new(1000, Unavailable, "The server was unable to save the worker's reports for one minute."),
         new(1001, ServerShuttingDown, "This server is shutting down. The worker can reconnect to another server immediately."),
         new(1003, BinaryMessage, "The worker sent a binary message."),
         new(1008, TooManyMalformedFrames, "The worker sent more than 100 malformed messages on this connection."),
-        new(1008, ApiError.WorkerNotRegistered, "The worker unregistered or never registered."),
+        new(1008, ApiError.WorkerNotRegistered, "The worker has unregistered or was never registered."),
         new(1009, MessageTooLarge, "A message exceeded the size limit of 1 MiB (256 KiB if the subprotocol is not used)."),
     ];
 }

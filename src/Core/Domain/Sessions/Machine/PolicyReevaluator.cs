@@ -75,7 +75,7 @@ internal static class PolicyReevaluator
         current with
         {
             Verdict = Verdict.Deny,
-            Reason = "Policy was re-evaluated with the outputs of earlier steps, and the result is stricter than when the run was "
+            Reason = "Policy was re-evaluated with the outputs of earlier steps, and the decision is now stricter than when the run was "
                 + $"planned: {current.Reason}",
         };
 

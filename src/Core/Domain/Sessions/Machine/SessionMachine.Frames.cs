@@ -59,7 +59,7 @@ internal static partial class SessionMachine
     {
         if (turn.Session.Plan.Steps[frame.StepNumber - 1].Cluster is not { } cluster || frame.KubernetesRequest is not { } request)
             return SessionTurn.CreateRefusal(ApiError.ValidationFailed,
-                "a kubernetes chunk must have kubernetes_request and belong to a step with a cluster", turn.Session.Run!.LastStreamSeq);
+                "a chunk of type kubernetes must include kubernetes_request and belong to a step that targets a cluster", turn.Session.Run!.LastStreamSeq);
         EnsureStepStarted(turn);
         turn.EmitEvent(new StepKubernetesRequest
         {
@@ -261,7 +261,7 @@ internal static partial class SessionMachine
     {
         if (!IsAttemptRunning(turn.Session, frame.StepNumber, frame.Attempt, frame.IsRollback) || turn.Session.Run?.Stop is not null)
             return SessionTurn.CreateRefusal(ApiError.StaleAssignment,
-                $"step {frame.StepNumber}, attempt {frame.Attempt} is not in progress or is being stopped");
+                $"step {frame.StepNumber}, attempt {frame.Attempt} is either being stopped or not in progress");
         turn.EmitEvent(
             new CertificateIssued
             {

@@ -63,7 +63,7 @@ internal static partial class SessionMachine
                 return RefuseWhileQuestionOpen(rollbackQuestion);
             case DirectiveKind.Rollback:
                 var rollbackSteps = RollbackStepSelector.SelectAllSteps(session);
-                if (rollbackSteps.IsEmpty) return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "none of the steps that ran has a rollback");
+                if (rollbackSteps.IsEmpty) return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no rollback is defined for the steps that ran");
                 turn.EmitEvent(new SessionDirective { Directive = "rollback", Reason = command.Reason });
                 StartRollback(turn, rollbackSteps, AfterRollback.Fail, session.Reason);
                 return turn.ToAcceptedDecision();
@@ -153,7 +153,7 @@ internal static partial class SessionMachine
         }
         else if (session.Run is null && RollbackStepSelector.SelectAllSteps(session).IsEmpty)
         {
-            return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "none of the steps that ran has a rollback");
+            return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no rollback is defined for the steps that ran");
         }
 
         if (session.Run is { Stop.Pauses: false }) return SessionTurn.CreateNoOp("already_stopping");
@@ -185,8 +185,8 @@ internal static partial class SessionMachine
                     To = SessionState.Paused,
                     Reason = workerLost ? SessionReason.WorkerLost : null,
                     Detail = workerLost
-                        ? "the worker was lost; none of the steps that may have run has a rollback"
-                        : "stopped; none of the steps that ran has a rollback",
+                        ? "the worker was lost; no rollback is defined for the steps that may have run"
+                        : "stopped; no rollback is defined for the steps that ran",
                 }
             );
     }

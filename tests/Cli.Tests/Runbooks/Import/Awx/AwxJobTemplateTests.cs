@@ -91,7 +91,7 @@ public sealed class AwxJobTemplateTests
 
     [Theory]
     [InlineData("Smart", "the inventory Smart, which selects hosts with a filter")]
-    [InlineData("Local", "the inventory Local, because the playbook runs on the AWX server itself")]
+    [InlineData("Local", "the inventory Local, which runs the playbook on the AWX server itself")]
     public void Import_SmartOrLocalInventory_AddsOpenPoint(string name, string openPoint)
     {
         var imported = AwxExportSamples.ImportTemplate($"\"inventory\": {{\"name\": \"{name}\", \"type\": \"inventory\"}}");
