@@ -22,7 +22,7 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
     public GrainMetrics(Meter meter)
     {
         _reminderLag = meter.CreateHistogram(
-            "reminder_lag_seconds", "s", "Delay between a reminder's due time and when it fires",
+            "reminder_lag_seconds", "s", "Time from when an Orleans reminder is due until it fires",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1, 5, 15, 60, 300, 3600] });
         _orleansListener.InstrumentPublished = static (instrument, listener) =>
         {

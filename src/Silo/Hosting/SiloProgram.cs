@@ -29,7 +29,7 @@ public static class SiloProgram
           CAVRA_CLUSTER__ADDRESS    Address for other silos and API hosts. Default: 127.0.0.1.
           CAVRA_CLUSTER__TLS__*     CERT, KEY and CA files. Required for any other address.
           CAVRA_API_PORT            Port for health checks and metrics. Default: 8080.
-          CAVRA_CLUSTER__ROLE       silo (default), or database to run only the private PostgreSQL server.
+          CAVRA_CLUSTER__ROLE       silo (default), or database to run only the built-in PostgreSQL server.
         """;
 
     /// <summary>Runs the program until it is stopped, and returns its exit code.</summary>
@@ -99,7 +99,7 @@ public static class SiloProgram
         var role = setting.GetValue(configuration);
         if (SupportsRole(role)) return;
         var remedy = role == ClusterRole.Worker
-            ? "To run steps, start a worker (cavra-worker), or use this role with the API host (Cavra.Actors.ApiHost)."
+            ? "To run steps, start a worker (cavra-worker), or set this role on the API host (Cavra.Actors.ApiHost)."
             : "To use this role, start the API host instead (the cavra-host service or image, or Cavra.Actors.ApiHost).";
         throw new SettingException(
             setting.VariableName, $"is '{setting.GetText(configuration)}', but {ProgramName} supports only 'silo' and 'database'. {remedy}");

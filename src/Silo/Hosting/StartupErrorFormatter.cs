@@ -23,7 +23,7 @@ public static class StartupErrorFormatter
         IOException { InnerException: SocketException cause } => ExplainBindFailure(cause, settings?.Listeners ?? []),
         SocketException cause => ExplainBindFailure(cause, settings?.Listeners ?? []),
         CryptographicException => $"cannot read a key or certificate in {settings?.Data.KeysDirectory}: {error.Message}",
-        UnauthorizedAccessException => $"{error.Message} The data directory is CAVRA_DATA ({settings?.Data.Root}).",
+        UnauthorizedAccessException => $"{error.Message} The data directory is set by CAVRA_DATA ({settings?.Data.Root}).",
         InvalidDataException or InvalidOperationException or FormatException or IOException => error.Message,
         _ => null,
     };

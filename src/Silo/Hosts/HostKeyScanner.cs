@@ -58,7 +58,7 @@ internal sealed class HostKeyScanner(SiloSettings settings) : IHostKeyScanner, I
     {
         if (addresses.FirstOrDefault(address => !IsAllowed(address, host.Port)) is { } blocked)
             return Fail(
-                $"The Cavra server does not connect to {blocked}, because it is a loopback, link-local or cloud metadata address. Run "
+                $"The Cavra server is not allowed to connect to {blocked}, because it is a loopback, link-local or cloud metadata address. Run "
                     + $"`cavra host scan {host.Name}`, or add {new IPEndPoint(blocked, host.Port)} to CAVRA_CONNECTORS__ALLOW_PRIVATE.");
         // Scan the addresses that were checked. A second lookup of the name could return different ones.
         foreach (var address in addresses.Take(MaxAddresses))

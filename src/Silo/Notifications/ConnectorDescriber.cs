@@ -15,7 +15,7 @@ internal static class ConnectorDescriber
     private static string? GetUntestableReason(NotificationProviderSettings provider) => provider switch
     {
         { Enabled: false } => $"The connector {provider.Name} is disabled in the server configuration.",
-        { Events.IsEmpty: true } => $"The connector {provider.Name} does not send run events. To test it, add events in the server configuration.",
+        { Events.IsEmpty: true } => $"The connector {provider.Name} does not send run events. To test it, add events to its `events` list in the server configuration.",
         { PostsReplies: true } => $"The connector {provider.Name} only updates existing tickets. To test it, start a run for an existing ticket.",
         _ => null,
     };

@@ -142,7 +142,7 @@ internal sealed partial class OnCallScheduleService(
             _shiftCache.SaveShifts(schedule.Source, new(now, []));
             throw new OnCallException(
                 $"PagerDuty lists no on-call shifts for {source.Id}, and reading the schedule failed: {e.Message}. "
-                    + "Check the ID and the key's permissions, or add the schedule to an escalation policy");
+                    + "Check the ID and the API key's permissions, or add the schedule to an escalation policy");
         }
     }
 
@@ -211,7 +211,7 @@ internal sealed partial class OnCallScheduleService(
     [LoggerMessage(
         2616,
         LogLevel.Warning,
-        "On-call schedule {Schedule}: no user from tenant {TenantId} has signed in. Check the tenant's spelling in {Path}"
+        "On-call schedule {Schedule}: no user from tenant {TenantId} has signed in. Check the spelling of the tenant name in {Path}"
     )]
     private partial void LogUnknownTenant(string schedule, string tenantId, string path);
 

@@ -22,7 +22,7 @@ internal sealed class PlanThreadScheduler : IPlanThreads
     {
         var slots = _tenantSlots.GetOrAdd(tenant, static _ => new(MaxThreadsPerTenant));
         if (!await slots.WaitAsync(QueueTimeout))
-            throw new TimeoutException($"Tenant {tenant} has reached the limit of {MaxThreadsPerTenant} run plans being evaluated at once. Try again.");
+            throw new TimeoutException($"Tenant {tenant} has reached the limit of {MaxThreadsPerTenant} concurrent plan evaluations. Try again.");
         try
         {
             return await Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -15,7 +15,7 @@ internal sealed class ScheduleOwnerValidator(SiloSettings settings, SiloStorage 
 
     public async Task<string?> GetDenialReasonAsync(TenantId tenant, string owner)
     {
-        if (settings.DisabledSubjects.Contains((tenant, owner))) return $"its owner {owner} is disabled in the directory";
+        if (settings.DisabledSubjects.Contains((tenant, owner))) return $"its owner {owner} is disabled in the user directory";
         return await storage.Storage.Subjects.FindRolesAsync(tenant, owner) is { } roles && !roles.Contains(RequiredRole)
             ? $"its owner {owner} no longer has the role {RequiredRole}"
             : null;

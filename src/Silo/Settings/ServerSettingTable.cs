@@ -15,7 +15,7 @@ public static class ServerSettingTable
         "API_ADDRESS", "an IP address of this machine, or 0.0.0.0 for all interfaces",
         "Address that the API listens on (plain HTTP). For remote access, use a TLS-terminating proxy and your own identity provider (CAVRA_JWKS).");
     public static readonly Setting<int> ApiPort = Setting.DefineInteger("API_PORT", 8080, 0, 65535,
-        "Port for the API, or for a silo's health checks and metrics. 0 selects a free port and writes it to dev.json.");
+        "Port for the API, or for a silo's health checks and metrics. If 0, the server selects a free port and writes it to dev.json.");
     public static readonly Setting WorkerTlsCertificate = new("AGENT_TLS:CERT", "", "a path",
         "Server certificate (PEM) presented to workers on the worker port and the silo gateway port. Default: issued by the built-in CA at each start.");
     public static readonly Setting WorkerTlsKey = new(
@@ -31,7 +31,7 @@ public static class ServerSettingTable
     public static readonly Setting RedactionPatterns = new("REDACTION:PATTERNS", "", "a path",
         "File with additional patterns to mask in output (docs/reference/redaction.md). Also applies to workers.");
     public static readonly Setting Jwks = new("JWKS", "", "a file or URL",
-        "The identity provider's JWT signing keys. Set it on silos too. Default: the development identity provider in the data directory.");
+        "The identity provider's JWT signing keys. Also set this option on silos. Default: the development identity provider in the data directory.");
 
     /// <summary>All settings in this table, in declaration order.</summary>
     public static IReadOnlyList<Setting> All { get; } = Setting.GetDeclaredSettings(typeof(ServerSettingTable));

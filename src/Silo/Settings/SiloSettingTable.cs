@@ -27,7 +27,7 @@ public static class SiloSettingTable
         "Approval timeout in dev.");
     public static readonly Setting<TimeSpan> ApprovalRemindBefore = Setting.DefineDuration("APPROVALS:REMIND_BEFORE",
         DurationFormat.Format(SessionDefaults.ApprovalReminderLeadTime), "0s", "30d",
-        "How long before an approval request expires to remind approvers. Limited to half the approval timeout. 0s disables the reminder.");
+        "Time before an approval request expires at which approvers are reminded. Limited to half the approval timeout. 0s disables the reminder.");
     public static readonly Setting<IReadOnlyList<TimeSpan>> QuestionRemindAfter = Setting.DefineDurationList("QUESTIONS:REMIND_AFTER",
         string.Join(',', SessionDefaults.QuestionReminderDelays.Select(DurationFormat.Format)), "0s", "30d",
         "When to send reminders for an unanswered manual step, measured from when the step starts waiting. 0s disables reminders.");
@@ -119,7 +119,7 @@ public static class SiloSettingTable
     public static readonly Setting ClusterRedis = new("CLUSTER:REDIS", "", "a Redis connection string such as redis:6379,ssl=true",
         "Redis server for cluster membership. If the string contains a password, put it in the --config file and set that file's mode to 0600.");
     public static readonly Setting<ClusterRole> ClusterRole = Setting.DefineEnum("CLUSTER:ROLE", Settings.ClusterRole.Both,
-        "Role of this process (docs/guides/cluster.md). For cavra-silo, the role is 'silo' (default) or 'database'.");
+        "Cluster role of this process (docs/guides/cluster.md). For cavra-silo, the role is 'silo' (default) or 'database'.");
     public static readonly Setting ClusterId = new("CLUSTER:ID", "cavra", "1 to 100 letters, digits, - and _", "Name of the cluster.");
     public static readonly Setting<IPAddress> ClusterAddress = Setting.DefineIPAddress("CLUSTER:ADDRESS", "an IP address of this machine",
         "Address at which other silos and clients reach this silo.");

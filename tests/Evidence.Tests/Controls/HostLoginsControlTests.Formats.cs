@@ -72,8 +72,8 @@ public sealed partial class HostLoginsControlTests
     [InlineData(Header + "sudo: ann : TTY=pts/0 ; PW", "unknown message format")]
     [InlineData(Header + "sudo: @cee:{\"sudo\":{\"accept\":{}}}", "unknown message format")]
     [InlineData(Header + "relay[1]: db-1 sshd[2]: " + Login, "unknown message format")]
-    [InlineData("Mär  1 03:30:00 web-1 sshd[1]: " + Login, "unknown timestamp")]
-    [InlineData("2026-02-30T02:30:00Z web-1 sshd[1]: " + Login, "unknown timestamp")]
+    [InlineData("Mär  1 03:30:00 web-1 sshd[1]: " + Login, "unrecognized timestamp")]
+    [InlineData("2026-02-30T02:30:00Z web-1 sshd[1]: " + Login, "unrecognized timestamp")]
     [InlineData("no log at all", "the log format is not recognized")]
     [InlineData(Header + "sshd[1]: pam_unix(sshd:session): session opened for user ann(uid=1) by (uid=0)", "has no matching 'Accepted' line")]
     public async Task HostLogins_UnparsedLine_IsReportedAndFailsControl(string line, string expected)

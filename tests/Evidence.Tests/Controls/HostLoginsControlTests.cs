@@ -79,7 +79,7 @@ public sealed partial class HostLoginsControlTests : IDisposable
 
         limitations.ShouldContain("logins to web-1 before 2026-02-20 11:00 UTC (the start of its log)");
         limitations.ShouldContain("logins to web-1 after 2026-02-28 11:00 UTC (the end of its log)");
-        limitations.ShouldContain("2 hosts that were used by runs but have no log in the input: db-1, gate");
+        limitations.ShouldContain("2 hosts that were used by runs but for which no log was provided: db-1, gate");
         limitations.ShouldContain("zone");
     }
 

@@ -39,7 +39,7 @@ internal static unsafe partial class LockedPageAllocator
     private static SecretMemoryException CreateLockException(string syscallName) =>
         new(
             $"cannot lock memory for a secret ({syscallName}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}). Raise the locked memory limit "
-                + "with ulimit -l, or LimitMEMLOCK= in the systemd unit."
+                + "with ulimit -l, or set LimitMEMLOCK= in the systemd unit."
         );
 
     [LibraryImport(Library, EntryPoint = "mmap", SetLastError = true)]

@@ -62,7 +62,7 @@ public sealed class InstallationKeyRing : IDisposable
 
     /// <summary>Instructions that tell an operator how to create the key file.</summary>
     public string CreationInstructions =>
-        $"Create it once with `(umask 077; openssl rand -base64 32 > {FilePath})`, copy it to every Cavra server, and set CAVRA_SECRETS__KEY_FILE to "
+        $"Create the key file once with `(umask 077; openssl rand -base64 32 > {FilePath})`, copy it to every Cavra server, and set CAVRA_SECRETS__KEY_FILE to "
             + "its path.";
 
     /// <summary>Encrypts a value with AES-256-GCM.</summary>
@@ -108,7 +108,7 @@ public sealed class InstallationKeyRing : IDisposable
         const string LostKeyHint = "If all copies of the key are lost, set CAVRA_SECRETS__LOST_KEY to discard the secrets that the key encrypted.";
         return FileExists
             ? new("installation_key_wrong",
-                $"{FilePath} does not contain the key {keyId}, {KeyPurpose} (keys in the file: {string.Join(", ", _keys)}). Copy the file from a working server, or "
+                $"{FilePath} does not contain the key {keyId}, {KeyPurpose} (keys in the file: {string.Join(", ", _keys)}). Copy the key file from a working server, or "
                     + $"restore it from a backup. {LostKeyHint}")
             : new("installation_key_missing",
                 $"this server is missing the file for key {keyId}, {KeyPurpose}. Copy the key file from another server or a backup to {FilePath} (mode "

@@ -43,7 +43,7 @@ public static class SealedRowFile
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
         {
-            throw new SealedValueException("sealed_value_damaged", $"{path} is damaged. The server recreates it at startup", e);
+            throw new SealedValueException("sealed_value_damaged", $"{path} is damaged. The server will recreate it at the next startup", e);
         }
     }
 }

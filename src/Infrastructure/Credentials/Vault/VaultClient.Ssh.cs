@@ -41,7 +41,7 @@ public sealed partial class VaultClient
         return SignedSshCertificate.Parse(line) is { } signed && (certificate.ForcedCommand is not { } command || signed.HasForcedCommand(command))
             ? (line, response.RequestId)
             : throw new VaultException(
-                $"the role {role} at {mount} signed a certificate that differs from the request. Allow the force-command option in the Vault role");
+                $"the Vault role {role} on the mount {mount} signed a certificate that differs from the request. Allow the force-command option in the Vault role");
     }
 
     /// <summary>Returns the public key of the SSH engine's CA, which hosts must trust.</summary>

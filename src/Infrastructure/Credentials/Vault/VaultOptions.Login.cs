@@ -17,7 +17,7 @@ public sealed partial record VaultOptions
     {
         if (LoginSettings.All(name => GetTrimmedSetting(getSetting, ServerSection + name) is null)) return null;
         var options = FromSettings(getSetting, needsLogin: false)
-            ?? throw new VaultSettingException("ADDRESS", "is required when a server login is configured");
+            ?? throw new VaultSettingException("ADDRESS", "is required when the server is configured to log in to Vault");
         return (options with { IsServer = true }).WithLoginSettings(getSetting);
     }
 
@@ -52,7 +52,7 @@ public sealed partial record VaultOptions
             "kubernetes" =>
                 options.WithRoleLogin(VaultAuthMethod.Kubernetes, GetRequiredSetting("ROLE"), FindSetting("JWT_FILE") ?? ServiceAccountTokenFile),
             "cert" when Addresses.Any(address => address.Scheme != "https") =>
-                throw new VaultSettingException("ADDRESS", "must be https for a certificate login"),
+                throw new VaultSettingException("ADDRESS", "must use https for a certificate login"),
             "cert" => options with
             {
                 AuthMethod = VaultAuthMethod.Certificate,

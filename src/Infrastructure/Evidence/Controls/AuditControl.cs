@@ -67,7 +67,7 @@ public abstract class AuditControl
         if (archive.Archive is not { } manifest)
             return;
         foreach (var session in manifest.Runs.Where(r => r.File != EvidenceMemberNames.GetBundleName(r.SessionId)))
-            AddUnreadEvidence($"run {session.SessionId}: its bundle is not in the archive. Get it from {session.File} and check it separately.");
+            AddUnreadEvidence($"run {session.SessionId}: its bundle is not in the archive. Get the bundle from {session.File} and check it separately.");
     }
 
     private protected abstract void EvaluateSession(SessionAuditTrail session);

@@ -71,7 +71,7 @@ internal sealed class EmergencyReviewControl : AuditControl
         { ReviewedBy: null } => (ControlResult.Exception, $"not reviewed; the review was due by {item.ReviewDueAt:yyyy-MM-dd HH:mm} UTC"),
         _ when item.ReviewedBy == item.RequestedBy || item.ReviewedBy == item.ConfirmedBy =>
             (ControlResult.Exception,
-                $"{item.ReviewedBy} reviewed it{(item.ReviewedAt > item.ReviewDueAt ? " late" : "")}, but also requested or confirmed it, so the review is not independent"),
+                $"{item.ReviewedBy} reviewed it{(item.ReviewedAt > item.ReviewDueAt ? " late" : "")}, but also requested or confirmed the emergency change, so the review is not independent"),
         _ when item.ReviewedAt > item.ReviewDueAt =>
             (ControlResult.Exception, $"{item.ReviewedBy} reviewed it late, on {item.ReviewedAt:yyyy-MM-dd HH:mm} UTC"),
         _ => (ControlResult.Held, $"reviewed by {item.ReviewedBy}"),

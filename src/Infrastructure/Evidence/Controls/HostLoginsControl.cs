@@ -87,13 +87,13 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
 
         if (_hostsWithoutLog.Count > 0)
             _limitations.Add(
-                $"{_hostsWithoutLog.Count} hosts that were used by runs but have no log in the input: {string.Join(", ", _hostsWithoutLog)}");
+                $"{_hostsWithoutLog.Count} hosts that were used by runs but for which no log was provided: {string.Join(", ", _hostsWithoutLog)}");
         _limitations.Add("hosts that appear in neither a run nor a log, and entries that were removed from a host's log");
         if (_matchedByTimeCount > 0)
             _limitations.Add(
                 $"the origin of {_matchedByTimeCount} logins that could be matched to a run only by time, user and host; use SSH certificates "
                 + "for an exact match");
-        if (_log.HasLocalTimes) _limitations.Add("the time zone of log lines that do not include one (the specified zone or UTC was assumed)");
+        if (_log.HasLocalTimes) _limitations.Add("the time zone of timestamps that have no UTC offset (the --zone value or UTC was assumed)");
     }
 
     private protected override void EvaluateSession(SessionAuditTrail session)

@@ -35,7 +35,7 @@ internal sealed class PolicyChangeReviewControl : AuditControl
             AddFinding(new()
             {
                 Result = ControlResult.Unknown,
-                Reason = "the archive does not include policy changes; export it again with this release",
+                Reason = "the archive does not include policy changes; export it again with this version of Cavra",
                 TicketId = "",
                 RequestedBy = "",
                 OccurredAt = manifest.CreatedAt,
@@ -66,9 +66,9 @@ internal sealed class PolicyChangeReviewControl : AuditControl
         {
             if (change.SourceEditors is not [_, ..] editors)
                 return (ControlResult.Unknown,
-                    $"accepted by {decidedBy}, but the archive does not record who set up the repository {source}; export it again");
+                    $"accepted by {decidedBy}, but the archive does not record who set up the repository {source}; export the archive again");
             if (editors.Contains(decidedBy)) return (ControlResult.Exception,
-                $"{decidedBy} accepted the change and also created or edited its repository {source}");
+                $"{decidedBy} accepted the change and also created or edited the settings of the source repository {source}");
         }
 
         return (ControlResult.Held, $"accepted by {decidedBy}: {change.Reason}");

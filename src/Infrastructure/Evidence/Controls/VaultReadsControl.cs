@@ -71,7 +71,7 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
 
         if (unmatchedFailures > 0) _limitations.Add($"{unmatchedFailures} failed requests that did not match any run and did not return a secret");
         if (pathPrefixes.Count > 0) _limitations.Add("reads outside " + string.Join(", ", pathPrefixes));
-        if (_archive?.Environment is { } environment) _limitations.Add($"runs outside {environment}; their reads are listed as exceptions");
+        if (_archive?.Environment is { } environment) _limitations.Add($"runs in environments other than {environment}; their Vault reads are listed as exceptions");
         _limitations.Add("entries that were removed from the log or filtered out by the audit device");
         CheckLogCoverage();
     }
@@ -167,7 +167,7 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
             AddUnreadEvidence(
                 $"run {request.SessionId}: request {id} at {request.At:yyyy-MM-dd HH:mm} UTC is not in the logs. Pass the log files of every Vault "
                 + "node.");
-        if (missing.Count > MaxListedProblems) AddUnreadEvidence($"{missing.Count - MaxListedProblems} more requests from runs are not in the logs.");
+        if (missing.Count > MaxListedProblems) AddUnreadEvidence($"{missing.Count - MaxListedProblems} more Vault requests made by runs are not in the logs.");
         if (Log.Period is not var (first, last) || (_archive is not null && (last < _archive.Since || first >= _archive.Until)))
         {
             AddUnreadEvidence("the logs have no audit entry from the period that the archive covers.");

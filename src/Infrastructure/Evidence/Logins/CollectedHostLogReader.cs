@@ -16,7 +16,7 @@ internal sealed class CollectedHostLogReader(LoginLogCollector log, TimeSpan clo
 
     /// <summary>An error message for each host whose latest log collection failed without any output.</summary>
     public IEnumerable<string> FailedHostMessages => _lastAttempts.Where(a => a.Value.HasFailed).OrderBy(a => a.Key, StringComparer.Ordinal)
-        .Select(a => $"run {a.Value.Run} could not collect the log from {a.Key}. Fix the cause and run {HostLoginsControl.LogCollectorRunbookId} again.");
+        .Select(a => $"run {a.Value.Run} could not collect the log from {a.Key}. Fix the cause and run the runbook {HostLoginsControl.LogCollectorRunbookId} again.");
 
     /// <summary>Reads the host logs in one session's output.</summary>
     public void ReadSessionOutput(VerifiedSessionEvidence session)

@@ -89,7 +89,7 @@ internal sealed class LoginLogCollector(DateTimeOffset referenceTime, TimeZoneIn
             if (SyslogLine.Parse(text, referenceTime, zone) is not { } line)
             {
                 if (LoginMessageParser.MayBeRelevant(text))
-                    ReportProblem($"{source}:{lineNumber}: unknown timestamp, zone or header: {FormatExcerpt(text)}");
+                    ReportProblem($"{source}:{lineNumber}: unrecognized timestamp, time zone or syslog header: {FormatExcerpt(text)}");
                 return null;
             }
 

@@ -70,7 +70,7 @@ internal sealed class AnchorFileVerifier(IReadOnlyCollection<AnchoredChain> chai
 
         if (!anchor.IsSignedBy(key))
         {
-            _findings.Add(new(location, $"changed: the signature of checkpoint {anchor.Number} is invalid"));
+            _findings.Add(new(location, $"modified: the signature of checkpoint {anchor.Number} is invalid"));
             return;
         }
 

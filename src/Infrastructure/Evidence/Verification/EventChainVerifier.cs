@@ -66,7 +66,7 @@ internal sealed class EventChainVerifier(TenantId tenant, SessionId session, Ver
             ? null
             : new(
                 $"{EvidenceMemberNames.Events}, event {headId}",
-                "the hash chain is consistent, but its final hash differs from the signed hash, so the chain was regenerated"
+                "the hash chain is consistent, but its final hash differs from the signed hash, so the chain was regenerated after it was signed"
             );
     }
 

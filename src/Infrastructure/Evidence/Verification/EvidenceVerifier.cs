@@ -82,7 +82,7 @@ public static class EvidenceVerifier
             var comparedBefore = chains.Sum(c => c.ComparedHeadCount);
             findings.AddRange(new AnchorFileVerifier(chains, trustedKeys).VerifyFile(file));
             notes.Add(
-                $"{file}: compared {chains.Sum(c => c.ComparedHeadCount) - comparedBefore} chain heads for {(result.Manifest is null ? "these runs" : "this run")}");
+                $"{file}: compared {chains.Sum(c => c.ComparedHeadCount) - comparedBefore} event hashes from its checkpoints with {(result.Manifest is null ? "these runs" : "this run")}");
         }
 
         return result with

@@ -79,7 +79,7 @@ internal sealed class SessionBundleVerifier
         catch (JsonException)
         {
             // The file's signature is valid, so the unknown format must come from a later release.
-            _warnings.Add($"run {manifest.SessionId}: this release cannot read {EvidenceMemberNames.Credentials}, so its leases were not checked");
+            _warnings.Add($"run {manifest.SessionId}: this release cannot read {EvidenceMemberNames.Credentials}, so the run's credential leases were not checked");
         }
 
         foreach (var gap in LeaseGap.FindGaps(_leases, manifest.Ended))

@@ -76,7 +76,7 @@ internal sealed class SignedZipReader
         var listed = members.Select(m => m.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var name in _entries.Keys.Where(
             n => n is not (EvidenceMemberNames.Manifest or EvidenceMemberNames.Signature) && !listed.Contains(n)))
-            _findings.Add(new(name, "was added: the manifest does not list it"));
+            _findings.Add(new(name, "was added after signing: the manifest does not list it"));
     }
 
     /// <summary>Opens a member that the manifest lists. Records a finding and returns null if it is missing.</summary>

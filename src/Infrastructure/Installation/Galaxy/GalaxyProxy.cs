@@ -65,7 +65,7 @@ internal sealed class GalaxyProxy(GalaxyOptions options)
         if (!options.AllowedHosts.Any(host => name.Equals(host, StringComparison.OrdinalIgnoreCase)
             || name.Equals($"{host}:{HttpsPort}", StringComparison.OrdinalIgnoreCase)))
         {
-            LastProblem = $"Downloads from {url.Authority} are not allowed. To allow them, add it to {GalaxyOptions.VariableName}.";
+            LastProblem = $"Downloads from {url.Authority} are not allowed. To allow them, add the host to {GalaxyOptions.VariableName}.";
             return null;
         }
 

@@ -62,7 +62,7 @@ public sealed class InstalledRequirements : IDisposable
         var pinned = file.Exists ? File.ReadAllLines(file.FullName) : [];
         if (LockLines.Except(pinned, StringComparer.Ordinal).FirstOrDefault() is not { } line) return;
         var item = line[..line.LastIndexOf(' ')];
-        var problem = !file.Exists ? $"The commit's signature does not cover the downloaded {item}, because the folder has no {LockFileName}."
+        var problem = !file.Exists ? $"The commit's signature does not cover the downloaded {item}, because the playbook's folder has no {LockFileName}."
             : pinned.Any(other => other.StartsWith(item + " ", StringComparison.Ordinal))
                 ? $"The downloaded {item} does not match its digest in {LockFileName}."
                 : $"The downloaded {item} is not listed in {LockFileName}.";

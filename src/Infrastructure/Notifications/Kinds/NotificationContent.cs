@@ -51,7 +51,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             {
                 "approval.requested" => $"Approval requested: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
                 "approval.reminder" =>
-                    $"Still waiting for approval, due soon: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
+                    $"Approval due soon: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
                 "approval.expired" =>
                     $"Approval overdue: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}. You can still approve or reject it",
                 "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",

@@ -149,7 +149,7 @@ public sealed class NotificationClient : IDisposable
         }
         catch (AccessTokenException e)
         {
-            return new(null, $"{settings.Name} could not sign in: {e.Message}");
+            return new(null, $"could not sign in to {settings.Name}: {e.Message}");
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
         {

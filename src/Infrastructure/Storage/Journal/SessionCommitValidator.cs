@@ -14,12 +14,12 @@ internal static class SessionCommitValidator
         foreach (var stored in commit.Events)
         {
             if (stored.SessionId != commit.Session) throw CreateInvalidCommitException(commit, $"an event from run {stored.SessionId}");
-            if (stored.EventId != ++expected) throw CreateInvalidCommitException(commit, $"event {stored.EventId} where {expected} is expected");
+            if (stored.EventId != ++expected) throw CreateInvalidCommitException(commit, $"event {stored.EventId} instead of event {expected}");
             if (stored.Hash.IsDefault || stored.Hash.Length != EventChain.HashBytes)
                 throw CreateInvalidCommitException(commit, $"event {stored.EventId} without a hash");
             if (!IsStorableText(stored.Payload) || !IsStorableText(stored.Actor) || !IsStorableText(stored.WorkerId)
                 || !IsStorableText(stored.TraceId))
-                throw CreateInvalidCommitException(commit, $"event {stored.EventId} with a NUL or an unpaired surrogate");
+                throw CreateInvalidCommitException(commit, $"event {stored.EventId} with a NUL character or an unpaired surrogate");
         }
         if (commit.ExpectedSeq == 0 && (commit.Row.Static is null || commit.Plan is null || commit.Events.IsEmpty))
             throw CreateInvalidCommitException(commit, "a create operation without a static row, plan or events");
@@ -52,7 +52,7 @@ internal static class SessionCommitValidator
             isStorable &= IsStorableText(assignment.FailureReason) && IsStorableText(assignment.WorkerId.Value);
         foreach (var notice in commit.Outbox) isStorable &= IsStorableText(notice.Key) && IsStorableText(notice.PayloadJson);
         isStorable &= AreAuditEntriesStorable(commit.Audit);
-        if (!isStorable) throw CreateInvalidCommitException(commit, "a NUL or an unpaired surrogate in a row");
+        if (!isStorable) throw CreateInvalidCommitException(commit, "a NUL character or an unpaired surrogate in a row");
     }
 
     private static bool AreAuditEntriesStorable(ImmutableArray<AuditEntry> entries)

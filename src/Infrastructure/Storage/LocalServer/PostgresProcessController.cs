@@ -54,7 +54,7 @@ internal sealed class PostgresProcessController(
         if (!result.Succeeded || running is null)
             throw new StorageStartException(
                 "server_start_failed",
-                $"The private PostgreSQL did not start ({result.Output.ReplaceLineEndings(" ")}). Last lines of {layout.LogFile}:\n{ReadLastLogLines()}"
+                $"The built-in PostgreSQL server did not start ({result.Output.ReplaceLineEndings(" ")}). Last lines of {layout.LogFile}:\n{ReadLastLogLines()}"
             );
         ProcessId = running.ProcessId;
         logger.LogPostgresStarted(ProcessId, layout.SocketDirectory, layout.Home);

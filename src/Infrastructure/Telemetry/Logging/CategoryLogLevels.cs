@@ -38,7 +38,7 @@ internal sealed class CategoryLogLevels
         minimum.EnsureOnlyKnownKeys("Default", "Override");
         var (shorthand, standard) = (minimum.Value is { Length: > 0 } ? ParseLevel(minimum) : null, ReadLevel(minimum.GetSection("Default")));
         if (shorthand is not null && standard is not null)
-            throw minimum.CreateError("sets the log level twice: as its own value and in 'Default'. Remove one of them.");
+            throw minimum.CreateError("sets the log level twice: directly and in its 'Default' key. Remove one of them.");
         levels._default = shorthand ?? standard ?? levels._default;
         foreach (var category in minimum.GetSection("Override").ReadChildren())
             levels._overrides[NormalizeCategory(category.Key)] = ReadLevel(category) ?? throw category.CreateError("needs a level, such as Debug.");

@@ -93,7 +93,7 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
             return GetVariable(ContainerFullUri) is { } full ? ParseEndpointUrl(full, ContainerFullUri) : null;
         if (options.ContainerEndpoint is not { } endpoint)
             throw AwsCredentialHttpClient.CreateError(
-                $"{ContainerRelativeUri} is set. Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT (docs/guides/vault.md)");
+                $"{ContainerRelativeUri} is set, so you must also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT (docs/guides/vault.md)");
         return ParseEndpointUrl($"{endpoint.GetLeftPart(UriPartial.Authority)}/{path.TrimStart('/')}", ContainerRelativeUri);
     }
 

@@ -48,7 +48,7 @@ internal sealed class VaultLoginIdentity(VaultOptions options, TimeProvider time
         }
         catch (VaultException error)
         {
-            _failure = ($"the server's token was not refreshed: {error.Message}", now + RetryInterval);
+            _failure = ($"the server's Vault token could not be refreshed: {error.Message}", now + RetryInterval);
         }
 
         return _failure?.Message;

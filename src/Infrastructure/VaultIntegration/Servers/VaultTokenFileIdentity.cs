@@ -63,7 +63,7 @@ internal sealed class VaultTokenFileIdentity(VaultOptions options, string path, 
         {
             // HTTP 400 means that the token is not renewable, such as a root or batch token.
             _renewAt = error.Status == 400 ? DateTimeOffset.MaxValue : now + RetryInterval;
-            return $"the token in {setting} was not renewed and must be replaced if it expires: {error.Message}";
+            return $"the token in {setting} could not be renewed and must be replaced if it expires: {error.Message}";
         }
     }
 }

@@ -56,7 +56,7 @@ public sealed class AwsLoginTests(RealVaultFixture vault) : IClassFixture<RealVa
     [InlineData("environment", "AWS_REGION", "us-east-1", "403 from STS")]
     [InlineData("web-identity", "AWS_ROLE_ARN", "arn:aws:iam::123456789012:role/other", "HTTP 403 (InvalidIdentityToken)")]
     [InlineData("container-relative", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/garbled", "contains no credentials")]
-    [InlineData("container-relative", "AWS_CONTAINER_ENDPOINT", null, "Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT")]
+    [InlineData("container-relative", "AWS_CONTAINER_ENDPOINT", null, "also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT")]
     [InlineData("container-full", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", null, "HTTP 401")]
     [InlineData("container-full", "AWS_CONTAINER_CREDENTIALS_FULL_URI", "not an address", "must be an https URL")]
     [InlineData("instance-setting", "AWS_EC2_METADATA_DISABLED", "true", "no credential source is configured")]

@@ -111,7 +111,7 @@ public sealed class ServerVaultIdentitiesTests(RealVaultFixture vault) : IClassF
 
         await vault.WriteAsRootAsync("auth/token/revoke", new { token });
         var problem = (await AdvanceClockAndRenewAsync(server.Revoker!, minutes: 6)).ShouldNotBeNull();
-        problem.ShouldContain("CAVRA_VAULT__REVOKER_TOKEN_FILE was not renewed");
+        problem.ShouldContain("CAVRA_VAULT__REVOKER_TOKEN_FILE could not be renewed");
         problem.ShouldNotContain(token);
     }
 

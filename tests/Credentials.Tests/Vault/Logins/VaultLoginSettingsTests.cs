@@ -8,7 +8,7 @@ public sealed class VaultLoginSettingsTests
     [Theory]
     [InlineData("AUTH=token", "CAVRA_VAULT__AUTH must be approle, kubernetes, jwt, cert, aws or endpoint, not 'token'")]
     [InlineData("AUTH=cert CLIENT_CERT_FILE=c", "CAVRA_VAULT__CLIENT_KEY_FILE is required")]
-    [InlineData("AUTH=cert ADDRESS=http://127.0.0.1:1", "CAVRA_VAULT__ADDRESS must be https for a certificate login")]
+    [InlineData("AUTH=cert ADDRESS=http://127.0.0.1:1", "CAVRA_VAULT__ADDRESS must use https for a certificate login")]
     [InlineData("AUTH=aws ROLE=r", "CAVRA_VAULT__AWS_STS_ENDPOINT must be")]
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=http://sts.invalid", "CAVRA_VAULT__AWS_STS_ENDPOINT must be")]
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=https://sts.invalid/path", "CAVRA_VAULT__AWS_STS_ENDPOINT must be")]
