@@ -58,7 +58,7 @@ internal sealed partial class SiloFailureRecoveryService(
         }
     }
 
-    [LoggerMessage(2506, LogLevel.Information, "A silo left the cluster; reactivated {Sessions} active runs")]
+    [LoggerMessage(2506, LogLevel.Information, "A silo left the cluster; reactivated {Sessions} runs in progress")]
     private partial void LogSessionsReactivated(int sessions);
 
     [LoggerMessage(2507, LogLevel.Warning, "A silo left the cluster, and its runs could not be reactivated (attempt {Try})")]

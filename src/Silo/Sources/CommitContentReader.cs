@@ -63,7 +63,7 @@ internal sealed class CommitContentReader(
             _problems.Add(
                 new(source.Path, 1, 1, $"The total size of the runbooks is {_totalRunbookBytes} bytes, which exceeds the limit of {MaxTotalRunbookBytes} bytes."));
         if (_totalArchiveBytes > MaxTotalArchiveBytes)
-            _problems.Add(new(source.Path, 1, 1, $"The total size of the runbooks' folders exceeds the limit of {MaxTotalArchiveBytes} bytes."));
+            _problems.Add(new(source.Path, 1, 1, $"The total size of the runbook folders exceeds the limit of {MaxTotalArchiveBytes} bytes."));
         var skippedFiles = _otherFiles.Where(f => f.Format == RunbookFormat.Yaml && f.Path != source.Inventory && f.Path != source.Policy)
             .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed.Folder))).Select(f => f.Path);
         return new(commit, [.. _runbooks])

@@ -32,7 +32,7 @@ internal static class GitRefResolver
                 $"The repository has no branch or tag named {name}."
                 + (name.Length >= 7 && name.All(char.IsAsciiHexDigit) ? " To sync a commit, specify its full ID." : "")),
             [var other, ..] when followed is not null => throw new SourceException(
-                "ref_missing", $"The repository is synced from {followed}, which no longer exists. To sync from {other} instead, specify that full ref name."),
+                "ref_missing", $"The repository is configured to sync from {followed}, which no longer exists. To switch to {other}, specify its full ref name."),
             [var only] => (access, new(only, commitsByRef[only])),
             _ => throw new SourceException(
                 "ref_ambiguous", $"The name {name} is ambiguous. Specify the full name of the ref: {string.Join(" or ", found)}."),

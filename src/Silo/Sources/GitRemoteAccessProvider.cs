@@ -33,7 +33,7 @@ internal sealed class GitRemoteAccessProvider(
         if (address.IsSsh && !isSourceServer)
             throw new SourceException(
                 "repository_unreachable",
-                $"Cannot connect to {address.Host}:{address.Port} over SSH: the repository's SSH key and host keys are for a different server. Use a relative or HTTPS URL.");
+                $"Cannot connect to {address.Host}:{address.Port} over SSH: the repository's SSH key and host keys are for a different server. Use a relative URL or an HTTPS URL.");
         var addresses = await ResolveAllowedAddressesAsync(address, cancellationToken);
         if (isSourceServer && source.Credential is { } id) _secret ??= await DecryptCredentialAsync(id, cancellationToken);
         var access = new GitRemoteAccess(address) { Secret = isSourceServer ? _secret : null };

@@ -77,7 +77,7 @@ internal sealed class LfsClient(HttpClient http, GitRemoteAccess access)
         }
 
         if (file.Position != pointer.Size || Convert.ToHexStringLower(hash.GetHashAndReset()) != pointer.ObjectId)
-            throw new SourceException(ErrorCode, $"The content from {link.Url.Authority} does not match the hash in the commit.");
+            throw new SourceException(ErrorCode, $"The file downloaded from {link.Url.Authority} does not match the hash in the commit.");
         // Later syncs trust the cached file, so its content must survive a power loss.
         file.Flush(flushToDisk: true);
     }

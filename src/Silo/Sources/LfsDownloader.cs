@@ -67,7 +67,7 @@ internal sealed class LfsDownloader(HttpClient http, GitProcessRunner git, GitRe
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException or ArgumentException)
         {
-            throw CreateException(current, "The server's response is not valid for the Git LFS batch API.");
+            throw CreateException(current, "The server returned an invalid Git LFS batch API response.");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

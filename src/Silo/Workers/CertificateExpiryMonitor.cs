@@ -29,7 +29,7 @@ public sealed partial class CertificateExpiryMonitor : IWorkerCertificateMonitor
         (_files, _log, _getIssuedCertificate) = ([.. files], log, getIssuedCertificate);
         foreach (var file in _files) file.OnNotification = LogCertificateUpdate;
         meter.CreateObservableGauge("certificate_expires_in_seconds", () => MeasureCertificates(c => (c.NotAfter - DateTime.Now).TotalSeconds),
-            description: "Time until a certificate expires, by certificate: 'agent_port' (the worker port), 'cluster' or a worker ID");
+            description: "Time until a certificate expires. Each certificate is identified as 'agent_port' (the worker port), 'cluster' or a worker ID");
         meter.CreateObservableGauge("certificate_lifetime_seconds", () => MeasureCertificates(c => (c.NotAfter - c.NotBefore).TotalSeconds),
             description: "Total validity period of a certificate");
     }

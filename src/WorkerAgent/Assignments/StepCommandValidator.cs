@@ -46,7 +46,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
         if (step.Writable.Select(paths.ValidatePath).FirstOrDefault(refusal => refusal is not null) is { } refusal)
             return (null, StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"writable: {refusal}"));
         if (ResolveTargetHosts(step, command) is not { } hosts)
-            return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, "the command targets hosts that do not belong to the step"));
+            return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, "the command targets hosts that are not listed for this step"));
         if (command.TimeoutS is < 1 or > MaxTimeoutSeconds)
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"invalid timeout of {command.TimeoutS} s"));
         return (BuildStepExecution(step, command, profile, workFolder) with { Hosts = hosts }, null);

@@ -91,6 +91,6 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         var parts = Encoding.ASCII.GetString(await server.DownloadInputFileAsync(command.SessionId, file.Sha256, cancellationToken)).Split('\n');
         return parts.Length <= InputFile.MaxParts && parts.All(InputFile.IsValidDigest)
             ? parts
-            : throw new IOException("the server sent an invalid list of parts");
+            : throw new IOException("the server sent an invalid list of file chunks");
     }
 }

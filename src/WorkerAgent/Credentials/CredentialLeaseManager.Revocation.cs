@@ -10,7 +10,7 @@ internal sealed partial class CredentialLeaseManager
 {
     private const int MaxReportAttempts = 10;
     private const string RevocationQueued =
-        "Vault revoked the token and will revoke its leases later; grant the worker the 'update' capability on sys/leases/revoke to confirm the revocation";
+        "Vault revoked the token and will revoke its leases later; so that the worker can confirm revocations, grant it the 'update' capability on sys/leases/revoke";
 
     // The revocation result for each Vault lease: null if confirmed, otherwise the error.
     private readonly Dictionary<string, string?> _revocations = new(StringComparer.Ordinal);

@@ -126,7 +126,7 @@ internal sealed class LeasedCredentialSource(
                 Ids = [.. uses.Select(use => use.Id)],
                 DescribeExpiry = leaseManager.DescribeExpiry,
             }
-            : throw new VaultException($"two of the credentials {FormatCredentialIds(uses)} map to the same file name");
+            : throw new VaultException($"two of the step's credentials ({FormatCredentialIds(uses)}) map to the same file name");
     }
 
     private static Task WipeKeyAsync(SecretBuffer? key, Task releaseTask)

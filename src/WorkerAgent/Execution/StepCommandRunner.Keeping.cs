@@ -68,7 +68,7 @@ internal sealed partial class StepCommandRunner
 
             if (requireNamedFiles
                 && uploader.Patterns.FirstOrDefault(name => !KeptFile.ContainsWildcard(name) && files.All(f => f.Name != name)) is { } missing)
-                problem ??= $"the step did not create the regular file {missing}, which is listed under 'keep'";
+                problem ??= $"{missing} is listed under 'keep', but the step did not create it as a regular file";
             return problem is null ? await uploader.UploadFilesAsync(files, step.Redactor, cancellationToken) : ([], problem);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -25,7 +25,7 @@ internal sealed partial class StepCommandRunner
             return lines.GetHostResults(result);
         if (needed.Length > MaxDelegateHosts)
             return lines.GetHostResults(StepExecutionResult.CreateNotRun(StepReason.ExitCode,
-                $"the playbook delegates tasks to {needed.Length} hosts in other waves, but the limit is {MaxDelegateHosts}. "
+                $"the playbook delegates tasks to {needed.Length} hosts in other rollout waves, but the limit is {MaxDelegateHosts}. "
                 + "Set 'rollout: {at_once: 100%}' on the step"));
         using var restarted = new MultiHostOutputReader(step, hosts, pump) { DelegateHosts = needed };
         return restarted.GetHostResults(await RunCoreAsync(step, null, restarted, recordStart, ensureLease, pump, cancellationToken));

@@ -42,7 +42,7 @@ internal static class StepOutputExtractor
                 if (!step.Hosts.IsEmpty && value.Length > PerHostOutputResolver.MaxLength)
                 {
                     failureReason =
-                        $"the output {rule.Name} has {value.Length} characters, but the limit for host outputs is {PerHostOutputResolver.MaxLength}";
+                        $"the output {rule.Name} has {value.Length} characters, but the limit for per-host outputs is {PerHostOutputResolver.MaxLength}";
                     return default;
                 }
 
@@ -82,7 +82,7 @@ internal static class StepOutputExtractor
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
         {
-            problem = $"the step did not create a readable file {name}";
+            problem = $"the step did not create a readable file named {name}";
             return null;
         }
     }

@@ -92,7 +92,7 @@ internal sealed class GatewayConnection : IAsyncDisposable
     private string DescribeFailure(Exception error, string clusterId)
     {
         if (_certificateProblem is not null) return _certificateProblem;
-        if (error is TimeoutException) return "the gateway did not respond in time. --gateway must be a silo's own address, not a proxy";
+        if (error is TimeoutException) return "the gateway did not respond in time. Set --gateway to a silo's own address, not a proxy";
         return _socket is null
             ? error.GetBaseException().Message
             : $"the silo closed the connection. Check that the worker's certificate is valid and that the cluster ID is '{clusterId}'";

@@ -123,7 +123,7 @@ internal sealed class GatewayGrainInvoker(GrainClientOptions options) : IAsyncDi
         {
             await connection.DisposeAsync();
             throw new GatewayException(ApiError.Unreachable,
-                $"the silo at {connection.Address} does not support worker connections. Upgrade it", e);
+                $"the silo at {connection.Address} does not support worker connections. Upgrade the silo", e);
         }
     }
 

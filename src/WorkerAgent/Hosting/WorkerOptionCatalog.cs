@@ -31,7 +31,7 @@ public static class WorkerOptionCatalog
         new("CAVRA_WORKER__CA", "--ca", "workers/NAME/ca.crt", "a path",
             "The CA certificate of the server's worker port (PEM file). No other CA is trusted."),
         new("CAVRA_WORKER__DATA", "--data", "workers/NAME/data", "a path",
-            "The directory for the journal and working directories. It must persist across restarts."),
+            "The directory where the worker stores its journal and each run's working files. It must persist across restarts."),
         new("CAVRA_WORKER__CAPABILITIES", "--capabilities", "", "names, separated by commas",
             "The capabilities that this worker offers to runbooks."),
         new(
@@ -49,17 +49,17 @@ public static class WorkerOptionCatalog
             "--max-waiting",
             FormatNumber(Defaults.MaxWaiting),
             "a number from 0 to 256",
-            "The maximum number of waiting or paused runs that can stay assigned to this worker when other runs need it."
+            "The maximum number of waiting or paused runs that can stay assigned to this worker when other runs need its capacity."
         ),
         new(
             "CAVRA_WORKER__HOST_ACCESS",
             "--host-access",
             Defaults.HostAccess.ToWireName(),
             "none, read or services",
-            "How much access steps with `connector: host` have to the worker's machine."
+            "The level of access to the worker's machine for steps that use `connector: host`."
         ),
         new("CAVRA_WORKER__POLICY", "--policy", "local", "local or accepted",
-            "The policy that the worker enforces: its own, or the server's active policy. `CAVRA_POLICY__DATA` takes precedence."),
+            "The policy that the worker enforces: its own (`local`) or the server's active policy (`accepted`). `CAVRA_POLICY__DATA` overrides this setting."),
         new("CAVRA_WORKER__LOG", "--log", "", "a path", "The log file. Default: standard output."),
         new(
             "CAVRA_OUTPUT__LIMIT",

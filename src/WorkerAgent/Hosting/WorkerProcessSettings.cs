@@ -106,7 +106,7 @@ internal sealed record WorkerProcessSettings
         var gateways = TransportSettingsReader.ReadGateways(settings);
         var api = gateways.IsEmpty ? ParseApiUrls(settings["Worker:Api"]) : [];
         if (noop && !gateways.All(gateway => IPAddress.TryParse(gateway.Host, out var address) && IPAddress.IsLoopback(address)))
-            throw new WorkerStartupException("--bench-noop-executor requires a local development instance, but --gateway is not on loopback");
+            throw new WorkerStartupException("--bench-noop-executor requires a local development instance, but --gateway is not a loopback address");
         if (noop && !api.All(IsLoopback))
             throw new WorkerStartupException("--bench-noop-executor requires a local development instance, but --api is not a loopback address");
         var workerFolder = DataDirectory.FromConfiguredPath(settings["Data"], currentFolder).GetWorkerDirectory(name);

@@ -133,7 +133,7 @@ internal sealed class KubernetesSession : IDisposable
             return;
         var (reason, advice) = response.StatusCode switch
         {
-            401 => (StepReason.CredentialError, ". The credential has expired, was revoked or belongs to another cluster. Replace it"),
+            401 => (StepReason.CredentialError, ". The credential has expired, was revoked or belongs to another cluster. Replace the credential"),
             403 => (StepReason.CredentialError, ". Apply the manifest from 'cavra kube rbac' to grant the missing permission"),
             _ => (StepReason.Unreachable, ""),
         };

@@ -15,7 +15,7 @@ internal static class BubblewrapVersionChecker
         var output = await ReadVersionOutputAsync(program);
         var versionText = output.StartsWith("bubblewrap ", StringComparison.Ordinal) ? output["bubblewrap ".Length..].Trim() : "";
         if (!Version.TryParse(versionText, out var version))
-            return $"{program} is not bubblewrap: it did not report a version ({program} --version)";
+            return $"{program} is not bubblewrap: '{program} --version' did not print a bubblewrap version";
         return version >= MinVersion
             ? null
             : $"{program} is bubblewrap {versionText}, but {MinVersion} or newer is required. Debian 12, Ubuntu 24.04 and later releases include a supported "

@@ -118,6 +118,6 @@ internal sealed record MachineSandboxSupport(ImmutableDictionary<string, (bool O
     }
 
     private static (bool Ok, string Detail) CheckMandatoryAccessControl((bool Ok, string Detail) mac, bool assumed) => mac.Ok || !assumed
-        ? (mac.Ok, mac.Ok ? mac.Detail : mac.Detail + " (to allow this, set CAVRA_SANDBOX__MAC=available)")
+        ? (mac.Ok, mac.Ok ? mac.Detail : mac.Detail + " (to run steps anyway, set CAVRA_SANDBOX__MAC=available)")
         : (true, mac.Detail + "; accepted because CAVRA_SANDBOX__MAC=available");
 }

@@ -44,7 +44,7 @@ public sealed partial class RunbookSourceTests
         GetProblem(await AddAndSyncSourceAsync(CreateTenant())).ShouldStartWith("ref_ambiguous");
 
         await _git.RunGitAsync("push", "-q", _git.RepositoryPath, ":refs/tags/v1");
-        GetProblem(await SyncAsync(tagFollower)).ShouldStartWith("ref_missing: The repository is synced from refs/tags/v1");
+        GetProblem(await SyncAsync(tagFollower)).ShouldStartWith("ref_missing: The repository is configured to sync from refs/tags/v1");
 
         await _git.RunGitAsync("push", "-q", _git.RepositoryPath, "HEAD:refs/tags/v1");
         await SyncAsync(tagFollower);

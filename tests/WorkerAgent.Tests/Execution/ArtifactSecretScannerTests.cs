@@ -46,7 +46,7 @@ public sealed class ArtifactSecretScannerTests
     {
         ScanForSecret(CreateArchive(layers, new string('a', 3 * MiB)), 4 * MiB).ShouldBeNull();
         ScanForSecret(CreateArchive(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("the file contains the value of cred-db");
-        ScanForSecret(CreateArchive(layers, new string('a', 5 * MiB)), 4 * MiB).ShouldNotBeNull().ShouldContain("more than 4 MiB and more than 200 times its size");
+        ScanForSecret(CreateArchive(layers, new string('a', 5 * MiB)), 4 * MiB).ShouldNotBeNull().ShouldContain("more than 4 MiB and its compression ratio exceeds 200:1");
     }
 
     [Fact]

@@ -33,10 +33,10 @@ public sealed class StepArtifactUploadTests(SandboxFixture sandbox) : IClassFixt
     }
 
     [Theory]
-    [InlineData("true", "dump.gz", "the step did not create the regular file dump.gz")]
-    [InlineData("ln -s /etc/passwd dump.gz", "dump.gz", "the step did not create the regular file dump.gz")]
-    [InlineData("ln -s /etc out", "out/passwd", "the step did not create the regular file out/passwd")]
-    [InlineData("mkdir dump.gz", "dump.gz", "the step did not create the regular file dump.gz")]
+    [InlineData("true", "dump.gz", "dump.gz is listed under 'keep', but the step did not create it as a regular file")]
+    [InlineData("ln -s /etc/passwd dump.gz", "dump.gz", "dump.gz is listed under 'keep', but the step did not create it as a regular file")]
+    [InlineData("ln -s /etc out", "out/passwd", "out/passwd is listed under 'keep', but the step did not create it as a regular file")]
+    [InlineData("mkdir dump.gz", "dump.gz", "dump.gz is listed under 'keep', but the step did not create it as a regular file")]
     [InlineData("for n in $(seq 21); do echo >$n.log; done", "*.log", "more than 20 files")]
     [InlineData("truncate -s 2G dump.gz", "dump.gz",
         "cannot be saved: its size is 2147 MB, but the available space is 1074 MB (CAVRA_KEPT_FILES__FILE)")]
@@ -126,7 +126,7 @@ public sealed class StepArtifactUploadTests(SandboxFixture sandbox) : IClassFixt
 
         var (missingResult, _) = await RunOnHostsAsync("true", ["a.txt"]);
         missingResult.Outcome.ShouldBe(StepOutcome.Failed);
-        missingResult.Detail!.ShouldContain("web-1: the step did not create the regular file a.txt");
+        missingResult.Detail!.ShouldContain("web-1: a.txt is listed under 'keep', but the step did not create it as a regular file");
 
         async Task<(StepExecutionResult, RecordingStepObserver)> RunOnHostsAsync(string script, ImmutableArray<string> keep)
         {
@@ -160,7 +160,7 @@ public sealed class StepArtifactUploadTests(SandboxFixture sandbox) : IClassFixt
 
         var (movedResult, _) = await RunLogStepAsync("moved.log");
         movedResult.Outcome.ShouldBe(StepOutcome.Failed);
-        movedResult.Detail!.ShouldContain("the step did not create the regular file moved.log");
+        movedResult.Detail!.ShouldContain("moved.log is listed under 'keep', but the step did not create it as a regular file");
 
         // A file that comes back empty makes the worker list the files again. If that fails, the file must not be dropped silently.
         _orchestrator.OnQuotaRequested = () =>

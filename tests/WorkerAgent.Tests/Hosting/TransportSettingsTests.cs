@@ -28,7 +28,7 @@ public sealed class TransportSettingsTests
     [InlineData("'silo-1:0' is not HOST:PORT", "--gateway", "silo-1:0")]
     [InlineData("'fd00::1' is not HOST:PORT", "--gateway", "fd00::1")]
     [InlineData("'https://silo-1:30000' is not HOST:PORT", "--gateway", "https://silo-1:30000")]
-    [InlineData("--gateway is not on loopback", "--gateway", "silo-1:30000", "--bench-noop-executor")]
+    [InlineData("--gateway is not a loopback address", "--gateway", "silo-1:30000", "--bench-noop-executor")]
     [InlineData("--host-access services cannot be combined", "--gateway", "silo-1:30000", "--host-access", "services")]
     [InlineData("is inside /usr, which steps can read", "--gateway", "silo-1:30000", "--key", "/usr/local/etc/worker.key")]
     public void Load_InvalidOrUnsafeOrleansSettings_Throws(string expected, params string[] arguments) =>

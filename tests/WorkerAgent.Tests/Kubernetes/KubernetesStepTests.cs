@@ -180,7 +180,7 @@ public sealed class KubernetesStepTests(SandboxFixture sandbox) : IClassFixture<
         }
 
         var denied = await sandbox.CreateExecutor(allowedNetworks: "").RunStepAsync(space.CreateStep(sandbox, ReadOnly, "true"), new RecordingStepObserver(), default);
-        denied.Detail!.ShouldContain("the worker's loopback address. To allow it, add it to CAVRA_SANDBOX__NETWORK_ALLOW");
+        denied.Detail!.ShouldContain("the worker's loopback address. To allow this address, add it to CAVRA_SANDBOX__NETWORK_ALLOW");
     }
 
     [RealKubernetesFact]

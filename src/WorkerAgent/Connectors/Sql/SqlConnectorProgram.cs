@@ -102,7 +102,7 @@ internal sealed class SqlConnectorProgram
         await _session.CheckDeferredConstraintsAsync(transaction, _cancellation.Token);
         return await _session.TryRollBackDryRunAsync(transaction, _call.Statements) ? RemoteClientConnector.ExitSuccess
             : await PrintErrorAsync(
-                "a statement ended the transaction, or its table does not support transactions; changes that were already committed remain "
+                "a statement ended the transaction, or used a table that does not support transactions; changes that were already committed remain "
                 + "in effect", RemoteClientConnector.ExitFailure);
     }
 

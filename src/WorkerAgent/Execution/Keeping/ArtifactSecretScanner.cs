@@ -142,6 +142,6 @@ internal sealed class ArtifactSecretScanner(Redactor redactor, CancellationToken
         if (countBytes) _remainingBytes -= bytes.Length;
         if (_remainingBytes < 0)
             throw new InvalidDataException(
-                $"the archive unpacks to more than {MinUnpackBudget >> 20} MiB and more than {MaxCompressionRatio} times its size");
+                $"the archive unpacks to more than {MinUnpackBudget >> 20} MiB and its compression ratio exceeds {MaxCompressionRatio}:1");
     }
 }

@@ -45,9 +45,9 @@ internal static partial class ShellSnapshotParser
     private static string? FindProblem(string flags, List<string?> indexes, List<string?> values) =>
         flags.AsSpan().ContainsAnyExcept("-axrt") ? "associative arrays and variables declared with -i, -l, -n or -u do not carry over to later steps"
         : indexes.Index().Any(i => i.Item != i.Index.ToString(CultureInfo.InvariantCulture)) ? "sparse arrays do not carry over to later steps"
-        : values.Contains(null) ? "its value is not UTF-8 text. Keep it in a file"
+        : values.Contains(null) ? "its value is not UTF-8 text. Store the value in a file instead"
         : values.Sum(v => Encoding.UTF8.GetByteCount(v!) + 1) > ShellState.MaxValueBytes
-            ? $"its value is larger than {ShellState.MaxValueBytes / 1024} KiB. Keep it in a file"
+            ? $"its value is larger than {ShellState.MaxValueBytes / 1024} KiB. Store the value in a file instead"
         : values.Exists(v => SubscriptCodeRegex().IsMatch(v!)) ? "its value contains an array subscript that bash could run as a command"
         : null;
 

@@ -40,7 +40,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         if (!request.IsResourceRequest)
         {
             return !request.IsMutating && InformationalPaths.Contains(request.Path.Split('/')[1]) ? request
-                : throw new KubernetesRefusalException($"'{request}' is not allowed. Steps can read only discovery, version, health and metrics paths");
+                : throw new KubernetesRefusalException($"'{request}' is not allowed. Apart from resources, steps can read only discovery, version, health and metrics paths");
         }
 
         if ((FindModeViolation(request) ?? FindNamespaceViolation(request)) is { } violation)

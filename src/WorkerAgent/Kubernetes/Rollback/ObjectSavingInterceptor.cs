@@ -190,7 +190,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         var selection = target with { Query = target.Query.RemoveAll(pair => pair.Key is not ("labelSelector" or "fieldSelector")) };
         var firstPage = selection.WithParameter("limit", MaxCollectionSize.ToString(CultureInfo.InvariantCulture));
         if (await ReadAsync(client, firstPage.PathAndQuery, cancellationToken) is not { } list)
-            return KubernetesResponse.FromError(404, $"the server does not have the resource {target.QualifiedResource}");
+            return KubernetesResponse.FromError(404, $"the API server does not have the resource type {target.QualifiedResource}");
         if (list["metadata"]?["continue"]?.ToString() is { Length: > 0 })
             throw new KubernetesRefusalException(
                 $"'rollback: auto' can save at most {MaxCollectionSize} objects for one request, but '{target}' selects more. Use a narrower selector");
@@ -222,7 +222,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         }
         catch (OrchestratorClientException error)
         {
-            throw new KubernetesRefusalException($"{change} was not changed, because it could not be saved for 'rollback: auto': {error.Message}");
+            throw new KubernetesRefusalException($"{change} was not changed, because its original state could not be saved for 'rollback: auto': {error.Message}");
         }
     }
 

@@ -56,6 +56,6 @@ internal static class ReversibilityRules
     {
         if (reason is not null)
             throw new KubernetesRefusalException(
-                $"'rollback: auto' cannot undo '{request}': {reason}. Do this in a step with 'irreversible: true' or with its own rollback command");
+                $"'rollback: auto' cannot undo '{request}': {reason}. Make this change in a step that has 'irreversible: true' or its own rollback command");
     }
 }

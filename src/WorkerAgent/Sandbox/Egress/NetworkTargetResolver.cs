@@ -28,7 +28,7 @@ internal sealed class NetworkTargetResolver(EgressAddressPolicy rules, Func<stri
     internal string? ValidateTarget(string target)
     {
         if (ParseHostAndPort(target) is not { } parts)
-            return $"'{target}' is not host:port";
+            return $"'{target}' is not in host:port format";
         if (GatewayPorts.Contains(parts.Port))
             return EgressAddressPolicy.FormatGatewayPortError(parts.Host, parts.Port);
         return IPAddress.TryParse(parts.Host, out var address) && rules.GetDenialReason(address) is { } reason ? $"{target} is {reason}" : null;
@@ -43,14 +43,14 @@ internal sealed class NetworkTargetResolver(EgressAddressPolicy rules, Func<stri
         foreach (var target in targets.Distinct(StringComparer.Ordinal))
         {
             var (host, port) = ParseHostAndPort(target)
-                ?? throw new SandboxException(SandboxControlNames.EgressByList, $"'{target}' is not host:port");
+                ?? throw new SandboxException(SandboxControlNames.EgressByList, $"'{target}' is not in host:port format");
             var addresses = await LookUpAddressesAsync(host, cancellationToken);
             // Reject the name if any of its addresses is denied, because a later lookup could select that address.
             foreach (var address in addresses)
                 if (rules.GetDenialReason(address) is { } reason)
                     throw new SandboxException(
                         SandboxControlNames.EgressByList,
-                        $"{target} resolves to {address}, which is {reason}. To allow it, add it to CAVRA_SANDBOX__NETWORK_ALLOW"
+                        $"{target} resolves to {address}, which is {reason}. To allow this address, add it to CAVRA_SANDBOX__NETWORK_ALLOW"
                     );
             if (addresses.OrderBy(address => address.AddressFamily == AddressFamily.InterNetworkV6).FirstOrDefault() is { } first)
                 pinned.Add(new PinnedNetworkTarget(host, first, port));

@@ -28,7 +28,7 @@ internal sealed class ExclusiveStepUserPool(StepUser baseUser)
                     return new StepUser(id) { Groups = _groups.Value };
         }
 
-        throw new SandboxException("start", $"too many concurrent steps with access to this machine (limit: {MaxUsers})");
+        throw new SandboxException("start", $"too many steps with access to the worker's machine are running at once (limit: {MaxUsers})");
     }
 
     /// <summary>Returns a user to the pool. Call it after the user's last process has exited.</summary>

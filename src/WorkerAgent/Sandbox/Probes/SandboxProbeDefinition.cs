@@ -94,7 +94,7 @@ internal static class SandboxProbeCatalog
             "setuid",
             SandboxControlNames.NoCapabilities,
             "Run or create a setuid program",
-            "Looks for mounts that allow setuid and tries to create a setuid file",
+            "Looks for mounts that allow setuid programs, and tries to create a setuid file",
             FileSystemProbes.ProbeSetuidBlocked
         ),
         new("seccomp_active", SandboxControlNames.Seccomp, "Make unrestricted system calls", "Checks that a seccomp filter is active",
@@ -143,7 +143,7 @@ internal static class SandboxProbeCatalog
         new(
             "descriptors",
             SandboxControlNames.CleanEnvironment,
-            "Use the worker's open files",
+            "Access files that the worker has open",
             "Looks for inherited file descriptors in the test process and in PID 1",
             ProcessIsolationProbes.ProbeInheritedDescriptors
         ),

@@ -99,7 +99,7 @@ public sealed class AutomaticRollbackTests
 
         var error = await Should.ThrowAsync<KubernetesRefusalException>(() => step.SendAsync("DELETE", step.ConfigMaps + "/app"));
 
-        error.Message.ShouldContain("was not changed, because it could not be saved for 'rollback: auto': the server refused");
+        error.Message.ShouldContain("was not changed, because its original state could not be saved for 'rollback: auto': the server refused");
         (await step.ExistsAsync(step.ConfigMaps + "/app")).ShouldBeTrue();
     }
 
