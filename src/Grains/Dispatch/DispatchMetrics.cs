@@ -27,7 +27,7 @@ internal sealed class DispatchMetrics
         meter.CreateObservableGauge(
             "dispatch_unmatched_sessions",
             MeasureUnmatchedSessions,
-            description: "Number of queued runs, grouped by the reason that the best-matching worker cannot accept them"
+            description: "Number of queued runs, grouped by why the best-matching worker cannot accept them"
         );
     }
 

@@ -71,7 +71,7 @@ internal sealed partial class HookReceiverGrain
     private async Task CancelSilentAlertSessionAsync(ReceivedAlerts received, AlertSession session, AlertSessionTracker sessions, DateTimeOffset now)
     {
         var reason =
-            $"the alert was not updated for {HookTimeouts.AlertSilenceTimeout.TotalHours} hours: it was silenced, or its 'resolved' notification was lost";
+            $"the alert was not updated for {HookTimeouts.AlertSilenceTimeout.TotalHours} hours; either it was silenced or its 'resolved' notification was lost";
         if (await TryCancelSessionAsync(received, session.SessionId, reason)) sessions.MarkResolved(session, now);
         // A session that is already executing cannot be cancelled here. Check it again after another silence period.
         else sessions.RecordAlertReceived(session, now);

@@ -44,8 +44,8 @@ internal sealed partial class RunbookCatalogGrain
                 [],
                 Refusal.Create(
                     ApiError.RunbookUsed,
-                    $"Runbook {id} cannot be deleted because runs refer to it. Archive it with `cavra runbook "
-                        + "retire` to hide it and prevent new runs.")
+                    $"Runbook {id} cannot be deleted because runs refer to it. To hide the runbook and prevent new runs, archive it with `cavra runbook "
+                        + "retire`.")
             );
         if (outcome != AppendOutcome.Committed)
         {

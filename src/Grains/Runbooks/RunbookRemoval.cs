@@ -27,7 +27,7 @@ internal sealed class RunbookRemoval(TakeRunbooks command, IEnumerable<RunbookDo
                 if (!unreadPaths.Contains(current)) continue;
                 yield return new(
                     path, 1, 1,
-                    $"{id} is synced from this file, but no runbook can be read from {current}. Fix that file or folder, or delete it to archive the runbook.");
+                    $"{id} is synced from this file, but no runbook can be read from {current}. Fix that file or folder. To archive the runbook instead, delete the file or folder.");
             }
         }
     }

@@ -220,7 +220,7 @@ internal sealed partial class ScheduleGrain
     [LoggerMessage(
         2544,
         LogLevel.Error,
-        "Schedule {Name}: cannot calculate run times, so no runs will start. Check that its time zone is installed on this server"
+        "Schedule {Name}: cannot calculate start times, so no runs will start. Check that the schedule's time zone is installed on this server"
     )]
     private partial void LogRunTimesUnavailable(string name);
 }

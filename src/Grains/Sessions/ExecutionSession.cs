@@ -236,7 +236,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
     public Task FollowAsync(RunFollower follower)
     {
-        _inboxes ??= new(_context.Id, _followers, _publisher ?? throw new InvalidOperationException("This silo has no streams."), _context.Time);
+        _inboxes ??= new(_context.Id, _followers, _publisher ?? throw new InvalidOperationException("Streaming is not configured on this server."), _context.Time);
         _inboxes.AddOrRenew(follower);
         return Task.CompletedTask;
     }

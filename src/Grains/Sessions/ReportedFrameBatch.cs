@@ -65,7 +65,7 @@ internal sealed class ReportedFrameBatch(Session session, WorkerId worker, Decis
                 RefuseFrame(frame, refused.Refusal.Code, refused.Refusal.Detail, decision.AckedStreamSeq);
                 break;
             default:
-                throw new InvalidOperationException($"The message {frame.GetType().Name} had the unexpected result {decision.GetType().Name}");
+                throw new InvalidOperationException($"The message {frame.GetType().Name} produced an unexpected result: {decision.GetType().Name}");
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class SessionChangeRecordChecker(
         var owner = document is null ? "" : CatalogEntry.FromDocument(document, out _) is { } entry ? entry.Runbook.Owner ?? "" : null;
         var breakGlassId = await context.Grains.GetGrain<IBreakGlass>(tenant.Value).FindActiveGrantIdAsync(session.TicketId);
         var record = records is null
-            ? new ChangeRecordLookupResult(null, "no connector has `changes` enabled")
+            ? new ChangeRecordLookupResult(null, "no connector has `changes` enabled for looking up change records")
             : await records.FindFreshAsync(session.TicketId);
         return new(record, owner, hosts?.GetItems(tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty, breakGlassId);
     }

@@ -75,7 +75,7 @@ internal sealed class SessionCommandHandler(
                 // Reply with the state that this command produced, so that a retry with the same idempotency key gets an identical reply.
                 return CreateReply(snapshot: accepted.Session);
             default:
-                throw new InvalidOperationException($"The command {command.GetType().Name} had the unexpected result {decision.GetType().Name}");
+                throw new InvalidOperationException($"The command {command.GetType().Name} produced an unexpected result: {decision.GetType().Name}");
         }
     }
 

@@ -10,13 +10,13 @@ internal static partial class SessionLog
     public static partial void LogLoadFailed(ILogger log, Exception e, SessionId sessionId);
 
     [LoggerMessage(2042, LogLevel.Warning,
-        "Run {SessionId}: stopping a duplicate in-memory instance of this run because another instance already saved events after event {Seq}")]
+        "Run {SessionId}: stopping a duplicate in-memory instance of this run because another instance has already saved events with sequence numbers above {Seq}")]
     public static partial void LogWriteConflict(ILogger log, SessionId sessionId, long seq);
 
     [LoggerMessage(
         2043,
         LogLevel.Warning,
-        "Run {SessionId}: the database did not confirm saving the events after event {Seq}; reloading the run"
+        "Run {SessionId}: the database did not confirm the write of events with sequence numbers above {Seq}; reloading the run"
     )]
     public static partial void LogWriteNotConfirmed(ILogger log, SessionId sessionId, long seq);
 

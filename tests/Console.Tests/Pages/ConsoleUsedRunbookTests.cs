@@ -63,7 +63,7 @@ public sealed class ConsoleUsedRunbookTests(ConsoleFixture fixture)
         await page.Keyboard.TypeAsync("e");
         await page.GetByRole(AriaRole.Option).Filter(new() { HasText = "rb-console-used" }).ClickAsync();
 
-        await page.GetByText("rb-console-used needs the input who.").WaitForAsync();
+        await page.GetByText("rb-console-used requires the input who.").WaitForAsync();
         await page.Keyboard.InsertTextAsync("\n    with:\n      ");
         await page.Keyboard.TypeAsync("wh");
         await page.GetByRole(AriaRole.Option).Filter(new() { HasText = "who" }).ClickAsync();

@@ -73,7 +73,7 @@ public sealed class EnvironmentValueTests
     [InlineData("values: {api: \"{{inputs.a}}\"}", "x", "values.api", "cannot contain templates")]
     [InlineData("values: {api: x}", "{{values.apis}}", "steps[0].command", "Did you mean api?")]
     [InlineData("values: {api: {test: x}}", "x", "values.api.test", "")]
-    [InlineData("inputs: [{name: values_api}]\nvalues: {api: x}", "x", "values.api", "conflicts with this entry")]
+    [InlineData("inputs: [{name: values_api}]\nvalues: {api: x}", "x", "values.api", "is reserved for this entry")]
     public void Load_InvalidValue_ReportsPath(string runbookFields, string argument, string path, string message)
     {
         var problems = RunbookLoader.Load($"""

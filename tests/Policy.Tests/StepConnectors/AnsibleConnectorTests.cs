@@ -90,7 +90,7 @@ public sealed class AnsibleConnectorTests
     [InlineData("connector: ansible\n    hosts: all\n    command: [site.yml]", "requires the folder field")]
     [InlineData("folder: x\n    connector: http\n    command: [GET, \"https://a.example\"]", "does not support the folder field")]
     [InlineData("connector: ansible\n    folder: /etc\n    hosts: all\n    command: [site.yml]", "a path relative to the runbook")]
-    [InlineData("connector: ansible\n    folder: x\n    command: [site.yml]", "needs hosts")]
+    [InlineData("connector: ansible\n    folder: x\n    command: [site.yml]", "requires the hosts field")]
     [InlineData("connector: ansible\n    folder: x\n    hosts: all\n    command: [site.yml, -e, a=1 b=2]", "a separate -e")]
     [InlineData("hosts: all\n    command: [ls]\n    id: a\n    outputs: [{name: b}]\n  - name: Y\n    connector: ansible\n    folder: x\n    hosts: all\n"
         + "    command: [site.yml, --tags, '{{steps.a.b}}']", "such as -e b={{steps.a.b}}")]

@@ -31,7 +31,7 @@ internal sealed class ApiServerMetrics
         // Sessions report a counter with the same name. A session that is denied at startup has no events, so it is counted here instead.
         _policyViolations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
-            description: "Commands blocked by policy, a digest mismatch or the sandbox, grouped by rule"
+            description: "Number of commands blocked by policy, by the sandbox or because of a digest mismatch, grouped by rule"
         );
         meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _openEventSockets),
             description: "Number of open WebSocket connections that stream run events");

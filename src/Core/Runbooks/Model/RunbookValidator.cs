@@ -212,7 +212,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
     private void ValidateOutputReference(string path, string itemPath, string name)
     {
         var problem = path.EndsWith("command", StringComparison.Ordinal) ? ValidateReference(name, allowBuiltInOutputs: false)
-            : "Step outputs can only be used in commands. This field must be known before the run starts.";
+            : "Step outputs can only be used in commands. The value of this field must be known before the run starts.";
         if (problem is not null)
             AddError(itemPath, problem);
     }
@@ -224,7 +224,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
         {
             var path = IsStored ? EnvironmentValue.StoredField : $"{EnvironmentValue.Field}.{value.Name[EnvironmentValue.InputNamePrefix.Length..]}";
             if (runbook.Inputs.Any(i => i.Name == value.Name))
-                AddError(path, $"The input name {value.Name} conflicts with this entry under `values`. Rename one of them.");
+                AddError(path, $"The input {value.Name} has a name that is reserved for this entry under `values`. Rename one of them.");
             if (value.Validate(runbook.Environments) is { } problem)
                 AddError(path, problem);
         }

@@ -78,7 +78,7 @@ internal static class StepFieldDefinitions
         new("expect", StepFieldSchemas.ExpectShape, StepFieldSchemas.ReadExpectation,
             StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
         new("on_failure", new ChoiceShape(
-            "The action to take if the step fails. In prod, the action must be at least as cautious as the "
+            "The action to take if the step fails. In prod, you cannot choose an action that is less strict than the "
                 + "default.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.GetEnum<OnFailure>("on_failure"),
             (json, s) => json.WriteString("on_failure", s.OnFailure?.ToWireName())),
@@ -91,7 +91,7 @@ internal static class StepFieldDefinitions
             "The network destinations that the step can connect to, as host:port.", new TextShape("host:port", 300), 0, 32, Unique: true),
             s => s.Network, (s, v) => s.Network = v) with { IsShared = true, EffectDescription = "the network destinations" },
         StepField.CreateStringListField("targets",
-            new ListShape("The resources that the step acts on, such as host:db-1. Cavra uses them to lock resources against "
+            new ListShape("The resources that the step acts on, such as host:db-1. Cavra uses this list to lock out "
             + "other runs and to rate-limit actions.",
             new TextShape("A target.", 256), 0, 32, Unique: true), s => s.Targets, (s, v) => s.Targets = v) with
         {

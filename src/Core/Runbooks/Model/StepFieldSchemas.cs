@@ -69,7 +69,7 @@ internal static class StepFieldSchemas
             json.WriteStringArray("command", command.Argv);
     }
 
-    public static readonly TextShape UserNameShape = new("The user to run as on the hosts, such as root. Default: the login user.",
+    public static readonly TextShape UserNameShape = new("The user account that runs the command on the hosts, such as root. Default: the login user.",
         InventoryHostValidator.MaxUserNameLength, "^[A-Za-z0-9_][A-Za-z0-9._+@-]*$", "a user name");
 
     public static readonly TextShape AnswererShape = new("The group or role that can complete this manual step. Default: anyone who "
@@ -78,7 +78,7 @@ internal static class StepFieldSchemas
     private static readonly ValueShape RollbackCommandShape = new ObjectShape("How to roll back the step.",
         new FieldShape("command", CommandShape, true),
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
-        new FieldShape("become", UserNameShape with { Description = "The user to run the rollback as on the hosts. Default: the step's user." })
+        new FieldShape("become", UserNameShape with { Description = "The user account that runs the rollback on the hosts. Default: the step's user." })
         {
             MinFormatLevel = FormatLevel.Third,
         },
@@ -186,7 +186,7 @@ internal static class StepFieldSchemas
         new ObjectShape("A credential with options.",
             new FieldShape("id", CredentialIdShape, true),
             new FieldShape("env", new TextShape(
-                "The environment variable that contains the credential in the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
+                "The environment variable that passes the credential to the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
             new FieldShape("path_env", new TextShape("The environment variable that contains the path of the credential's file, such as KUBECONFIG.",
                 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name"))
             {
@@ -288,8 +288,8 @@ internal static class StepFieldSchemas
         hosts.IsEmpty ? StepConnectorRegistry.Default : StepConnectorRegistry.DefaultWithHosts;
 
     public static readonly ValueShape RolloutShape = new ObjectShape("How the step is rolled out across its hosts.",
-        new FieldShape("at_once", new CountOrPercentShape("The maximum number of hosts to run on in parallel. Default: 1.")),
-        new FieldShape("stop_after", new CountOrPercentShape("The number of failed hosts that stops the rollout. Default: 1.")),
+        new FieldShape("at_once", new CountOrPercentShape("The maximum number of hosts that run the step in parallel. Default: 1.")),
+        new FieldShape("stop_after", new CountOrPercentShape("The rollout stops when this many hosts have failed. Default: 1.")),
         new FieldShape("canary", new IntegerShape(
             "The number of canary hosts. The step must succeed on these hosts before it starts on the others. Default: none.", 0, 1000)));
 
@@ -336,7 +336,7 @@ internal static class StepFieldSchemas
         new FieldShape("name", CreateIdentifierShape("The output name. Later steps refer to it as {{steps.ID.NAME}}."), true),
         .. CommandOutputFields,
         new FieldShape("pattern", new TextShape(
-            "A regular expression that extracts the value (the first group, if there is one). In a manual step, the value must match it.", 1024)),
+            "A regular expression that extracts the value (the first group, if there is one). In a manual step, the entered value must match this expression.", 1024)),
         .. ManualOutputFields.Select(f => f with { MinFormatLevel = FormatLevel.Third }),
     ]);
 

@@ -9,11 +9,11 @@ namespace Cavra.Actors.Runbooks.Notebooks;
 internal static partial class BlockCommandExtractor
 {
     private const string OutputNote = "Lines that look like sample output are left out of the command.";
-    private const string UnmarkedNote = "The document does not mark this block as a shell command. Make sure that it is one.";
+    private const string UnmarkedNote = "The document does not mark this block as a shell command. Check that it is a command before you run it.";
     private const string RootPromptNote = "The # at the start of a line is treated as a root prompt, not as a comment.";
     private const string CommentNote = "Lines that start with # are comments and do not run. If the # is a root prompt, edit the command to remove it.";
-    private const string DialogNote = "Blocks have no terminal, so the lines typed at the database client's prompt are piped to the client.";
-    private const string BacktickNote = "The block has an unmatched backtick, which is a shell syntax error. It is left out of the command.";
+    private const string DialogNote = "Code blocks run without a terminal, so the lines shown at the database prompt are piped to the database client.";
+    private const string BacktickNote = "The block has an unmatched backtick, which is a shell syntax error. The backtick is left out of the command.";
 
     /// <summary>Returns the block's code, its commands and a note for the user. Returns null if the block has no commands.</summary>
     /// <param name="info">The text after the opening fence, or null if the block has no fence.</param>

@@ -75,7 +75,7 @@ public sealed record BlockRun(SessionId Id, string BlockId, CommandBlockState St
         if (state == CommandBlockState.Succeeded && changes.IsEmpty && !saves.IsEmpty)
         {
             // Later blocks must not silently get the previous values.
-            var problem = $"run {session.SessionId} did not report its variables, because it replaced its shell or they exceed {ShellState.MaxBytes / 1024} KiB";
+            var problem = $"run {session.SessionId} did not report its variables, because the command replaced its shell process or the variables exceed {ShellState.MaxBytes / 1024} KiB";
             var missing = saves.Remove(ShellVariable.Any).Select(name => ShellStates.CreateMissing(name, problem));
             changes = [new() { Hosts = hosts, Variables = [.. missing] }];
         }

@@ -52,7 +52,7 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
             return $"the text before this block says \"{shell.Value}\", so later blocks may be meant for that shell; make each later block a standalone "
                 + "command and mark this block ```sh ignore, or mark this block ```sh run to run it as written";
         if (TrailingExitRegex().IsMatch(code.Script[(code.Script.LastIndexOf('\n') + 1)..]))
-            return "this block exits a shell, so the blocks before it may be meant for another machine; add `# hosts:` to them and mark this block "
+            return "this block exits a shell, so the blocks before it may be meant for another machine; add `# hosts:` to those blocks and mark this block "
                 + "```sh ignore";
         if (ContainerLabelRegex().Match($"{precedingText}\n{code.Script.Split('\n')[0]}") is { Success: true } label
             && !ContainerToolRegex().IsMatch(code.Script))

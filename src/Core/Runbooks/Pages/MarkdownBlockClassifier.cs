@@ -67,7 +67,7 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
     private MarkdownBlock ClassifyRollback(MarkdownBlock block)
     {
         if (_lastCommand is { Kind: MarkdownBlockKind.Ignored } ignored)
-            return Ignore(block, $"it is the rollback of the block on line {ignored.Line}, which is ignored");
+            return Ignore(block, $"it is the rollback for an ignored block (line {ignored.Line})");
         return _lastCommand is not null && FindNamedSection(_lastCommand) != FindNamedSection(block)
             ? block with { Kind = MarkdownBlockKind.Unclear, Reason = "move this rollback into the same section as the block that it rolls back" }
             : block;

@@ -119,7 +119,7 @@ internal static class MarkdownRunbookParser
     private static RawMap? BuildRunbookNode(RawMap runbookFields, RawMap frontMatter, MarkdownStepBuilder builder, RunbookProblemCollector problems)
     {
         foreach (var field in runbookFields.Fields.Where(f => f.Name is "steps" or "prechecks" or "postchecks" or "runbook_id"))
-            problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a Markdown runbook, use `id` instead."
+            problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a Markdown runbook, use `id` instead of this field."
                 : "In a Markdown runbook, steps are defined "
                 + "by headings and lists.");
         foreach (var (_, flag, value) in runbookFields.Fields

@@ -60,7 +60,7 @@ internal static class YamlErrorFormatter
         if (message.Contains("cannot start any token", StringComparison.Ordinal))
             return $"An unquoted value cannot start with {offendingChar}. Put it in quotes: {FormatQuotedValue(line)}.";
         if (message.Contains("quoted scalar", StringComparison.Ordinal))
-            return "The quote that opens here is not closed, or a line of the value is indented less than its field.";
+            return "The quote that opens here is not closed, or a line of the quoted value is indented less than the field name.";
         if (message.Contains("did not find expected", StringComparison.Ordinal))
             return "Unexpected content. Check that fields at the same level have the same indentation and that no text follows a closing quote.";
         if (error is not YamlException)

@@ -40,7 +40,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         var maxTimeout = runbookStep.Rollback is { } rollback && rollback.Timeout > runbookStep.Timeout ? rollback.Timeout : runbookStep.Timeout;
         var certificateHost = connector.HandlesMultipleHosts ? hosts.SelectMany(h => h.ConnectionChain).FirstOrDefault(h => h.Certificate) : null;
         if (certificateHost is not null && maxTimeout > AnsibleConnector.MaxCertificateStepTimeout)
-            problem ??= $"{certificateHost.Name} uses SSH certificates, and a playbook's certificate is valid for the whole step. Set the step's timeout to at "
+            problem ??= $"{certificateHost.Name} uses SSH certificates, and the certificate issued for a playbook must stay valid for the whole step. Set the step's timeout to at "
                 + $"most {DurationFormat.Format(AnsibleConnector.MaxCertificateStepTimeout)}, or use a stored key for {certificateHost.Name}.";
         if (problem is null && hosts.Count > 0)
             return hosts.DrainToImmutable();

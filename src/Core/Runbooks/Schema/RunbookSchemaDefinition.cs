@@ -48,7 +48,7 @@ internal static class RunbookSchemaDefinition
     private static readonly FieldShape OpenPointsField = new(
         ImportOpenPoints.Field,
         new ListShape(
-            "Items that the import could not convert. They affect how the runbook runs. Before you save the runbook, fix each item and remove it from this list.",
+            "Items that could not be converted during import and that affect how the runbook runs. Before you save the runbook, fix each item and remove it from this list.",
             new TextShape("The unresolved item and how to resolve it.", ImportOpenPoints.MaxLength),
             0,
             ImportOpenPoints.MaxCount
@@ -100,7 +100,7 @@ internal static class RunbookSchemaDefinition
                 SharedFields: ["name", "description", "id", "when", "outputs", "timeout", "on_failure", "rollback", ImportOpenPoints.Field],
                     "A manual step does not run a command."),
             new("use", "command", ExclusiveFields: ["with"], SharedFields: ["name", "id", "when", ImportOpenPoints.Field],
-                "A step that includes a runbook takes its other settings from that runbook."),
+                "A step that includes a runbook takes its other settings from the included runbook."),
             new(StepWave.Field, "command", ExclusiveFields: [], SharedFields: ["name", "when", "hosts", "rollout", "lock", ImportOpenPoints.Field],
                 "In a rolling update, set all other fields on the nested steps."),
         ],

@@ -28,7 +28,7 @@ internal static class StoredRunbookSchemaDefinition
         .. StepFieldDefinitions.All.Where(f => f.IsStoredOnly).Select(f => f.Schema),
     ]);
 
-    private static readonly ObjectShape Argument = new("An input of an included runbook and its value.",
+    private static readonly ObjectShape Argument = new("The name and value of an input to an included runbook.",
         [.. RunbookSchemaDefinition.Input.Fields.Select(WithLongName), new FieldShape("value", RunbookSchemaDefinition.ScalarOrListValue)]);
 
     private static readonly ObjectShape Value = new("A value that differs between environments.",

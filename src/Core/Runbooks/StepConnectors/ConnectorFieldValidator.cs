@@ -22,7 +22,7 @@ internal static class ConnectorFieldValidator
     private static IEnumerable<(string Field, string Message)> ValidateFolderField(RunbookStep step, StepConnector connector)
     {
         if (connector.RequiresFolder && step.Folder is null)
-            yield return ("folder", $"A step with connector: {step.Connector} requires the folder field, which is the path to its files "
+            yield return ("folder", $"A step with connector: {step.Connector} requires the folder field. Set it to the path of the step's files, "
                 + "relative to the runbook.");
         if (step is { Ask: not null, Folder: not null } && !connector.RequiresFolder)
             yield return ("folder", "A manual step cannot have a folder, because it runs no command.");
@@ -33,7 +33,7 @@ internal static class ConnectorFieldValidator
     private static IEnumerable<(string Field, string Message)> ValidateHostStepFields(RunbookStep step, StepConnector connector)
     {
         if (step.Hosts.IsEmpty)
-            yield return ("hosts", $"A step with connector: {step.Connector} needs hosts.");
+            yield return ("hosts", $"A step with connector: {step.Connector} requires the hosts field.");
         if (!step.Writable.IsEmpty)
             yield return ("writable", "'writable' applies only to steps on the worker. On remote hosts, the user's own permissions apply.");
         if (!step.Network.IsEmpty)

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.Terminals;
 /// <param name="key">The key, or empty if there is none. Without a key, values become unavailable instead of being stored.</param>
 public sealed class ShellStorageCipher(ReadOnlySpan<byte> key) : IDisposable
 {
-    private const string MissingKeyProblem = "the server has no encryption key with which to store it. Set CAVRA_SECRETS__KEY_FILE on every server";
+    private const string MissingKeyProblem = "it cannot be stored because the server has no encryption key. Set CAVRA_SECRETS__KEY_FILE on every server";
     private const string WrongKeyProblem = "it cannot be decrypted with this server's key";
     private const string TextPrefix = "encrypted:";
 

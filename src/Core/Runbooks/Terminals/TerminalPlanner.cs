@@ -99,7 +99,7 @@ internal sealed class TerminalPlanner
         public string? FindUnreachableVariable(List<TerminalStep> earlier)
         {
             if (_expected.Count > 0 && _planned.Preview is not null)
-                return "A step with a preview cannot use the variables or working directory of earlier steps. Set them in the step and its preview.";
+                return "A step with a preview cannot use the variables or working directory of earlier steps. Set those values in both the step and its preview.";
             if (Array.Find(Blocks, b => b.UnsupportedInterpreter is not null) is { } other && _expected.Count + _changes.Count > 0)
                 return $"A {other.UnsupportedInterpreter} script cannot receive the variables or working directory of earlier steps. Use bash or sh.";
             var names = Blocks.SelectMany(b => b.Expanded.Where(n => !b.Assigned.ContainsKey(n) && !_block.Assigned.ContainsKey(n)));

@@ -34,7 +34,7 @@ internal sealed class TerminalValidator(Func<string, bool> isSafeInput)
 
         if (block.Calls.Except(block.Definitions, StringComparer.Ordinal).FirstOrDefault(history.Definitions.ContainsKey) is { } called)
             return $"{called} is a function or alias from step '{history.Definitions[called]}'. Unlike variables, functions and aliases do not carry "
-                + "over to later steps. Define it in this step too.";
+                + "over to later steps. Repeat the definition in this step.";
         if (!command.Shell || block.UnsupportedInterpreter is not null)
             return null;
         foreach (var (variable, template) in history.Tainted.Where(t => block.NamesVariable(t.Key)))
@@ -56,7 +56,7 @@ internal sealed class TerminalValidator(Func<string, bool> isSafeInput)
             history.PendingProblem = $"Step '{step.Name}' runs `{setting}`, which does not carry over to later steps. Revert the setting at the end of that "
                 + "step, or combine the steps.";
         else if (block.UnsupportedInterpreter is { } interpreter && block.ChangesShell)
-            history.PendingProblem = $"Step '{step.Name}' runs in {interpreter}, whose variables do not carry over to later steps. Use bash or sh.";
+            history.PendingProblem = $"Step '{step.Name}' runs in {interpreter}, so its variables do not carry over to later steps. Use bash or sh.";
         var source = InputTemplateParser.GetReferencedNames(step.Command.Argv).FirstOrDefault(name => !isSafeInput(name))
             ?? history.Tainted.FirstOrDefault(t => block.NamesVariable(t.Key)).Value;
         if (source is null)

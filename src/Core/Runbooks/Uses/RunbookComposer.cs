@@ -55,7 +55,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsedRunbookResolver usable
     {
         var end = problem.Path.IndexOf(']', StringComparison.Ordinal) + 1;
         if (!_sources.TryGetValue(problem.Path[..end], out var source))
-            return ("steps", $"After including the steps of other runbooks: {problem.Message}");
+            return ("steps", $"The runbook is invalid once the steps of other runbooks are included: {problem.Message}");
         return source.Used is { } step
             ? (source.Path + ".use", $"The step {ShapeValidator.QuoteForMessage(step)} cannot be included: {problem.Message}")
             : (source.Path + problem.Path[end..], problem.Message);

@@ -46,7 +46,7 @@ internal sealed class UsedRunbookInputBinder(Runbook outer, Runbook used, string
         {
             var given = use.Inputs.FirstOrDefault(g => g.Name == input.Name);
             if (given is null && input is { Required: true, Default: null })
-                report("with." + input.Name, $"{used.RunbookId} needs the input {input.Name}.");
+                report("with." + input.Name, $"{used.RunbookId} requires the input {input.Name}.");
             else if (input.Type == InputType.File)
                 BindFile(input, given);
             else if (given is null)
@@ -114,12 +114,12 @@ internal sealed class UsedRunbookInputBinder(Runbook outer, Runbook used, string
     {
         var field = "with." + given.Name;
         if (input.Type != InputType.List && given.IsList)
-            report(field, $"{input.Name} of {used.RunbookId} takes one value, not a list.");
+            report(field, $"The input {input.Name} of {used.RunbookId} takes one value, not a list.");
         else if (InputTemplateParser.GetReferencedNames(given.Values).FirstOrDefault(n => _outerInputTypes[n].Contains(InputType.File)) is { } file)
-            report(field, $"{file} is a file, but {input.Name} of {used.RunbookId} does not accept a file.");
+            report(field, $"{file} is a file, but the input {input.Name} of {used.RunbookId} does not accept a file.");
         else if (input.Type != InputType.List
             && InputTemplateParser.GetReferencedNames(given.Values).FirstOrDefault(n => _outerInputTypes[n].Contains(InputType.List)) is { } list)
-            report(field, $"{list} is a list, but {input.Name} of {used.RunbookId} takes one value.");
+            report(field, $"{list} is a list, but the input {input.Name} of {used.RunbookId} takes one value.");
         else
             return true;
         return false;
@@ -137,6 +137,6 @@ internal sealed class UsedRunbookInputBinder(Runbook outer, Runbook used, string
             && _outerInputTypes[file.Name].Contains(InputType.File))
             _fileInputNames[input.Name] = file.Name;
         else
-            report("with." + given.Name, $"{input.Name} of {used.RunbookId} requires a file. Pass a file input in the form {{{{inputs.NAME}}}}.");
+            report("with." + given.Name, $"The input {input.Name} of {used.RunbookId} requires a file. Pass a file input in the form {{{{inputs.NAME}}}}.");
     }
 }

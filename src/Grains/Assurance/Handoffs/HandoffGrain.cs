@@ -284,7 +284,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGene
     [LoggerMessage(
         2521,
         LogLevel.Warning,
-        "Handoff {Id}: could not save the state of its checks. Runs that have already started will be looked up by ticket"
+        "Handoff {Id}: could not save the state of its checks. Cavra will use the ticket ID to find any runs that have already started"
     )]
     private partial void LogSaveFailed(string id);
 }

@@ -34,11 +34,11 @@ internal sealed class SessionMetrics
         _ends = meter.CreateCounter<long>("sessions_ended_total", description: "Number of finished runs, by the reason they ended ('completed' means success)");
         _assignments = meter.CreateCounter<long>(
             "worker_assignments_total",
-            description: "Number of run assignment status changes, by worker and status"
+            description: "Number of times that the status of a run's worker assignment changed, by worker and status"
         );
         _violations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
-            description: "Commands blocked by policy, a digest mismatch or the sandbox, grouped by rule"
+            description: "Number of commands blocked by policy, by the sandbox or because of a digest mismatch, grouped by rule"
         );
         _assignmentDuration = CreateSecondsHistogram(
             meter,

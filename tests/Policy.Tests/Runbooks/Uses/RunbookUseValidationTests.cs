@@ -28,7 +28,7 @@ public sealed class RunbookUseValidationTests
     [InlineData("use: rb-nothing-like-it", "use", "Unknown runbook rb-nothing-like-it.")]
     [InlineData("use: restart", "use", "must be rb-")]
     [InlineData("use: rb-test", "use", "A runbook cannot include itself: rb-test -> rb-test.")]
-    [InlineData("use: rb-restart-server", "with.server", "rb-restart-server needs the input server.")]
+    [InlineData("use: rb-restart-server", "with.server", "rb-restart-server requires the input server.")]
     [InlineData("use: rb-restart-server\nwith: {servr: a, server: a}", "with.servr", "has no input servr. Did you mean server?")]
     [InlineData("use: rb-restart-server\nwith: {server: A_B}", "with.server", "server of rb-restart-server must match")]
     [InlineData("use: rb-restart-server\nwith: {server: a, count: many}", "with.count", "must be a whole number")]

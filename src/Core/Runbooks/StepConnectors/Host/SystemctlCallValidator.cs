@@ -99,7 +99,7 @@ public static class SystemctlCallValidator
                 || !allowedUnits.Any(allowed => SystemdUnitName.AddDefaultSuffix(allowed) == SystemdUnitName.AddDefaultSuffix(unit)));
         return unlistedUnit is null
             ? null
-            : $"this step is not allowed to {operands[0]} {unlistedUnit} because it lists "
+            : $"this step is not allowed to {operands[0]} {unlistedUnit} because the step lists "
                 + $"{(allowedUnits.IsEmpty ? "no services" : "services: " + string.Join(", ", allowedUnits))}";
     }
 }

@@ -101,7 +101,7 @@ public sealed record HttpStepRequest
             || value.AsSpan().ContainsAny('\r', '\n')
             || value[..colon].Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('-' or '_'))
         )
-            problem = $"{value} is not a valid header. Use a form such as Accept: application/json.";
+            problem = $"{value} is not a valid header. Use the format 'Name: value', such as 'Accept: application/json'.";
         else
             return this with { Headers = Headers.Add((value[..colon], value[(colon + 1)..].Trim())) };
         return this;

@@ -87,7 +87,7 @@ public sealed partial record SqlStepRequest
             return null;
         var statements = SplitStatements(rest.Skip(1)).ToImmutableArray();
         if (statements.Any(s => string.IsNullOrWhiteSpace(s.Text)))
-            problem = "A statement is empty.";
+            problem = "One of the SQL statements is empty.";
         else if (options.Contains(DryRunOption))
             problem = statements.Select(s => ValidateDryRunStatement(s.Text, IsPostgresUrl(address))).FirstOrDefault(p => p is not null);
         return problem is not null ? null : new SqlStepRequest
