@@ -101,7 +101,7 @@ internal static partial class DraftRepairer
             input.Pattern = SafeValuePattern;
             draft.ReportMissing(
                 input.Line,
-                $"arbitrary values for {input.Name}: the step '{step.Name}' uses it in code, so only letters, digits and _.,/:@%+- are allowed",
+                $"arbitrary values for {input.Name}, because the step '{step.Name}' uses this input in code; only letters, digits and _.,/:@%+- are allowed",
                 "to allow more characters, first change the step so that the value cannot run as code, then edit 'pattern'"
             );
             isRestricted = true;

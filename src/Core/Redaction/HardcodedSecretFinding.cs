@@ -25,8 +25,8 @@ public sealed record HardcodedSecretFinding(int Line, int Column, string Kind)
     private static readonly string[] NonSecretValues = ["password", "passwd", "pass", "secret", "token", "pw", "none", "null", "true", "false", "%s"];
 
     /// <summary>The remediation advice shown with every finding.</summary>
-    public const string Advice = "Save it as a credential, list it under 'credentials', and rotate it, because it is exposed to anyone who can "
-        + "read this text. If it is not a secret, add 'gitleaks:allow' at the end of the line or on the line above";
+    public const string Advice = "Save it as a credential and list it under 'credentials'. Then rotate the secret, because anyone who can "
+        + "read this text can see it. If it is not a secret, add 'gitleaks:allow' at the end of the line or on the line above";
 
     /// <summary>Finds the secrets in a text, at most one per line.</summary>
     public static IEnumerable<HardcodedSecretFinding> FindSecrets(string text)

@@ -44,14 +44,14 @@ public sealed class ListInputTests
     }
 
     [Theory]
-    [InlineData("[ls, '--file={{inputs.files}}']", "as a whole element")]
+    [InlineData("[ls, '--file={{inputs.files}}']", "a separate list element")]
     [InlineData("'ls \"{{inputs.files}}\"'\n    shell: true", "leave it unquoted")]
     [InlineData("'x={{inputs.files}}; ls $x'\n    shell: true", "surround it with spaces")]
     [InlineData("[timeout, '{{inputs.files}}', ls]", "select the program")]
     [InlineData("'timeout {{inputs.files}} ls'\n    shell: true", "select the program")]
     [InlineData("[sh, -c, '{{inputs.files}}']", "select the program")]
     [InlineData("[GET, 'https://api-1/x', '{{inputs.files}}']\n    connector: http", "cannot use a list input")]
-    [InlineData("[ls]\n    targets: ['host:{{inputs.files}}']", "as a whole element")]
+    [InlineData("[ls]\n    targets: ['host:{{inputs.files}}']", "a separate list element")]
     public void Load_ListInUnsupportedPosition_ReportsProblem(string command, string problem) =>
         RunbookLoader.Load(CreateRunbookYaml(command)).Problems.ShouldHaveSingleItem().Message.ShouldContain(problem);
 

@@ -44,8 +44,8 @@ public sealed class AutomaticRollbackPlanTests
 
     [Theory]
     [InlineData("rollback: auto", "needs a cluster")]
-    [InlineData("rollback: auto, cluster: shop, network: ['a.example:443']", "'network' lets this step make such changes")]
-    [InlineData("rollback: auto, cluster: shop, writable: [/srv]", "'writable' lets this step")]
+    [InlineData("rollback: auto, cluster: shop, network: ['a.example:443']", "because it sets 'network'")]
+    [InlineData("rollback: auto, cluster: shop, writable: [/srv]", "because it sets 'writable'")]
     [InlineData("rollback: auto, cluster: shop, irreversible: true", "cannot have a rollback")]
     [InlineData("rollback: kubectl rollout undo, cluster: shop", "'auto', or a mapping")]
     public void Load_InvalidUse_ExplainsProblem(string fields, string message) =>

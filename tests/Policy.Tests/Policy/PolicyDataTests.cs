@@ -96,7 +96,7 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData("systemctl edit x", "The allowed uses of systemctl are listed in DATA (line 5).")]
     [InlineData("awk system()", "The allowed uses of awk are listed in DATA (line 6); that entry allows read-only use only.")]
     [InlineData("curl https://api-1/", "add api-1:443 to the step's `network`")]
-    [InlineData("reboot", "Never. This is rule a.never in DATA (line 9).")]
+    [InlineData("reboot", "Never. See rule a.never in DATA (line 9).")]
     public void Evaluate_DeniedCommand_ReasonNamesFileAndLine(string command, string reason)
     {
         File.WriteAllText(PolicyPath, """

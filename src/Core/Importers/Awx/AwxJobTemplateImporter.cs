@@ -139,7 +139,7 @@ internal static class AwxJobTemplateImporter
                 case "ssh":
                     if (template.IsFieldTruthy("become_enabled") && export.HasNonRootBecomeUser(credential))
                         draft.AddOpenPoint(credential.Line, $"the become user of the credential {name}",
-                            "the user is not root, so specify the username in 'become'");
+                            "set 'become' to that user's name, because the user is not root");
                     export.ReportMissing(credential.Line, $"the login credential {name}",
                         "each host has its own user and key; use 'cavra credential put' to save the key, then import the hosts with that user and key");
                     break;

@@ -109,7 +109,7 @@ internal static class AwxSurveyImporter
         var isEmptyList = type == "multiselect" && question["default"] is not null;
         if (input.Default is not null || input.DefaultItems.Count > 0 || input.IsRequired || isEmptyText || isEmptyList) return;
         input.IsRequired = true;
-        draft.ReportMissing(question.Line, $"the option to leave {input.Name} undefined by skipping its survey question",
+        draft.ReportMissing(question.Line, $"the ability to skip the survey question for {input.Name}",
             "the variable is now a required input; set its default to the playbook's default");
     }
 

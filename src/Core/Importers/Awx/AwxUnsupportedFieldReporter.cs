@@ -28,7 +28,7 @@ internal static class AwxUnsupportedFieldReporter
 
     private static string GetWorkaround(string field) => field switch
     {
-        "forks" => "a playbook runs on up to 20 hosts in parallel; set 'at_once' to run the whole playbook on one batch of hosts at a time",
+        "forks" => "a playbook runs on up to 20 hosts in parallel; to process the hosts in batches, set 'at_once' to the batch size",
         "execution_environment" or "custom_virtualenv" =>
             "playbooks run with the worker's Ansible, so put roles and collections in the playbook directory",
         "allow_simultaneous" => "a run locks its hosts; set 'lock: false' on the step to allow concurrent runs",

@@ -134,8 +134,8 @@ internal static class AwxWorkflowImporter
             {
                 if (workflowInput.Type == input.Type) step.InputValues[input.Name] = $"{{{{inputs.{workflowInput.Name}}}}}";
                 else draft.AddOpenPoint(step.Line,
-                    $"{input.Name} for {usedRunbook.Id}: an input of a different type has the same "
-                        + "name", "declare a separate input and pass it under 'with'");
+                    $"{input.Name} for {usedRunbook.Id}: an input with this name already exists and has a different "
+                        + "type", "declare a separate input and pass it under 'with'");
             }
             else if (value?.Value is RawScalar { Text.Length: > 0 } text
                 && !AwxVariableParser.HasTemplate(text) && !AwxSecretDetector.IsLikelySecret(value.Name, text))

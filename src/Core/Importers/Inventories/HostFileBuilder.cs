@@ -158,7 +158,7 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         AddListWarning("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
             + "hosts", _hostsWithPasswords);
         foreach (var (account, hosts) in _hostsByBecomeUser.Take(MaxMessages))
-            AddListWarning($"Ansible runs tasks as {HostSelector.SanitizeForMessage(account)}; set become: {HostSelector.SanitizeForMessage(account)} on the steps. Affected "
+            AddListWarning($"Ansible runs tasks as {HostSelector.SanitizeForMessage(account)}. To do the same in Cavra, set become: {HostSelector.SanitizeForMessage(account)} on the steps. Affected "
                 + "hosts", hosts);
         // Report this beyond the limit on warnings: these hosts would otherwise lose their jump host unnoticed.
         if (_unreportedProxyHosts.Count > 0) _warnings.Add($"The jump hosts of {_unreportedProxyHosts.Count} more hosts were not imported.");
@@ -194,7 +194,7 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         foreach (var duplicates in machines.Where(m => m.Skip(1).Any()).Take(MaxMessages))
         {
             var names = string.Join(", ", duplicates.Select(h => h.Name).Take(5)) + (duplicates.Skip(5).Any() ? ", ..." : "");
-            AddWarning($"Multiple hosts share one address: {names}. A step that selects all of them runs on that machine more than once.");
+            AddWarning($"These hosts have the same address: {names}. A step that selects all of them runs on that machine more than once.");
         }
     }
 }

@@ -122,8 +122,8 @@ public sealed class HostImportPlanner
             _problems.Add($"The inventory would have {_after.Count} hosts; the limit is {InventoryHost.MaxHostsPerTenant}.");
         if (!_options.AllowMissing && missingCount > MaxUnconfirmedMissing && missingCount * 2 > sourceCount)
             _problems.Add(
-                $"{missingCount} of the {sourceCount} hosts from {_options.Source} are not in the file. If this is intended, allow missing hosts "
-                + "(--allow-missing).");
+                $"{missingCount} of the {sourceCount} hosts from {_options.Source} are not in the file. If this is intended, use "
+                + "--allow-missing.");
         var touched = _added.Concat(_changed.Select(c => c.Host));
         _problems.AddRange(
             touched.Select(h => JumpHostValidator.ValidateChain(h, _after)).OfType<string>().Distinct(StringComparer.Ordinal).Take(MaxProblems));

@@ -80,7 +80,7 @@ internal static partial class RundeckJobImporter
             draft.ReportMissing(
                 setting.Line,
                 "multipleExecutions: false",
-                "to prevent concurrent runs, name a resource to lock in 'targets', such as targets: [backup]"
+                "to prevent concurrent runs, set 'targets' to the name of a resource to lock, such as targets: [backup]"
             );
         if (job.IsFieldTruthy("nodeFilterEditable"))
             draft.ReportMissing(

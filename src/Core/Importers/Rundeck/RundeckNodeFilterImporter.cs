@@ -52,7 +52,7 @@ internal static class RundeckNodeFilterImporter
         draft.AddOpenPoint(
             filters[0].Line,
             $"the node filter {description}",
-            "set 'hosts' to host names (web-1, web-2) or labels (group=web, site=fra); until then, the operator selects hosts for each run"
+            "set 'hosts' to host names (web-1, web-2) or labels (group=web, site=fra); otherwise, the operator must select hosts for each run"
         );
         return draft.GetOrAddHostsInput(filters[0].Line);
     }

@@ -115,7 +115,7 @@ internal sealed partial class RundeckOptionImporter
             else if (draft.Steps.Exists(s => s.Hosts?.Contains(template, StringComparison.Ordinal) == true))
             {
                 draft.AddOpenPoint(input.Line, description,
-                    "the option both selects hosts and supplies command arguments; declare a separate input of type 'list' for the command");
+                    "the option is used both to select hosts and as a command argument; declare a separate input of type 'list' for the command");
             }
             else
             {

@@ -44,7 +44,7 @@ internal static partial class RundeckStepImporter
                 line, $"strategy: {strategy}", "steps run sequentially; add 'when' conditions to steps that depend on earlier results");
         else if (draft.Steps.Exists(s => s.CanTargetMultipleHosts) && !draft.TryGroupSteps(0))
             draft.AddOpenPoint(line, $"strategy: {strategy}",
-                "each step runs on all hosts before the next step starts; combine steps that must run host by host into one script");
+                "each step runs on all hosts before the next step starts; if several steps must run back to back on each host, combine them into one script");
     }
 
     private static void ApplyContinueOnFailure(int line, RunbookDraft draft)

@@ -22,7 +22,7 @@ public static class PolicyCaseParser
 
     private static readonly ObjectShape CaseShape = new("A test case.",
         new FieldShape("command", new UnionShape(
-            "The argument list, or the script for a step with shell: true.", WordListShape,
+            "The command as a list of arguments, or as a script if the step sets shell: true.", WordListShape,
             new TextShape("A script.", 20_000, Multiline: true)), true),
         new FieldShape("verdicts", new ListShape("The expected policy decisions, one for each environment profile listed in "
             + "columns.", new ChoiceShape(

@@ -100,7 +100,7 @@ public static class EmergencyEvaluator
         return $"Step {uncoveredStep.Number} ({uncoveredStep.Name}) does not meet the condition for an emergency change: {rule.When.Text} (emergency rule {rule.Id}, "
             + $"line {rule.Line} of {data.Source})."
             + (isAboutHosts && !scope.ActsOnItsHosts(uncoveredStep, isMutating: true)
-                ? " The condition refers to hosts, so only steps that run on those "
+                ? " The condition applies to specific hosts, so only steps that run on those "
                 + "hosts can meet it." : "");
     }
 }

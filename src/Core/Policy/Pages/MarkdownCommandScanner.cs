@@ -105,7 +105,7 @@ public static partial class MarkdownCommandScanner
             if (FindExampleValue(script) is { } example)
                 return $"{example} appears in sample output in this document; if it is an example value, write <{MarkdownRunbookHeuristics.SuggestInputName(example)}>";
             if (MarkdownValueResolver.FindUnsetVariable(script, knownVariables) is { } unsetVariable)
-                return $"${unsetVariable} is not set in an earlier block; set it there, "
+                return $"${unsetVariable} is not set in an earlier block; set it before this block, "
                     + $"or replace it with the placeholder <{unsetVariable.ToLowerInvariant()}> to make it an input";
             if (MarkdownRunbookHeuristics.SudoRegex().Match(script) is not { Success: true } sudo)
                 return null;

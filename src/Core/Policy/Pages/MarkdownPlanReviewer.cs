@@ -30,7 +30,7 @@ public static partial class MarkdownPlanReviewer
         var unprepared = commands.FindAll(b => b.Code!.Fields.Count == 0 && !HasRollback(code, b));
         Assumption[] assumptions =
         [
-            new(page.Blocks, b => DescribeOmission(page, b), "Commands or code in the document are not part of the plan",
+            new(page.Blocks, b => DescribeOmission(page, b), "Some commands or code blocks in the document are not part of the plan",
                 "To run a command, put it in a ```sh block. To leave a code block out, add `ignore` after its language"),
             new(FindSkippedInstructions(page), b => b.Text,
                 "Some sections appear to contain instructions but have no steps, so a run skips them", "To make an instruction a manual step, write it as a numbered item"),
@@ -45,10 +45,10 @@ public static partial class MarkdownPlanReviewer
             new(commands, b => FindUnsetVariable(fields, code, b),
                 "Some variables are not set by an earlier block, so a step may fail", "Set each variable in an earlier block, or replace it with a placeholder"),
             new(unprepared, b => DescribeInstructionToEdit(b.Introduction),
-                "The document says to edit some commands, but they will run exactly as written", "Replace the values to edit with placeholders, such as <name>"),
+                "The document says to edit some commands, but they will run exactly as written", "Replace the values that need editing with placeholders, such as <name>"),
             new(unprepared.Where(b => !IsConfirmedByOperator(b)), DescribeChange,
                 "Some commands may make changes. They will run in document order, and the operator is not asked whether each one applies",
-                "If a command is optional or an alternative, start the text before it with \"If\" or \"Optionally\""),
+                "If a command is optional or an alternative, start the sentence that introduces it with \"If\" or \"Optionally\""),
         ];
         return [.. assumptions.Select(a => CreateWarning(a, maxListed)).OfType<RunbookProblem>()];
     }

@@ -89,7 +89,7 @@ internal sealed class GatePlanner(
     {
         if (steps.Count == 0)
             return [];
-        var modeRule = new RuleHit("gate.final-only", "The run requires one approval, after the last step (approval mode: final_only).");
+        var modeRule = new RuleHit("gate.final-only", "The run requires approval only after the last step (approval mode: final_only).");
         var finalGate = CreateGate(steps, [steps[^1].Planned.Number], totalStepCount + 1, modeRule, isModeExplicit);
         return [.. GetApprovalUnits().Where(u => u.Exists(s => RequiresPriorApproval(s.Planned))).Select(u => CreateUnitGate(u, null)), finalGate];
     }

@@ -49,7 +49,7 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
         if (changed?.FirstOrDefault(name => !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(name)) is { } forbidden)
             _resolver.Problems[planned.Number] = StepClusterResolver.DescribeForbiddenNamespace(cluster.Name, cluster.Namespaces, forbidden);
         else if (cluster.WriteNamespaces is [var only] && changed?.FirstOrDefault(name => name != only) is { } other)
-            _resolver.Problems[planned.Number] = $"The command changes the namespace {other}, but the step is limited to {only}. "
+            _resolver.Problems[planned.Number] = $"The command modifies resources in the namespace {other}, but the step is limited to {only}. "
                 + $"Set `namespace: {other}` on the step.";
         else if (cluster.WriteNamespaces.IsEmpty && changed is not null)
             cluster = cluster with { WriteNamespaces = changed.Count == 0 ? [cluster.DefaultNamespace] : [.. changed] };

@@ -16,7 +16,7 @@ public static class MissingClusterDetector
             return [];
         var subject = steps is [var only] ? $"Step {only.Number} runs" : $"Steps {string.Join(", ", steps.Select(s => s.Number))} run";
         return [$"{subject} {steps[0].Program} without a cluster, so no API server is reachable. Set `cluster: NAME` on the step or the runbook, or "
-            + "pass --cluster NAME with an ad hoc command. To see the names, run `cavra kube list`."];
+            + "pass --cluster NAME with an ad hoc command. To list the available clusters, run `cavra kube list`."];
     }
 
     /// <summary>Returns the Kubernetes client that a shell command starts, or null if it starts none.</summary>

@@ -56,7 +56,7 @@ public static class PlanCompiler
         problems.AddRange(PlanValidator.ValidateSteps(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
             problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
-                "The approval requirements that apply to a step are too complex to combine into one approval rule."));
+                "A step's approval requirements are too complex to combine into one approval rule."));
         var plan = AssemblePlan(request, profile, mode, steps, problems);
         return new CompiledPlan(plan, [.. problems]) { Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts) };
     }

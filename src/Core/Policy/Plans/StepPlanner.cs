@@ -112,7 +112,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         var levels = TerminalStepBinder.SplitByState(planned)
             .Select(s => (GetStrictness(PolicyQuestion.ForStep(s, request.Profile)), GetStrictness(PolicyQuestion.ForRollback(s, request.Profile))));
         return levels.Distinct().Count() > 1 || ShellStateVerifier.FindDenial(planned, request.Profile, request.Policy) is not null
-            ? "Earlier blocks set different variable values on these hosts, so the policy decision differs between hosts. Run the block on each host separately."
+            ? "The policy decision for this block differs between hosts, because earlier blocks set different variable values on them. Run the block on each host separately."
             : null;
     }
 

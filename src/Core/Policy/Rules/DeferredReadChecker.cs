@@ -29,7 +29,7 @@ public static class DeferredReadChecker
     public static RuleHit? FindViolation(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step.ReadAssumption == ReadAssumption.None || IsAssumptionTrue(step, profile, data) ? null : new RuleHit(
             RuleId,
-            $"Step {step.Number} was planned as read-only, but it is not read-only with the current policy and the values from earlier steps. "
+            $"Step {step.Number} was planned as read-only, but it is not read-only when checked against the current policy using the values from earlier steps. "
                 + "Start a new run with values that the program cannot interpret as options or subcommands.");
 
     private static bool IsAssumptionTrue(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>

@@ -182,7 +182,7 @@ public static class PolicyEvaluator
     private static string FormatRuleReason(CommandRule rule, string match, PolicyData data)
     {
         var reason = !rule.OpaqueTypes.IsEmpty ? $"{rule.Reason.TrimEnd('.')}: {match}." : rule.Reason;
-        return rule.Effect == RuleEffect.Deny ? $"{reason} This is rule {rule.Id} in {data.Source} (line {rule.Line})." : reason;
+        return rule.Effect == RuleEffect.Deny ? $"{reason} See rule {rule.Id} in {data.Source} (line {rule.Line})." : reason;
     }
 
     /// <summary>Returns the commands that the profile's allow list does not allow.</summary>
@@ -227,12 +227,12 @@ public static class PolicyEvaluator
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
         if (entry.Tool is not null && !command.AppearsReadOnly)
             return $"The read-only subcommands and options of {command.Program} are listed under `tools` in {data.Source} (line {entry.Line}). "
-                + "Add this command there if it only reads, or to `allow` if it makes changes.";
+                + "If this command is read-only, add it to `tools`. If it makes changes, add it to `allow`.";
         if (command.AppearsReadOnly && entry.IsReadOnly && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
             return $"The kubeconfig must be one of the step's credentials: list it under `credentials` and pass {ConnectorLaunch.CredentialsDirectory}/ID.";
         var unlistedHosts = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
         if (unlistedHosts.Count > 0 && data.AllowList.Any(e => CommandRuleMatcher.IsAllowedIgnoringHosts(data, e, question, command)))
-            return $"The command can only connect to hosts that the step lists: add {unlistedHosts[0]} to the step's `network`.";
+            return $"The command can only connect to hosts that are listed in the step. Add {unlistedHosts[0]} to the step's `network`.";
         if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && e.Programs.Contains(command.Program)) is { } writeEntry)
             return $"The files that this command is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
         if (SuggestAllowListEntry(data, question, command) is { } line)

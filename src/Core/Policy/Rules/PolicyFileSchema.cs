@@ -33,7 +33,7 @@ internal static class PolicyFileSchema
             new TextShape("An option.", 64, "^--?[A-Za-z0-9][A-Za-z0-9_-]*=?$", "an option such as -v, or --format= if it takes a value"), 1, 200)),
         new FieldShape("profiles", Profiles));
 
-    private static readonly ValueShape BlastRadiusCommand = new ObjectShape("A command that makes changes, and its blast radius.",
+    private static readonly ValueShape BlastRadiusCommand = new ObjectShape("Sets the blast radius of a command that makes changes.",
         new FieldShape("programs", WordList, true),
         new FieldShape("arguments", WordList),
         new FieldShape("options", WordList),
@@ -59,7 +59,7 @@ internal static class PolicyFileSchema
         ),
         new FieldShape(
             "opaque",
-            new ListShape("The types of opaque command to match. An opaque command is one that policy cannot inspect.",
+            new ListShape("The types of opaque commands to match. An opaque command is one that policy cannot inspect.",
                 new ChoiceShape("A type of opaque command.", [.. OpaqueCommandKinds.All.Order(StringComparer.Ordinal)]), 1, 20)
         )
     );
@@ -82,7 +82,7 @@ internal static class PolicyFileSchema
             + "that schedule.", 64), true),
         new FieldShape(
             "when",
-            new TextShape("The condition that each step must meet if it makes changes.", CelExpression.MaxLength, Multiline: true),
+            new TextShape("A condition that must be true for every step that makes changes.", CelExpression.MaxLength, Multiline: true),
             true),
         new FieldShape("hosts", new IntegerShape("The maximum number of hosts that the change can affect.", 0, 100), true));
 
@@ -104,15 +104,15 @@ internal static class PolicyFileSchema
         new FieldShape(
             "blast_radius",
             new ObjectShape(
-                "The number of affected hosts at which a change's blast radius becomes medium or high.",
-                new FieldShape("medium", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
-                new FieldShape("high", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
+                "The thresholds for a medium and a high blast radius, in number of affected hosts.",
+                new FieldShape("medium", new IntegerShape("The minimum number of affected hosts for this blast radius.", 2, 100_000), true),
+                new FieldShape("high", new IntegerShape("The minimum number of affected hosts for this blast radius.", 2, 100_000), true),
                 new FieldShape("profiles", Profiles),
                 new FieldShape("commands", new ListShape("Commands whose impact extends beyond the hosts they run on.", BlastRadiusCommand, 0, 100))
             )
         ),
         new FieldShape("allow", new ListShape("The allow-list.", AllowEntryShape, 0, 500), true),
-        new FieldShape("tools", new ListShape("Programs whose listed subcommands are allowed and treated as read-only.", ToolShape, 0, 500)),
+        new FieldShape("tools", new ListShape("A list of programs and their subcommands. Policy allows these subcommands and treats them as read-only.", ToolShape, 0, 500)),
         new FieldShape("rules", new ListShape("The command rules.", Rule, 0, 500), true),
         new FieldShape("requirements", new ListShape(
             "Approval requirements and restrictions based on the requester, target and time.", RequirementShape, 0, 100)),

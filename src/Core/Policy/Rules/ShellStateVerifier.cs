@@ -27,7 +27,7 @@ public static class ShellStateVerifier
                 : null;
             if (change is null)
                 continue;
-            var reason = $"Step {step.Number} is riskier than planned: with the variables and working directory from earlier steps, it {change}.";
+            var reason = $"Step {step.Number} is riskier than planned. Because of the variables or working directory set by earlier steps, it {change}.";
             return new PolicyDecision { Verdict = Verdict.Deny, Reason = reason, Rules = [new RuleHit(RuleId, reason)], Revision = data.Revision };
         }
 

@@ -185,7 +185,7 @@ internal sealed class RedactionPatternParser
             }
 
             if (high < low)
-                throw CreateSyntaxError("a range must be in ascending order");
+                throw CreateSyntaxError("a character range must be in ascending order, such as a-z");
             set.AddRange(low, high);
         }
 

@@ -94,8 +94,8 @@ internal static partial class ArgumentInjectionValidator
             baselineVariants ??= [baselineCommands, .. from name in BaselineValues from one in (bool[])[true, false] select SubstituteAndAnalyze(
                 command, CreateBaselineValues(values, [], name, one))];
             if (baselineVariants.Exists(o => i < o.Count && o[i].Program == actual.Program && o[i].AppearsReadOnly))
-                return $"produces \"{FormatChangedArgument(actual, baseline)}\", so {actual.Program} is no longer read-only. Use a plain name. "
-                    + "If the name starts with a dash, prefix it with ./ (for example, ./-x).";
+                return $"produces \"{FormatChangedArgument(actual, baseline)}\", which could cause {actual.Program} to make changes instead of only reading. Use a value that is not an option or subcommand. "
+                    + "If a file name starts with a dash, prefix it with ./ (for example, ./-x).";
         }
 
         return null;
@@ -113,9 +113,9 @@ internal static partial class ArgumentInjectionValidator
             if (acceptsOptions && MutatingPrograms.TryGetValue(actual.Program, out var letters) && text is ['-', _, ..]
                 && !baselineText.StartsWith('-')
                 && (i == 0 || !OptionTakesValue(baseline.Arguments[i - 1].Text, letters)))
-                return $"is {TruncateForDisplay(text)}, which {actual.Program} would treat as an option. Use ./{TruncateForDisplay(text)}, or add -- before the template.";
+                return $"is {TruncateForDisplay(text)}, which {actual.Program} would treat as an option. Use ./{TruncateForDisplay(text)}, or add -- before this argument in the command.";
             if (actual.Program is not ("echo" or "printf") && EscapesDirectory(text, baselineText) && !IsCodeArgument(actual, text))
-                return $"escapes its directory in \"{TruncateForDisplay(text)}\". Use a name without . or .. segments.";
+                return $"produces the path \"{TruncateForDisplay(text)}\", which escapes its directory. Use a name without . or .. segments.";
         }
 
         return null;

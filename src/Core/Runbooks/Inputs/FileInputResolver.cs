@@ -30,7 +30,7 @@ public static class FileInputResolver
         if (ParseFileReference(json) is not var (name, digest))
             problem =
                 $"requires a file of at most {InputFile.MaxBytes / (1024 * 1024)} MiB. Upload it with POST /api/v1/input-files and pass the "
-                    + $"response, or use {input}=@PATH in the CLI.";
+                    + $"response as the input's value, or use {input}=@PATH in the CLI.";
         else if (!sizes.TryGetValue(digest, out var size))
             problem = $"refers to {name}, which was not uploaded or has expired. Upload the file again.";
         else if (size > InputFile.MaxBytes)

@@ -115,7 +115,7 @@ internal static class ListInputExpander
                 return isScript
                     ? $"{InputTemplateParser.FormatTemplate(misplaced.Name)} is a list; in a script, leave it unquoted and surround it with spaces so that each item "
                         + "becomes one argument"
-                    : $"{InputTemplateParser.FormatTemplate(misplaced.Name)} is a list; use it as a whole element of the command so that each item becomes one argument";
+                    : $"{InputTemplateParser.FormatTemplate(misplaced.Name)} is a list; make it a separate list element so that each item becomes one argument";
         }
 
         return null;

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Inputs;
 internal static class SafeInputClassifier
 {
     /// <summary>The hint appended to every error about an input template used as code.</summary>
-    public const string RestrictionHint = "You can use an input here if it is restricted by a type, an enum or a pattern such as ^[A-Za-z0-9_.-]+$";
+    public const string RestrictionHint = "To use an input here, restrict it with a type, an enum or a pattern such as ^[A-Za-z0-9_.-]+$";
 
     private const string SafePunctuation = "_@%+:,./-";
 

@@ -60,9 +60,9 @@ internal static class KubeStepFields
         }
 
         if (!InputTemplateParser.HasTemplate(cluster) && !KubernetesCluster.IsValidName(cluster))
-            yield return (ClusterField, $"'{HostSelector.SanitizeForMessage(cluster)}' is not a valid cluster name. Run `cavra kube list` to see the names.");
+            yield return (ClusterField, $"'{HostSelector.SanitizeForMessage(cluster)}' is not a valid cluster name. Run `cavra kube list` to see the available clusters.");
         if (step.Connector != StepConnectorRegistry.Default)
-            yield return (ClusterField, "A step with a cluster runs its command on the worker, so it cannot have hosts or another connector.");
+            yield return (ClusterField, "A step with a cluster runs its command on the worker, so it cannot have hosts or use a different connector.");
         if (step.Credentials.Any(c => c.Env == "KUBECONFIG" || c.PathEnv == "KUBECONFIG"))
             yield return ("credentials", "Cavra sets KUBECONFIG for a step with a cluster. Remove the credential that sets this variable.");
     }

@@ -56,7 +56,7 @@ public sealed class KubeconfigReader
         if (Array.Find(["exec", "auth-provider"], field => user.GetMap(field) is not null) is { } plugin)
             throw new KubeconfigException($"{subject} logs in with a plugin ({plugin}), but Cavra never runs programs from a kubeconfig. {TokenAdvice}");
         if (GetText(user, "as") is not null || user.GetList("as-groups").Count > 0)
-            throw new KubeconfigException($"{subject} impersonates another user. Cavra would store only the credential, which has different permissions. {TokenAdvice}");
+            throw new KubeconfigException($"{subject} impersonates another user. Cavra does not support impersonation, so the credential would have different permissions. {TokenAdvice}");
         // Like the API server, prefer the certificate if both are present.
         if (ReadDataOrFile(user, "client-certificate") is { } certificate)
             return ReadDataOrFile(user, "client-key") is { } key

@@ -141,7 +141,7 @@ internal sealed partial class RunbookValidator
             ValidateRegex($"{path}.preview.ignore[{i}]", preview.Ignore[i]);
         if (step.Wave is { } wave && !step.Hosts.SequenceEqual(wave.Hosts))
             AddError(path + ".preview",
-                "In a rolling update, only steps that run on the hosts being updated can have a preview, because all previews run once, before the "
+                "In a rolling update, only steps that run on the hosts being updated can have a preview. All previews run once, before the "
                     + "first host is updated.");
         else if (StepOutputSubstitution.GetReferencedOutputs(preview.Command).FirstOrDefault() is { } stepOutput)
             AddError(path + ".preview", $"{stepOutput} is an output of an earlier step. A preview can use only inputs and values.");
@@ -173,11 +173,11 @@ internal sealed partial class RunbookValidator
         }
 
         if (step.Ask is { Values: not [] } && step.StepId is null)
-            AddError(path + ".outputs", "A step with outputs needs an id so that later steps can refer to them.");
+            AddError(path + ".outputs", "A step with outputs needs an id so that later steps can refer to its outputs.");
         if (step.StepId is not { } id)
         {
             if (!step.Outputs.IsEmpty)
-                AddError(path + ".outputs", "A step with outputs needs an id so that later steps can refer to them.");
+                AddError(path + ".outputs", "A step with outputs needs an id so that later steps can refer to its outputs.");
             return;
         }
 
@@ -217,7 +217,7 @@ internal sealed partial class RunbookValidator
         if (references.Where(StepOutputSubstitution.IsStepOutputReference).FirstOrDefault(n => _hostStepIds.Contains(n.Split('.')[1])) is { } name)
             AddError(path + ".command", hostConnector is null
                 ? $"{name} has a separate value for each host, so only a step on the same hosts can use it."
-                : $"{name} has a separate value for each host, so it can only be passed as a variable here, such as -e "
+                : $"{name} has a separate value for each host, so this step can only pass it as a variable, such as -e "
                     + $"{name.Split('.')[2]}={{{{{name}}}}}.");
     }
 

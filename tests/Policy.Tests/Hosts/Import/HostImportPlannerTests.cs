@@ -73,7 +73,7 @@ public sealed class HostImportPlannerTests
         const string SingleHostCsv = "name,address\nweb-1,a";
 
         CreatePlan(inventory, SingleHostCsv).Problems.ShouldBe(
-            ["29 of the 30 hosts from cmdb are not in the file. If this is intended, allow missing hosts (--allow-missing)."]);
+            ["29 of the 30 hosts from cmdb are not in the file. If this is intended, use --allow-missing."]);
         CreatePlan(inventory, SingleHostCsv, Options with { AllowMissing = true }).Missing.Length.ShouldBe(29);
     }
 

@@ -56,7 +56,7 @@ public sealed class SshConfigImportTests
         [
             "app ?@-:- via 'web-1'", "root-web-1 root@10.0.0.11:- via ''", "web-1 ?@10.0.0.11:- via '' alias=front w1 web-1.example.com",
         ]);
-        file.Warnings.Single().ShouldStartWith("Multiple hosts share one address: web-1, root-web-1. A step that selects all of them");
+        file.Warnings.Single().ShouldStartWith("These hosts have the same address: web-1, root-web-1. A step that selects all of them");
     }
 
     /// <summary>A jump host gets the address, port and user that ssh would resolve for it from the same file.</summary>

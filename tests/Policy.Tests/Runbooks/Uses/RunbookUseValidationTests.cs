@@ -39,7 +39,7 @@ public sealed class RunbookUseValidationTests
     [InlineData("use: rb-restart-server\nwith: {server: \"{{name}}\"}", "with.server", "is not a valid template")]
     [InlineData("use: rb-restart-server\nwith: {server: \"{{steps.fist.pid}}\"}", "with.server", "No earlier step has the id fist. Did you mean first?")]
     [InlineData("use: rb-restart-server\nwith: {server: a, conf: a.conf}", "with.conf", "requires a file")]
-    [InlineData("use: rb-restart-server\nwith: {server: a, names: \"x{{inputs.all}}\"}", "with.names", "as a whole element")]
+    [InlineData("use: rb-restart-server\nwith: {server: a, names: \"x{{inputs.all}}\"}", "with.names", "a separate list element")]
     [InlineData("use: rb-restart-server\nwith: {server: }", "with.server", "Found nothing")]
     [InlineData("use: rb-restart-server\nwith: {\"a[99999999999999]\": 1, server: a}", "with.a[99999999999999]", "has no input")]
     [InlineData("use: rb-restart-server\nwith: {server: a}\ntimeout: 5m", "timeout", "`timeout` cannot be used with `use`")]

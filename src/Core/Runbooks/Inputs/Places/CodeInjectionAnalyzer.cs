@@ -90,7 +90,7 @@ internal sealed class CodeInjectionAnalyzer(IReadOnlyList<TemplateOccurrence> pl
         foreach (var code in invocation.Code)
             AnalyzeEmbeddedCode(code, interpreter, program, arguments);
         if (invocation.ScriptFile is { Text: "" or [>= TemplateMarker.First and <= TemplateMarker.Last, ..] } file)
-            RejectTemplates([file], $"{{0}} would determine which file {program} runs. Put a fixed directory path in front of it");
+            RejectTemplates([file], $"{{0}} would determine which file {program} runs. Prefix the value with a fixed directory path");
         if (_flow is not null && invocation.ReadsCodeFromStdin)
             AnalyzeStandardInput(interpreter, program);
         foreach (var operand in invocation.Operands.Where(o => o.Text is [>= TemplateMarker.First and <= TemplateMarker.Last, ..]))
@@ -105,7 +105,7 @@ internal sealed class CodeInjectionAnalyzer(IReadOnlyList<TemplateOccurrence> pl
     /// </summary>
     private void RejectArithmeticOperands(string program, IReadOnlyList<ShellWord> arguments)
     {
-        const string Problem = "bash evaluates {0} as an arithmetic expression here, which can run commands as code. Use [ \"$a\" -gt \"$b\" ], "
+        const string Problem = "bash evaluates {0} as an arithmetic expression here, which could run the value as code. Use [ \"$a\" -gt \"$b\" ], "
             + "or restrict the input with type: integer";
         var isArithmetic = program == ShellScriptParser.ArithmeticPseudoProgram || arguments.Any(a => a.Text == "-v"
             || (program is ShellScriptParser.TestPseudoProgram or "[[" && a.Text is "-eq" or "-ne" or "-lt" or "-le" or "-gt" or "-ge"));
