@@ -27,7 +27,7 @@ internal sealed class SessionRequestOptions
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or prod-critical. "
+        Description = "Profile that determines the environment and policy strictness: dev-flex, staging-standard, prod-standard or prod-critical. "
             + "The default is dev-flex. If you omit RUNBOOK, the profile is inferred from the runbook that Cavra selects.",
         HelpName = "PROFILE",
     };

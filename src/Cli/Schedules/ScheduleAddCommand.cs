@@ -19,7 +19,7 @@ internal sealed class ScheduleAddCommand
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Profile that sets the environment and how strict the policy is: dev-flex, staging-standard, prod-standard or prod-critical. "
+        Description = "Profile that determines the environment and policy strictness: dev-flex, staging-standard, prod-standard or prod-critical. "
             + "If the runbook supports only one environment, the default is the strictest profile for that environment.",
         HelpName = "PROFILE",
     };
