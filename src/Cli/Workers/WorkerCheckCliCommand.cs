@@ -20,7 +20,7 @@ internal static class WorkerCheckCliCommand
         };
         var access = new Option<string?>("--host-access")
         {
-            Description = "Level of access to this machine to test with --check: none, read (read-only) or services (can also "
+            Description = "Access level that --check tests on this machine: none, read (read-only) or services (can also "
                 + "start and stop system services)",
             HelpName = "none|read|services",
         };

@@ -114,7 +114,7 @@ public sealed class PolicyProposalTests(ApiFixture fixture)
         check["problems"].GetArrayLength().ShouldBe(0, check.Text);
         check["doubts"].EnumerateArray().Select(d => $"{d.GetProperty("line")} {d.GetProperty("message").GetString()}").ShouldBe([
             "7 Requirement payments requires approval by 2 of paymnts, but never (line 8) denies the same changes, so approval is never requested.",
-            "7 Requirement payments: No user has the role or group paymnts.",
+            "7 Requirement payments: No user has the role paymnts or belongs to a group with that name.",
             "9 Requirement night: On-call schedule nights does not exist.",
         ]);
         misspelled["problems"][0].GetProperty("message").GetString()!.ShouldContain("environment");

@@ -27,7 +27,7 @@ internal sealed class AccountRequestLogEndpoints(IAccountRequestReader requests)
     {
         var query = new QueryParameterReader(context);
         var (account, outcome, limit, cursor) = (query.ReadText("account"), query.ReadText("outcome"), query.Limit, query.Cursor);
-        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be ok or refused");
+        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be 'ok' or 'refused'");
         if (!await query.ValidateOrWriteProblemAsync()) return;
         bool? refused = outcome is null ? null : outcome == "refused";
         await PaginationHelper.WritePageAsync(context, () => requests.ListRequestsAsync(

@@ -62,7 +62,7 @@ internal sealed class AuditLogEndpoints(IAuditSearch auditSearch)
     private static AuditFilter ReadFilter(QueryParameterReader query)
     {
         var outcome = query.ReadText("outcome");
-        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be ok or refused");
+        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be 'ok' or 'refused'");
         return new()
         {
             Text = query.ReadText("text"),

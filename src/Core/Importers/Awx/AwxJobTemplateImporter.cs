@@ -77,7 +77,7 @@ internal static class AwxJobTemplateImporter
         else if (AwxVariableParser.ToJson(variable.Value) is { } json)
             playbook.SetJsonVariable(variable.Name, json);
         else
-            draft.AddOpenPoint(line, $"the variable {variable.Name}, whose type is ambiguous (such as 0644 or a date)",
+            draft.AddOpenPoint(line, $"the variable {variable.Name}, whose value (such as 0644 or a date) could be read as more than one type",
                 "pass the intended value with -e '{\"NAME\": VALUE}'");
     }
 
@@ -141,7 +141,7 @@ internal static class AwxJobTemplateImporter
                         draft.AddOpenPoint(credential.Line, $"the become user of the credential {name}",
                             "set 'become' to that user's name, because the user is not root");
                     export.ReportMissing(credential.Line, $"the login credential {name}",
-                        "each host has its own user and key; use 'cavra credential put' to save the key, then import the hosts with that user and key");
+                        "Cavra sets the user and key per host; save the key with 'cavra credential put', then specify the user and key when you import the hosts");
                     break;
                 default:
                     export.ReportMissing(credential.Line, $"the credential {name} ({type?.GetText("name") ?? "unknown type"})",

@@ -32,7 +32,7 @@ public static class PolicyLinter
     [
         .. data.Requirements.Where(r => r.Approval is not null).SelectMany(r => ListRoles(r.Approval!)
             .Select(role => OnCallRole.GetScheduleName(role) is { } schedule ? FindScheduleProblem(schedule, schedules)
-                : people is not null && !people.Any(p => p.Roles.Contains(role)) ? $"No user has the role or group {role}."
+                : people is not null && !people.Any(p => p.Roles.Contains(role)) ? $"No user has the role {role} or belongs to a group with that name."
                 : null)
             .OfType<string>().Select(reason => new PolicyDoubt(r.Line, $"Requirement {r.Id}: {reason}"))),
         .. data.Emergencies.Select(e => (e.Line, e.Id, Why: FindScheduleProblem(e.OnCallSchedule, schedules))).Where(e => e.Why is not null)

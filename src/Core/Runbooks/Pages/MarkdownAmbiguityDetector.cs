@@ -24,7 +24,7 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
     {
         var plainText = precedingText.Replace("*", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
         if (ProhibitionRegex().Match(plainText) is { Success: true } prohibition)
-            return $"the text before this code block says \"{prohibition.Value}\"; mark the block ```sh ignore if it must not run, or ```sh run to run it";
+            return $"the text before this code block says \"{prohibition.Value}\"; mark the block with '```sh ignore' if it must not run, or '```sh run' to run it";
         if (block.Section.GetPath().Select(s => s.Ambiguity).FirstOrDefault(a => a is not null) is { } ambiguity)
             return ambiguity;
         if (block.Hosts.IsEmpty && (FindUnclearTarget(code, plainText) ?? targets.FindAmbiguity(block, precedingText)) is { } target)
@@ -33,7 +33,7 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
             return $"the comment `{comment.Value.Trim()}` suggests alternatives, but every command in the block would run; split the block, or mark it "
                 + "```sh run";
         return block.Placeholders.FirstOrDefault(p => p.IsGuessed) is { } guess
-            ? $"`{guess.Text}` looks like a placeholder or an example; write <{guess.Name}> to prompt for it, or mark the block ```sh run to use it literally"
+            ? $"`{guess.Text}` looks like a placeholder or an example; write <{guess.Name}> to prompt for it, or mark the block with '```sh run' to use it literally"
             : null;
     }
 
@@ -50,7 +50,7 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
             return $"the target is unclear because an earlier block runs `{shellCommand}`; add `# hosts:` or `# become:` at the top of this block";
         if (ShellLabelRegex().Match(precedingText) is { Success: true } shell && !code.Script.Contains(" -- ", StringComparison.Ordinal))
             return $"the text before this block says \"{shell.Value}\", so later blocks may be meant for that shell; make each later block a standalone "
-                + "command and mark this block ```sh ignore, or mark this block ```sh run to run it as written";
+                + "command and mark this block with '```sh ignore', or mark this block with '```sh run' to run it as written";
         if (TrailingExitRegex().IsMatch(code.Script[(code.Script.LastIndexOf('\n') + 1)..]))
             return "this block exits a shell, so the blocks before it may be meant for another machine; add `# hosts:` to those blocks and mark this block "
                 + "```sh ignore";

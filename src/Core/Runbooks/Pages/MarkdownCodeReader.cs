@@ -57,7 +57,7 @@ internal static partial class MarkdownCodeReader
             var code = ReadCode(content, firstLine + index, firstLine + index + 1, fence.Groups["info"].Value, "");
             if (code.Kind != MarkdownBlockKind.Ignored)
                 yield return Reclassify(code, MarkdownBlockKind.Unclear, "this code block is inside indented text, HTML or a directive, so Markdown treats "
-                    + "it as text; move it to the top level to run it, or mark it ```sh ignore");
+                    + "it as text; move it to the top level to run it, or mark it with '```sh ignore'");
             var isDirective = depth < MaxDirectiveDepth && fence.Groups["info"].Value.StartsWith('{');
             foreach (var nested in isDirective ? ReadEmbeddedFences(content, firstLine + index + 1, depth + 1) : [])
                 yield return nested;
@@ -117,14 +117,14 @@ internal static partial class MarkdownCodeReader
         if (code.IsMarkedRun)
             return (kind, null, true);
         if (code.Fields.Count == 0 && !code.IsRollback && (transcript.IsOutput || OutputLabelRegex().IsMatch(label)))
-            return (MarkdownBlockKind.Ignored, "it is sample output; mark it ```sh run if it is a command", transcript.HasPrompts);
+            return (MarkdownBlockKind.Ignored, "it is sample output; mark it with '```sh run' if it is a command", transcript.HasPrompts);
         if (transcript.Ambiguity is { } ambiguity)
             return (MarkdownBlockKind.Unclear, ambiguity, true);
         if (isTranscript && transcript.HasUnknownProgram)
             return (MarkdownBlockKind.Unclear, "this `console` block has no prompts, so it could be commands or output; put `$ ` before each command, "
-                + "or mark it ```console ignore", true);
+                + "or mark it with '```console ignore'", true);
         return !transcript.HasPrompts && FileLabelRegex().IsMatch(label)
-            ? (MarkdownBlockKind.Unclear, "the text before this block describes the content of a file; mark the block ```sh run or ```sh ignore", true)
+            ? (MarkdownBlockKind.Unclear, "the text before this block describes the content of a file; mark the block with '```sh run' or '```sh ignore'", true)
             : (kind, null, true);
     }
 

@@ -86,7 +86,7 @@ internal static partial class MarkdownSectionClassifier
                 section.IgnoreReason = $"\"{section.Name}\" is {(ExampleRegex().IsMatch(name) ? "an example" : "a rollback")} section; to run it on "
                     + "request, list it in `entry_points`";
             else if (AppendixRegex().IsMatch(name))
-                section.Ambiguity = $"this block is under \"{section.Name}\"; mark it ```sh run if it is a step, or ```sh ignore if it is not";
+                section.Ambiguity = $"this block is under \"{section.Name}\"; mark it with '```sh run' if it is a step, or '```sh ignore' if it is not";
             else if ((hasAlternatives && AlternativeRegex().IsMatch(section.Name)) || (hasEnvironments && EnvironmentRegex().IsMatch(section.Name)))
                 section.Ambiguity = $"\"{section.Name}\" and the other sections at the same level would all run; to let the operator choose one, add a "
                     + "parent heading that ends with a question mark, or list them in `entry_points`";

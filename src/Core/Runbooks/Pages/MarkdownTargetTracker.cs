@@ -55,8 +55,8 @@ internal sealed partial class MarkdownTargetTracker(bool hasDefaultHosts)
 
         var phrase = _login is var (login, section) && block.Section.IsWithin(section) ? login : place?.Value;
         return phrase is null || FindMachineDependency(block.Command!) is null ? null
-            : $"the text says \"{phrase}\", but this block would run in a sandbox on the worker; add `# hosts:` at the top of the block, or mark it "
-                + "```sh run to run it on the worker";
+            : $"the text says \"{phrase}\", but this block would run in a sandbox on the worker; add `# hosts:` at the top of the block, or confirm "
+                + "that it should run on the worker by changing its opening fence to '```sh run'";
     }
 
     private static string ToPlainText(string text) => MarkdownText.ToPlainText(MarkdownText.Truncate(text, MaxTextLength));

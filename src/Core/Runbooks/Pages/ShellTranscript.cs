@@ -70,7 +70,7 @@ internal sealed partial class ShellTranscript
             Lines.AddRange(lines.Where(IsRootPrompt).Select(l => l.TrimStart()[2..]));
             _commandKinds.Add(ShellLineKind.Command);
             Ambiguity = $"the `#` on line {_firstLine + rootPrompt} could be a root prompt or a comment; replace it with `$` to run the command, or "
-                + "mark the block ```sh ignore";
+                + "mark the block with '```sh ignore'";
             return;
         }
 
@@ -81,7 +81,7 @@ internal sealed partial class ShellTranscript
         IsOutput = startsWithOutput;
         if (starts.FindIndex(s => s.Kind is ShellLineKind.Output or ShellLineKind.Sentence) is >= 0 and var output)
             Ambiguity = $"line {_firstLine + starts[output].Index} looks like output rather than a command; put `$ ` before each command, or mark "
-                + "the block ```sh run or ```sh ignore";
+                + "the block ```sh run or '```sh ignore'";
         else if (all is [.., { Index: -1 }])
             ReportIncompleteCommand(starts is [.., var last] ? last.Index : 0);
     }
@@ -105,7 +105,7 @@ internal sealed partial class ShellTranscript
             else if (line.TrimStart().StartsWith("# ", StringComparison.Ordinal))
                 Lines.Add(line.TrimStart());
             else if (IsCommandWithoutPrompt(line, isBeforeFirstPrompt))
-                Ambiguity ??= $"line {_firstLine + index} looks like a command but has no prompt; add `$ `, or mark the block ```sh run if the "
+                Ambiguity ??= $"line {_firstLine + index} looks like a command but has no prompt; add `$ `, or mark the block with '```sh run' if the "
                     + "line is output";
         }
     }
@@ -143,7 +143,7 @@ internal sealed partial class ShellTranscript
 
     private void ReportIncompleteCommand(int index) =>
         Ambiguity ??= $"the command on line {_firstLine + index} is incomplete; close its quote, bracket, loop or here-document, or mark the block "
-            + "```sh run or ```sh ignore";
+            + "```sh run or '```sh ignore'";
 
     // Matches `$ `, `% `, `user@host:~$ `, `[root@host ~]# ` and `host:~ # `, with an optional `(venv) ` before them.
     [GeneratedRegex(

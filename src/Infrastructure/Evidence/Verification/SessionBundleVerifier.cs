@@ -122,7 +122,7 @@ internal sealed class SessionBundleVerifier
             .Where(m => m.Output is not null).ToList();
         foreach (var (member, output) in outputs.Where(
             m => eventVerifier.GetOutputHash(m.Output!.Value.Step, m.Output.Value.Stream) != m.Member.Sha256))
-            AddFinding(member.Name, $"does not match the output that the events record for step {output!.Value.Step}");
+            AddFinding(member.Name, $"does not match the output recorded in the events for step {output!.Value.Step}");
         foreach (var (step, stream) in eventVerifier.Outputs.Except(outputs.Select(o => o.Output!.Value)))
             AddFinding(EvidenceMemberNames.GetOutputName(step, stream), "is missing, although the run's events refer to this output");
         VerifyCheckpoint(manifest, eventVerifier);

@@ -207,8 +207,11 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
             .WithParameter("resourceVersion", list["metadata"]?["resourceVersion"]?.ToString());
         // Without a body, the API server would also read resourceVersion as a precondition for each object.
         if (request.Body.IsEmpty)
-            request = KubernetesRequest.Create(HttpMethod.Delete, target.Path, VersionPrecondition.CreateDeleteOptions(target))
-                with { UserAgent = request.UserAgent };
+        {
+            var withOptions = KubernetesRequest.Create(HttpMethod.Delete, target.Path, VersionPrecondition.CreateDeleteOptions(target));
+            request = withOptions with { UserAgent = request.UserAgent };
+        }
+
         // A failed request may have deleted some of the objects, so keep them all. A rollback skips those that still exist.
         return await client.SendAsync(request with { Info = pinned }, cancellationToken);
     }

@@ -166,8 +166,8 @@ public sealed class AwxJobTemplateTests
     }
 
     [Theory]
-    [InlineData("mode: 0644", "the variable mode, whose type is ambiguous (such as 0644 or a date)")]
-    [InlineData("day: 2026-01-02", "the variable day, whose type is ambiguous (such as 0644 or a date)")]
+    [InlineData("mode: 0644", "the variable mode, whose value (such as 0644 or a date) could be read as more than one type")]
+    [InlineData("day: 2026-01-02", "the variable day, whose value (such as 0644 or a date) could be read as more than one type")]
     [InlineData("url: 'http://{{ host }}/'", "the variable url, which is an Ansible template")]
     [InlineData("a: [", "extra_vars that cannot be parsed")]
     public void Import_UnsupportedExtraVariable_AddsOpenPoint(string variable, string openPoint)
