@@ -62,7 +62,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
     }
 
     [McpServerTool(Name = "close_investigation", Title = "Close an investigation", Destructive = false, Idempotent = true, OpenWorld = false)]
-    [Description("Records the outcome of a ticket's investigation and closes it.")]
+    [Description("Closes the investigation for a ticket and records the outcome.")]
     public async Task<CallToolResult> CloseInvestigationAsync(
         [Description("The ticket ID.")] string ticket_id,
         [Description("A one-sentence summary of the outcome.")] string outcome)

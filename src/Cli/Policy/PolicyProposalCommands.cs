@@ -54,7 +54,7 @@ internal static class PolicyProposalCommands
         {
             call.Printer.PrintLine($"{proposal.GetText("proposal_id")} is waiting for another admin to accept it");
             call.Printer.PrintStatus(
-                $"to accept it, another admin runs: {CliExecutable.Name} policy proposal accept {proposal.GetText("proposal_id")}");
+                $"to accept it, ask another admin to run: {CliExecutable.Name} policy proposal accept {proposal.GetText("proposal_id")}");
         });
     }
 

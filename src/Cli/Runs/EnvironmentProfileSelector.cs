@@ -11,8 +11,8 @@ internal static class EnvironmentProfileSelector
     {
         var option = new Option<string?>("--environment", "-e")
         {
-            Description = "Environment to run in: dev, staging or prod. In prod, a runbook that supports no other environment uses the "
-                + "prod-critical profile. All other runbooks use prod-standard.",
+            Description = "Environment to run in: dev, staging or prod. In prod, prod-only runbooks use the prod-critical profile, "
+                + "and all others use prod-standard.",
             HelpName = "ENV",
         };
         option.AcceptOnlyFromAmong("dev", "staging", "prod");

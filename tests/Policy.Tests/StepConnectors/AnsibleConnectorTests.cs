@@ -32,7 +32,7 @@ public sealed class AnsibleConnectorTests
     [InlineData("../site.yml", "'../site.yml' is not a playbook in the step's folder")]
     [InlineData("/etc/site.yml", "is not a playbook")]
     [InlineData("site.yml --tags", "--tags needs a value")]
-    [InlineData("--tags x", "The command must be a playbook")]
+    [InlineData("--tags x", "The command must start with the name of a playbook")]
     [InlineData("site.yml -e x", "must be NAME=TEXT, a JSON object or @FILE")]
     [InlineData("site.yml -e {a", "not a valid JSON object")]
     [InlineData("site.yml -e @/etc/passwd", "not a file in the step's folder")]

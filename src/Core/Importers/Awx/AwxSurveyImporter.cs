@@ -99,7 +99,7 @@ internal static class AwxSurveyImporter
         {
             input.IsRequired = true;
             draft.ReportMissing(question.Line, $"the default of {input.Name}, which is an Ansible template",
-                "templates in defaults are not expanded, so the input is now required");
+                "Cavra does not expand templates in default values, so the default was removed and the input is now required");
             return;
         }
 

@@ -47,8 +47,8 @@ public static class WorkerCapabilityResolver
             return [];
         var missing = requiredList.Where(n => !offers.Any(o => o.Contains(n))).ToList();
         return missing.Count > 0
-            ? [.. missing.Select(n => $"No worker offers {n}: {GetSetupHint(n)}.")]
-            : [$"No single worker offers all of {string.Join(", ", requiredList)}."];
+            ? [.. missing.Select(n => $"No worker has the capability {n}: {GetSetupHint(n)}.")]
+            : [$"No single worker has all of these capabilities: {string.Join(", ", requiredList)}."];
     }
 
     /// <summary>Creates a planned step with only the fields that a connector needs to determine capabilities.</summary>

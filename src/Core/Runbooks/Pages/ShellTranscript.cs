@@ -81,7 +81,7 @@ internal sealed partial class ShellTranscript
         IsOutput = startsWithOutput;
         if (starts.FindIndex(s => s.Kind is ShellLineKind.Output or ShellLineKind.Sentence) is >= 0 and var output)
             Ambiguity = $"line {_firstLine + starts[output].Index} looks like output rather than a command; put `$ ` before each command, or mark "
-                + "the block ```sh run or '```sh ignore'";
+                + "the block with '```sh run' or '```sh ignore'";
         else if (all is [.., { Index: -1 }])
             ReportIncompleteCommand(starts is [.., var last] ? last.Index : 0);
     }
@@ -143,7 +143,7 @@ internal sealed partial class ShellTranscript
 
     private void ReportIncompleteCommand(int index) =>
         Ambiguity ??= $"the command on line {_firstLine + index} is incomplete; close its quote, bracket, loop or here-document, or mark the block "
-            + "```sh run or '```sh ignore'";
+            + "with '```sh run' or '```sh ignore'";
 
     // Matches `$ `, `% `, `user@host:~$ `, `[root@host ~]# ` and `host:~ # `, with an optional `(venv) ` before them.
     [GeneratedRegex(

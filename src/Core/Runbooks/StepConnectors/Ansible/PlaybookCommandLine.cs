@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 public sealed partial record PlaybookCommandLine
 {
     private const string UsageMessage =
-        "The command must be a playbook in the step's folder followed by ansible-playbook options, such as [site.yml, --tags, config].";
+        "The command must start with the name of a playbook in the step's folder, followed by any ansible-playbook options. Example: [site.yml, --tags, config].";
     private static readonly string[] FlagOptions =
         ["--check", "-C", "--diff", "-D", "--force-handlers", "--flush-cache", "-v", "-vv", "-vvv", "-vvvv", "--verbose"];
     private static readonly string[] ValueOptions = ["--tags", "-t", "--skip-tags", "--start-at-task", "--vault-id", "--vault-password-file",
