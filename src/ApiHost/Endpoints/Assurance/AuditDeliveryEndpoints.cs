@@ -64,7 +64,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             {
                 ResponseExample = AssuranceExamples.EvidenceList,
                 UsesPlainErrors = true,
-                QueryParameters = [new("dry_run", "Set to true for dry runs only, or false for live runs only",
+                QueryParameters = [new("dry_run", "Set to true to include only dry runs, or false to include only live runs",
                     Schema: QueryParameterDoc.BooleanSchema), .. DrillEndpoints.PagingParameters],
             }
         );
@@ -75,7 +75,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             {
                 ResponseExample = AssuranceExamples.WorkerDashboard,
                 UsesPlainErrors = true,
-                QueryParameters = [new("dry_run", "Set to true for dry runs only, or false for live runs only",
+                QueryParameters = [new("dry_run", "Set to true to include only dry runs, or false to include only live runs",
                     Schema: QueryParameterDoc.BooleanSchema), .. DrillEndpoints.PagingParameters],
             }
         );
