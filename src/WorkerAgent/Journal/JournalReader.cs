@@ -35,8 +35,8 @@ internal static class JournalReader
             // A batch is written only after the previous one is durable, so a later valid batch proves that the damaged line was committed.
             if (JournalLineCodec.Decode(remaining[..length]) is { } line && line.BatchStart > damagedAt)
                 throw new StepJournalException(
-                    $"line {lineNumber} of the journal is damaged. To start without the journal, move the file away (its record of started steps will be "
-                        + "lost)"
+                    $"line {lineNumber} of the journal is damaged. To start without the journal, move or rename the file. You will lose the record of "
+                        + "which steps have started"
                 );
             remaining = remaining[(length + 1)..];
         }

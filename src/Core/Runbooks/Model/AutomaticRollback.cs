@@ -26,6 +26,6 @@ public static class AutomaticRollback
         var field = !step.Network.IsEmpty ? "network" : !step.Writable.IsEmpty ? "writable" : !step.Services.IsEmpty ? "services" : null;
         return field is null
             ? null
-            : $"'rollback: auto' cannot undo changes outside the cluster, which this step can make because it sets '{field}'. Move those changes to a separate step, or write a rollback command.";
+            : $"This step can make changes outside the cluster because it sets '{field}', and 'rollback: auto' cannot undo those changes. Move them to a separate step, or write a rollback command.";
     }
 }

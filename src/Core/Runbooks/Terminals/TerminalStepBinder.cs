@@ -98,8 +98,8 @@ public static class TerminalStepBinder
             return null;
         // The validator's message quotes the value, which must not be stored.
         var name = values.Keys.Where(key => problem.Contains(key, StringComparison.Ordinal)).MaxBy(key => key.Length);
-        return $"the value of {(name is null ? "a variable" : "$" + name[prefix.Length..])} from an earlier step would change what the command does, "
-            + "for example by being parsed as an option or by pointing outside the directory that the command specifies";
+        return $"the value of {(name is null ? "a variable" : "$" + name[prefix.Length..])} from an earlier step would change what the command does. "
+            + "For example, it could be read as an option, or as a path outside the intended directory";
     }
 
     private static string? FindProblem(ShellVariable variable, StepCommand command) => variable.Problem
