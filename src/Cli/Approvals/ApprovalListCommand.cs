@@ -10,7 +10,7 @@ internal static class ApprovalListCommand
 {
     internal static Command Create(CliContext context, string name)
     {
-        var id = new RunIdArgument("ID") { Description = "Run ID or ticket for which to show approval requests in full", Arity = ArgumentArity.ZeroOrOne };
+        var id = new RunIdArgument("ID") { Description = "Run ID or ticket ID. If you specify one, the command shows the details of that run's approval requests.", Arity = ArgumentArity.ZeroOrOne };
         var state = new Option<string>("--state")
         {
             Description = "Approval requests to list: open (still pending), decided or all",

@@ -53,7 +53,7 @@ internal static class EvidenceControlCommand
 
     internal static Option<bool> CreateProofOption() => new("--proof")
     {
-        Description = "Also list the checks that passed, with their evidence",
+        Description = "Also list the entries that passed the check, with the evidence for each",
     };
 
     /// <summary>Prints a control's results for a verified evidence file and returns the exit code.</summary>

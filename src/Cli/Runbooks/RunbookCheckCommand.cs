@@ -31,7 +31,7 @@ internal static class RunbookCheckCommand
         };
         var command = new Command(
             "check",
-            "List the commands, required values and manual steps in a Markdown runbook\nThis command does not connect to a server.")
+            "List a Markdown runbook's commands, its manual steps and the values that you must provide\nThis command does not connect to a server.")
         {
             files,
         };

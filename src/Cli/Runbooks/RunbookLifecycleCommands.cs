@@ -28,7 +28,7 @@ internal static class RunbookLifecycleCommands
         var id = CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
         {
-            Description = "Reason for the change. The reason for archiving a runbook is shown to anyone who tries to start it.",
+            Description = "Reason for archiving or restoring the runbook. While a runbook is archived, anyone who tries to start it sees the reason.",
             HelpName = "TEXT",
         };
         return new Command(verb, description) { id, reason }.WithApiHandler(context, "admin", async call =>

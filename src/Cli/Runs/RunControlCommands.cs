@@ -9,7 +9,7 @@ internal static class RunControlCommands
 {
     internal static Command CreatePauseCommand(CliContext context)
     {
-        var afterHost = new Option<bool>("--after-host") { Description = "In a rolling update, finish all steps on the current host before pausing" };
+        var afterHost = new Option<bool>("--after-host") { Description = "If the run updates hosts one after another (a rolling update), finish all steps on the current host before pausing" };
         var now = new Option<bool>("--now")
         {
             Description = "Stop the running command immediately instead of letting it finish. Changes that the command has made are not rolled back.",
@@ -72,7 +72,7 @@ internal static class RunControlCommands
         var id = RunCommands.CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
         {
-            Description = "Reason, recorded in the run's history. It is required in scripts; on a terminal, you are prompted for it.",
+            Description = "Reason to record in the run's history. Required in scripts. If you omit it in an interactive terminal, you are prompted for it.",
             HelpName = "TEXT",
         };
         var command = new Command(verb, description) { id };

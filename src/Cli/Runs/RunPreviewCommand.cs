@@ -12,7 +12,7 @@ internal static class RunPreviewCommand
         var request = new SessionRequestOptions();
         var command = new Command("preview", "Preview a run's steps, policy decisions and approvals without starting it");
         request.AddToCommand(command);
-        var verbose = RunCommands.CreateVerboseOption("Show each step in full, with its command, policy rules, approvers and access");
+        var verbose = RunCommands.CreateVerboseOption("Show each step in full: its command, the policy rules that apply, who can approve it and what it can access");
         command.Add(verbose);
         return command.WithApiHandler(context, "operator", async call =>
         {

@@ -13,7 +13,7 @@ internal static class RunResumeCommands
     internal static Command CreateResumeCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
         context,
         "resume",
-        "Resume a paused run\nThe run continues with its next step. This command does not skip a rejected step: use `cavra run retry` or "
+        "Resume a paused run\nThe run continues with its next step. If an approver rejected a step, use `cavra run retry` or "
             + "`cavra run skip` instead.",
         "resume",
         CheckResumeAsync,
@@ -22,7 +22,7 @@ internal static class RunResumeCommands
     internal static Command CreateRetryCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
         context,
         "retry",
-        "Retry the failed or rejected step of a paused run\nA rejected step requests approval again. Steps that were rolled back also run again.",
+        "Retry the failed or rejected step of a paused run\nIf an approver rejected the step, Cavra requests approval again. Steps that were rolled back also run again.",
         "retry",
         (_, _) => Task.CompletedTask);
 

@@ -26,7 +26,7 @@ internal static class RunShowCommand
             HelpName = "EVENT",
         };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
-        var verbose = RunCommands.CreateVerboseOption("Also show the facts that the policy evaluated, and each step's settings and recent output");
+        var verbose = RunCommands.CreateVerboseOption("Also show the data that policy decisions were based on, and each step's settings and recent output");
         var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus, verbose };
         return command.WithApiHandler(context, "viewer", async call =>
         {

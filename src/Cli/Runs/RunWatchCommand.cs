@@ -30,7 +30,7 @@ internal static class RunWatchCommand
     internal static Option<bool> CreateExitStatusOption() =>
         new("--exit-status")
         {
-            Description = "Set the exit code according to the state of the run. With this option, the command also stops watching when the "
+            Description = "Set the exit code according to the state of the run. If the command is watching the run, it also exits when the "
                 + "run pauses. " + ExitCodes.HelpText,
         };
 

@@ -26,7 +26,7 @@ internal sealed class ScheduleTimingOptions
     };
     private readonly Option<string?> _zone = new("--zone")
     {
-        Description = "Time zone for --cron and --quiet (default: UTC)",
+        Description = "Time zone for the --cron expression and blackout periods (default: UTC)",
         HelpName = "Europe/Berlin",
     };
 
