@@ -9,7 +9,7 @@ internal static class CredentialLeasesCommand
 {
     internal static Command Create(CliContext context)
     {
-        var run = new Runs.RunIdOption("--run") { Description = "Filter by run ID or ticket", HelpName = "ID" };
+        var run = new Runs.RunIdOption("--run") { Description = "Show only the leases of this run (a run ID or ticket ID)", HelpName = "ID" };
         var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are still active or are not confirmed as revoked" };
         var command = new Command(
             "leases",

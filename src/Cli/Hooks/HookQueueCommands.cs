@@ -14,7 +14,7 @@ internal static class HookQueueCommands
         var name = HookCommands.Resource.CreateNameArgument();
         var command = new Command("waiting",
             "List a webhook's queued alerts\n"
-                + "Alerts are queued when the webhook reaches one of its run limits. They are listed in the order in which they will "
+                + "Alerts are queued when the webhook reaches a limit on the number of runs it can start. They are listed in the order in which they will "
                 + "be processed.") { name };
         return command.WithApiHandler(context, "viewer", async call => call.Printer.PrintPage(
             await PagedListReader.ReadAllPagesAsync(call, GetQueuePath(call.GetValue(name)) + "?limit=200"),
@@ -29,7 +29,7 @@ internal static class HookQueueCommands
     internal static Command CreateDropCommand(CliContext context)
     {
         var name = HookCommands.Resource.CreateNameArgument();
-        var command = new Command("drop", "Discard all queued alerts for a webhook") { name };
+        var command = new Command("drop", "Discard all of a webhook's queued alerts without starting runs for them") { name };
         return command.WithApiHandler(context, "admin", async call =>
         {
             var dropped = await call.Api.DeleteAsync(GetQueuePath(call.GetValue(name)), call.CancellationToken);

@@ -15,7 +15,7 @@ internal static class HookTestCommand
             Description = "Name of the webhook to test (optional if only one webhook exists)",
             HelpName = "NAME",
         };
-        var command = new Command("test", "Test a payload against a webhook's rules without starting a run") { file, hook };
+        var command = new Command("test", "Test how a webhook would handle an alert payload, without starting a run") { file, hook };
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var bytes = await HookRequestBodyHelper.ReadInputFileAsync(context, call.GetValue(file), call.CancellationToken);

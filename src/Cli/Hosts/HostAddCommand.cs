@@ -38,7 +38,7 @@ internal sealed class HostAddCommand
 
     private readonly Option<string?> _method = new("--become-method")
     {
-        Description = "Program used to switch users in steps that set `become` (default: sudo)",
+        Description = "Program used to run commands as another user, for runbook steps that set `become` (default: sudo)",
         HelpName = "sudo|doas",
     };
 

@@ -21,7 +21,7 @@ internal static class HostCaCommand
             "Show Cavra's SSH certificate authority (CA) and how to configure sshd to trust it\nThe CA is created on first use.")
         {
             CreateRotationSubcommand(context, "rotate", "Create a new SSH certificate authority (CA)\n"
-                + "The previous CA continues to sign certificates until you run `cavra host ca retire`."),
+                + "Cavra continues to sign SSH login certificates with the previous CA until you run `cavra host ca retire`."),
             CreateRotationSubcommand(context, "retire", "Remove the previous SSH certificate authority (CA)\n"
                 + "Run this command after `cavra host ca rotate`, once all hosts trust the new CA."),
         };

@@ -21,7 +21,7 @@ internal static class HostCheckCommand
             AllowMultipleArgumentsPerToken = true,
             HelpName = "NAME=VALUE",
         };
-        var key = new Option<string?>("--identity") { Description = "Private key to log in with (default: your SSH keys)", HelpName = "FILE" };
+        var key = new Option<string?>("--identity") { Description = "SSH private key file for logging in to the host (default: your SSH keys)", HelpName = "FILE" };
         var configuration = new Option<string?>("--ssh-config")
         {
             Description = "SSH configuration file to use instead of your own",

@@ -14,7 +14,7 @@ internal static class KubeRbacCommand
             HelpName = "NAME",
         };
         var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs will not work, because they need write access." };
-        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (for clusters that you add with --impersonate)" };
+        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (needed if you add the cluster with `cavra kube add --impersonate`)" };
         var users = new Option<string[]>("--user")
         {
             Description = "With --impersonate, allow impersonating only this Cavra user (repeatable; default: any user)",
@@ -25,7 +25,7 @@ internal static class KubeRbacCommand
             Description = "Use an existing service account, such as a worker's, instead of creating a new account and token",
             HelpName = "NAMESPACE/NAME",
         };
-        var command = new Command("rbac", "Print the Kubernetes manifest that gives Cavra access to a cluster\nPipe it to `kubectl apply -f -`.")
+        var command = new Command("rbac", "Print the Kubernetes manifest that gives Cavra access to a cluster\nTo apply the manifest, pipe the output to `kubectl apply -f -`.")
         {
             namespaces, readOnly, impersonate, users, account,
         };

@@ -12,11 +12,11 @@ internal sealed class PolicySuggestCommand(CliContext context)
     private readonly Option<string> _profile = new("--profile", "-p") { Description = "Environment profile", HelpName = "PROFILE", Required = true };
     private readonly Option<string[]> _input = new("--input", "-i") { Description = "Runbook input (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<bool> _propose = new("--propose") { Description = "Submit the suggested rules as a policy proposal, which another admin must accept" };
-    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason for the proposal", HelpName = "TEXT" };
+    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason for the policy change (used with --propose)", HelpName = "TEXT" };
 
     private readonly Option<string[]> _readOnly = new("--read-only")
     {
-        Description = "Declare commands as read-only if they start with this prefix, such as 'ceph status' (repeatable)",
+        Description = "In the suggested rules, treat commands as read-only if they start with this prefix, such as 'ceph status' (repeatable)",
         HelpName = "WORDS",
     };
 
@@ -25,7 +25,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
         var suggest = new PolicySuggestCommand(context);
         suggest._profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
         return new Command("suggest", "Suggest the minimal policy rules needed to allow a runbook's commands\n"
-            + "Exit codes: 0 (success), 1 (some problems remain), 2 (usage error).")
+            + "Exit codes: 0 (success), 1 (the runbook has problems that adding policy rules cannot fix), 2 (usage error).")
         {
             suggest._runbook, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason,
         }.WithApiHandler(context, "admin", suggest.RunAsync);

@@ -43,7 +43,7 @@ internal sealed class ProposalCommandBuilder(CliContext context, string basePath
     internal Command CreateDecisionCommand(string verb, string description, params string[] resultFields)
     {
         var idArgument = CreateIdArgument();
-        var notesOption = new Option<string?>("--notes", "-n") { Description = "Comment for the proposer", HelpName = "TEXT" };
+        var notesOption = new Option<string?>("--notes", "-n") { Description = "Comment for the author of the proposal", HelpName = "TEXT" };
         return new Command(verb, description) { idArgument, notesOption }.WithApiHandler(context, "admin", async call =>
         {
             var decided = await call.Api.PostAsync($"{GetProposalPath(call.GetValue(idArgument))}/{verb}", json =>
