@@ -61,7 +61,7 @@ internal static class AssuranceCommands
         };
         var schedule = new Option<string?>("--schedule")
         {
-            Description = "Limit the drill notification or audit export to this drill schedule",
+            Description = "Name of a drill schedule. Limits a `drill` or `audit` message to that schedule.",
             HelpName = "ID",
         };
         var force = new Option<bool>("--force") { Description = "Send the message even if no drill is due or the same alert was already sent" };

@@ -16,12 +16,12 @@ internal static class DrillScheduleCommand
         var cadence = new Option<string?>("--cadence") { Description = "Drill frequency: daily, weekly, monthly or quarterly", HelpName = "WORD" };
         var next = new Option<string?>("--next")
         {
-            Description = "Due date of the next drill (default: one interval after the last drill)",
+            Description = "Due date of the next drill (default: calculated from the date of the last drill and --cadence)",
             HelpName = "TIME",
         };
         var last = new Option<string?>("--last") { Description = "Date of the last drill", HelpName = "TIME" };
         var owner = new Option<string?>("--owner") { Description = "Team responsible for the drill", HelpName = "NAME" };
-        var title = new Option<string?>("--title") { Description = "Display name", HelpName = "TEXT" };
+        var title = new Option<string?>("--title") { Description = "Display name of the drill schedule", HelpName = "TEXT" };
         var providers = new Option<string?>("--provider", "-p")
         {
             Description = "Where to send drill reminders, as a comma-separated list of connector types such as slack",

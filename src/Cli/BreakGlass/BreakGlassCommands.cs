@@ -34,8 +34,8 @@ internal static class BreakGlassCommands
             HelpName = "TICKET",
         };
         var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
-        var hours = new Option<int>("--hours") { Description = "Duration in hours, from 1 to 4", DefaultValueFactory = _ => 1, HelpName = "N" };
-        var command = new Command("request", "Request emergency access, which another admin must confirm") { ticket, reason, hours };
+        var hours = new Option<int>("--hours") { Description = "Number of hours that the emergency access lasts, from 1 to 4", DefaultValueFactory = _ => 1, HelpName = "N" };
+        var command = new Command("request", "Request emergency access, which another admin must confirm\nEmergency access lets an admin approve a ticket's steps when the required approvers are unavailable.") { ticket, reason, hours };
         return command.WithApiHandler(context, "admin", async call => PrintBreakGlassRequest(call, await call.Api.PostAsync(
             BasePath,
             json =>
@@ -61,7 +61,7 @@ internal static class BreakGlassCommands
     private static Command CreateReviewCommand(CliContext context)
     {
         var id = CreateIdArgument();
-        var notes = new Option<string>("--notes", "-n") { Description = "How the emergency access was used", Required = true, HelpName = "TEXT" };
+        var notes = new Option<string>("--notes", "-n") { Description = "Review comment that describes how the emergency access was used", Required = true, HelpName = "TEXT" };
         var command = new Command(
             "review",
             "Review and close an emergency access request (auditors only)\n"
@@ -91,7 +91,7 @@ internal static class BreakGlassCommands
         });
     }
 
-    private static Argument<string> CreateIdArgument() => new("ID") { Description = "Break-glass request ID (bg-...)" };
+    private static Argument<string> CreateIdArgument() => new("ID") { Description = "ID of the emergency access request (starts with bg-). To find it, run `cavra break-glass list`." };
 
     private static string GetRequestPath(string id, string suffix) =>
         string.Create(CultureInfo.InvariantCulture, $"{BasePath}/{Uri.EscapeDataString(id)}{suffix}");

@@ -13,8 +13,8 @@ namespace Cavra.Actors.Cli.Evidence;
 internal static class HostLoginAuditCommands
 {
     private const string LogArgumentDescription =
-        "System log files (plain text or .gz), or directories of log files. They are checked in addition to the logs that the rb-host-logins runbook "
-            + "has collected.";
+        "System log files (plain text or .gz), or directories of log files. These files are checked in addition to any logs that Cavra "
+            + "collected from your hosts with the rb-host-logins runbook.";
 
     /// <summary>Creates <c>cavra evidence control host-logins</c>, which checks an archive offline.</summary>
     internal static Command CreateOfflineCommand(CliContext context)

@@ -12,12 +12,12 @@ internal static class VaultReadsControlCommand
         var file = new Argument<string>("ARCHIVE") { Description = "Evidence file to check, created by `cavra evidence archive`" };
         var logs = new Argument<string[]>("LOG")
         {
-            Description = "Vault audit log files (plain or gzip) or directories",
+            Description = "Vault audit log files (plain text or gzip), or directories that contain them",
             Arity = ArgumentArity.OneOrMore,
         };
         var paths = new Option<string[]>("--path")
         {
-            Description = "Filter by Vault API path prefix, such as secret/data/cavra/ or database/creds/ (repeatable)",
+            Description = "Check only secrets whose Vault API path starts with this prefix, such as secret/data/cavra/ or database/creds/ (repeatable)",
             HelpName = "PREFIX",
         };
         var (proof, output, trust) = (EvidenceControlCommand.CreateProofOption(), new OutputOptions(),

@@ -9,15 +9,15 @@ internal static class InvestigationCommands
 
     internal static Command Create(CliContext context)
     {
-        var close = CreateSubcommand(context, "close", "Close an investigation", needsTicket: true, name => name == "--close");
+        var close = CreateSubcommand(context, "close", "Close a ticket's investigation\nAn investigation is a record of the ad hoc commands that you run to troubleshoot a ticket.", needsTicket: true, name => name == "--close");
         var summary = close.Options.Single(o => o.Name == "--close");
         summary.Aliases.Add("--summary");
         summary.Required = true;
-        return new("investigation", "Open, close and list investigations")
+        return new("investigation", "Open, close and list investigations\nAn investigation is a record of the ad hoc commands that you run to troubleshoot a ticket.")
         {
-            CreateSubcommand(context, "open", "Open or join an investigation", needsTicket: true, name => name is not ("--close" or "--evidence")),
+            CreateSubcommand(context, "open", "Open an investigation for a ticket, or join the one that is already open\nAn investigation is a record of the ad hoc commands that you run to troubleshoot a ticket.", needsTicket: true, name => name is not ("--close" or "--evidence")),
             close,
-            CreateSubcommand(context, "list", "List open investigations", needsTicket: false, _ => false),
+            CreateSubcommand(context, "list", "List open investigations\nAn investigation is a record of the ad hoc commands that you run to troubleshoot a ticket.", needsTicket: false, _ => false),
         };
     }
 

@@ -50,7 +50,7 @@ internal static class RetentionCommands
         });
 
     private static Command CreatePlanCommand(CliContext context) =>
-        new Command("plan", "Preview the data that the next retention cleanup would delete").WithApiHandler(context, "auditor", async call =>
+        new Command("plan", "Preview which expired data the retention rules would delete in the next cleanup").WithApiHandler(context, "auditor", async call =>
         {
             var plan = await call.Api.GetAsync(ApiPath + "/plan", call.CancellationToken);
             if (call.Printer.TryPrintJson(plan)) return ExitCodes.Ok;
@@ -103,7 +103,7 @@ internal static class RetentionCommands
     private static Command CreateLiftHoldCommand(CliContext context)
     {
         var (run, ticket) = CreateHoldTargetOptions();
-        return new Command("lift", "Lift a legal hold so that retention rules apply again") { run, ticket }.WithApiHandler(context,
+        return new Command("lift", "Remove a legal hold from a run or ticket so that the data retention rules apply to it again") { run, ticket }.WithApiHandler(context,
             "admin", async call =>
         {
             RequireExactlyOneTarget(call.GetValue(run), call.GetValue(ticket));

@@ -30,8 +30,8 @@ internal static class DevCommands
         };
         var expires = CreateDurationOption("--expires-in", "Token lifetime; a negative value creates an expired token", "1h");
         var notBefore = CreateDurationOption("--not-before", "Delay before the token becomes valid", "0s");
-        var audience = new Option<string?>("--aud") { Description = "Audience (default: the instance's audience)", HelpName = "AUD" };
-        var issuerName = new Option<string?>("--iss") { Description = "Issuer (default: the instance's issuer)", HelpName = "ISS" };
+        var audience = new Option<string?>("--aud") { Description = "Value of the token's audience (`aud`) claim (default: the audience that the instance expects)", HelpName = "AUD" };
+        var issuerName = new Option<string?>("--iss") { Description = "Value of the token's issuer (`iss`) claim (default: the issuer that the instance expects)", HelpName = "ISS" };
         var keyId = new Option<string?>("--kid") { Description = "Key ID in the token header (default: the signing key's ID)", HelpName = "KID" };
         var command = new Command("token", "Print an access token (JWT) for a local development instance, signed with the instance's key")
         {

@@ -22,7 +22,7 @@ internal static class ClusterCommand
             "--engines", "Number of additional workers that run inside a Cavra server process instead of as "
                 + "standalone processes", min: 0, defaultValue: 0);
         var transport = CreateTransportOption();
-        var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
+        var config = new Option<string?>("--config") { Description = "JSON file of Cavra settings. Environment variables override the settings in this file.", HelpName = "FILE" };
         var command = new Command(
             "up",
             "Start a Cavra cluster on this machine\n"

@@ -15,7 +15,7 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 internal static class DemoCommand
 {
     internal static Command Create(CliContext context) =>
-        new("demo", "Create demo hosts, a demo cluster and sample data")
+        new("demo", "Create demo hosts, a demo Kubernetes cluster and sample data")
         {
             CreateHostsCommand(context),
             DemoKubeCommand.Create(context),

@@ -13,7 +13,7 @@ internal static class DemoHistoryCommand
         var runs = CreatePositiveIntOption("--runs", "Number of runs to generate", 1200, 20_000);
         var seed = CreatePositiveIntOption("--seed", "Random seed; the same seed generates the same runs", 1, int.MaxValue);
         var remove = new Option<bool>("--remove") { Description = "Remove all sample data" };
-        var command = new Command("history", "Seed a development instance with sample data")
+        var command = new Command("history", "Add sample data, including a history of runs, to a development instance")
         {
             days, runs, seed, remove,
         };

@@ -8,9 +8,9 @@ internal static class UpCommand
 {
     internal static Command Create(CliContext context)
     {
-        var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
+        var config = new Option<string?>("--config") { Description = "JSON file of Cavra settings. Environment variables override the settings in this file.", HelpName = "FILE" };
         var command = new Command("up",
-            "Start a local instance\nRuns PostgreSQL, the server and local workers in the foreground. Press Ctrl-C to stop them.")
+            "Start a local instance\nRuns PostgreSQL, the Cavra server and workers (processes that run steps) in the foreground. Press Ctrl-C to stop them.")
         {
             config,
         };

@@ -12,18 +12,18 @@ internal sealed class GuidedOptions
 
     internal Option<string[]> Hosts { get; } = new("--hosts")
     {
-        Description = "Host name or label selector (such as role=web) to run blocks on in --guided mode (repeatable). "
+        Description = "With --guided, the hosts to run the command blocks on, as a host name or a label selector such as role=web (repeatable). "
             + "By default, blocks run in a sandbox on a worker.",
         HelpName = "HOSTS",
     };
 
     internal Option<string[]> Values { get; } = new("--set")
     {
-        Description = "Set a placeholder's value so that --guided does not prompt for it (repeatable)",
+        Description = "With --guided, set the value of a placeholder in the document's commands instead of being prompted for it (repeatable)",
         HelpName = "NAME=VALUE",
     };
 
-    internal Option<int?> Block { get; } = new("--block") { Description = "Block number to start from in --guided mode", HelpName = "NUMBER" };
+    internal Option<int?> Block { get; } = new("--block") { Description = "With --guided, the number of the command block to start from", HelpName = "NUMBER" };
 
     internal void AddTo(Command command)
     {
