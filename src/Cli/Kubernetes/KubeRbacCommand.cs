@@ -14,7 +14,7 @@ internal static class KubeRbacCommand
             HelpName = "NAME",
         };
         var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs will not work, because they need write access." };
-        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (needed if you add the cluster with `cavra kube add --impersonate`)" };
+        var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (needed if you add the cluster with --impersonate)" };
         var users = new Option<string[]>("--user")
         {
             Description = "With --impersonate, allow impersonating only this Cavra user (repeatable; default: any user)",

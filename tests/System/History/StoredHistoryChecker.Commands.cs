@@ -24,8 +24,9 @@ internal sealed partial class StoredHistoryChecker
             switch (events[i])
             {
                 case ApprovalResolved { Approved: true } approval:
-                    if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
-                        current, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))
+                    if (approval.StepNumbers.All(number => CanRecomputeDigest(current.Plan.Steps[number - 1]))
+                        && approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
+                            current, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))
                         ReportViolation("I2", $"event {i + 1}: {approval.ApprovalId} is bound to something else than the plan's steps");
                     foreach (var covered in approval.StepNumbers.Zip(approval.Attempts))
                         approved.Add(covered);
@@ -44,12 +45,15 @@ internal sealed partial class StoredHistoryChecker
         }
     }
 
+    // A digest covers the step's shell state, which is stored encrypted. This checker reads the database without the installation key.
+    private static bool CanRecomputeDigest(PlannedStep step) => step.Terminal is null;
+
     private void CheckPolicyDecision(SessionPlan plan, PolicyDecided decision, int step, HashSet<(int, int)> approved, int eventNumber)
     {
         var planned = plan.Steps[step - 1];
         if (decision.Verdict == Verdict.Deny)
             ReportViolation("I2", $"event {eventNumber}: a denied command was given to {decision.AssignmentId}");
-        if (decision.Digest != (decision.IsRollback ? planned.RollbackDigest : planned.Digest))
+        if (CanRecomputeDigest(planned) && decision.Digest != (decision.IsRollback ? planned.RollbackDigest : planned.Digest))
             ReportViolation("I2", $"event {eventNumber}: what was decided is not what the plan runs as step {step}");
         if (decision.IsRollback || approved.Contains((step, decision.Attempt)))
             return;
