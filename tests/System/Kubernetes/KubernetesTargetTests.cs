@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Investigations;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Kubernetes;
 
 namespace Cavra.Actors.SystemTests.Kubernetes;
@@ -24,7 +25,10 @@ public sealed class KubernetesTargetTests(KubeInstallationFixture fixture) : ICl
         await WaitForApprovalRequestAsync(run, 1);
         await fixture.Client.ApproveStepAsync(run, 1);
         await WaitForApprovalRequestAsync(run, 2);
-        (await fixture.RunSuccessfulCliAsync("approvals", "--verbose")).ShouldMatch(@"(?s)- +replicas: 2.*\+ +replicas: 5");
+        // The request appears in the list shortly after its event.
+        var listed = await new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200))
+            .ReadUntilAsync(() => fixture.RunSuccessfulCliAsync("approvals", "--verbose"), output => output.Contains("replicas: 2"));
+        listed.ShouldMatch(@"(?s)- +replicas: 2.*\+ +replicas: 5");
         (await GetReplicasAsync(name)).ShouldBe(2);
         await fixture.Client.ApproveStepAsync(run, 2);
         await WaitForApprovalRequestAsync(run, 3);
