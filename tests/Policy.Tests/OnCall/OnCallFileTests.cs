@@ -39,7 +39,7 @@ public sealed class OnCallFileTests
     [Theory]
     [InlineData("", "the file is empty")]
     [InlineData("{}", "must be a JSON list")]
-    [InlineData("[null]", "schedule 1: null must be an object")]
+    [InlineData("[null]", "schedule 1: null must be a JSON object")]
     [InlineData("[\n{'name' 1}]", "line 2, column 9: invalid JSON")]
     [InlineData("[{'name': 'a', 'tenant': 't', " + Rotation + "}, {'name': 'a', 'tenant': 't', " + Rotation + "}]", "is used twice")]
     public void Parse_InvalidFile_ReportsError(string text, string expected) => Parse(text).Errors.ShouldHaveSingleItem().ShouldContain(expected);

@@ -372,7 +372,7 @@ public sealed class RundeckImportTests
               sequence: {commands: [{exec: uptime}, {exec: "awk '/${option.user}/ {print $1}' /etc/passwd"}]}
             """);
 
-        imported.Missing.ShouldHaveSingleItem().ShouldContain("arbitrary values for user: the step 'awk ");
+        imported.Missing.ShouldHaveSingleItem().ShouldContain("arbitrary values for user, because the step 'awk ");
     }
 
     [Fact]

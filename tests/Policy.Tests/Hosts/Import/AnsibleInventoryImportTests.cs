@@ -97,8 +97,8 @@ public sealed class AnsibleInventoryImportTests
             "The privilege escalation method su is not supported (only sudo and doas are); using sudo.",
             "Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. "
                 + "Affected hosts: web-1, web-2.",
-            "Ansible runs tasks as postgres; set become: postgres on the steps. Affected hosts: db.",
-            "Ansible runs tasks as root; set become: root on the steps. Affected hosts: web-1, web-2.",
+            "Ansible runs tasks as postgres. To do the same in Cavra, set become: postgres on the steps. Affected hosts: db.",
+            "Ansible runs tasks as root. To do the same in Cavra, set become: root on the steps. Affected hosts: web-1, web-2.",
         ]);
     }
 
