@@ -49,9 +49,9 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             "A worker calls this endpoint before a step with `rollback: auto` changes a Kubernetes object. The request body is the worker's "
             + "record of the object, up to 2.5 MiB, which the server encrypts and stores. In the path, `{id}` is the run ID.",
         ["GET saved-objects"] =
-            "During an automatic rollback, a worker calls this endpoint to read the Kubernetes objects that a step saved, newest first. Each "
-            + "saved object has a sequence number. The server returns the last object that was saved before the number in `position`. To get the "
-            + "newest object, send the largest 64-bit integer. In the path, `{id}` is the run ID.",
+            "During an automatic rollback, a worker calls this endpoint repeatedly to read the Kubernetes objects that a step saved. Each "
+            + "call returns one object: the newest one whose sequence number is less than `position`. In the first call, set `position` to the "
+            + "largest 64-bit integer. In each later call, use the `position` from the previous response. In the path, `{id}` is the run ID.",
         ["DELETE saved-objects"] =
             "A worker calls this endpoint to delete its record of a Kubernetes object, after it has restored the object or if the step did not "
             + "change the object. In the path, `{id}` is the run ID.",
