@@ -117,7 +117,7 @@ public static class SiloSettingTable
         "Membership store that silos use to discover each other. Use 'none' for a single server. For cluster roles other than 'both', the default is "
             + "'redis' if CAVRA_CLUSTER__REDIS is set, or 'postgres' if it is not.");
     public static readonly Setting ClusterRedis = new("CLUSTER:REDIS", "", "a Redis connection string such as redis:6379,ssl=true",
-        "Redis server for cluster membership. If the string contains a password, put it in the --config file and set that file's mode to 0600.");
+        "Connection string of the Redis server for cluster membership. If it contains a password, put the connection string in the --config file and set that file's mode to 0600.");
     public static readonly Setting<ClusterRole> ClusterRole = Setting.DefineEnum("CLUSTER:ROLE", Settings.ClusterRole.Both,
         "Cluster role of this process (docs/guides/cluster.md). For cavra-silo, the role is 'silo' (default) or 'database'.");
     public static readonly Setting ClusterId = new("CLUSTER:ID", "cavra", "1 to 100 letters, digits, - and _", "Name of the cluster.");
