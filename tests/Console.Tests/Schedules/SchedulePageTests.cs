@@ -18,6 +18,8 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Button, new() { Name = "Add schedule" }).ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);
         await dialog.GetByLabel("Name", new() { Exact = true }).FillAsync("counting");
+        // The list shows only the first 20 runbooks, and other tests add their own.
+        await dialog.GetByPlaceholder("Search runbooks").FillAsync("rb-lines");
         await dialog.Locator("[data-runbook=rb-lines]").ClickAsync();
         await dialog.GetByLabel("Cron expression").FillAsync("0 3 31 2 *");
         await dialog.GetByText("does not match any date").WaitForAsync();
