@@ -43,7 +43,11 @@ internal sealed partial class AssignmentManager
                 return;
             }
 
-            var execution = new ActiveStepExecution(key) { LaterSteps = assignment.GetStepsAfter(command.StepNumber) };
+            var execution = new ActiveStepExecution(key)
+            {
+                LaterSteps = assignment.GetStepsAfter(command.StepNumber),
+                ConnectionDemand = assignment.ConnectionDemand,
+            };
             if (command.Hold)
                 execution.StopSource.Cancel();
             assignment.Current = execution;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.Workers.Channel;
 
@@ -36,6 +37,8 @@ internal sealed class HeldAssignment(AssignFrame frame, ImmutableArray<PlannedSt
     /// <summary>Whether the assignment is being released. No new commands start.</summary>
     internal bool IsClosing { get; set; }
 
+    internal HostConnectionDemand ConnectionDemand { get; } = new(steps);
+
     internal PlannedStep? FindStep(int number) => steps.FirstOrDefault(step => step.Number == number);
 
     internal ImmutableArray<PlannedStep> GetStepsAfter(int number) => [.. steps.Where(step => step.Number > number)];
@@ -60,6 +63,9 @@ internal sealed class ActiveStepExecution(StepKey key) : IDisposable
 
     /// <summary>The planned steps that follow this step.</summary>
     internal ImmutableArray<PlannedStep> LaterSteps { get; init; } = [];
+
+    /// <summary>The SSH connections that the rest of the plan may use.</summary>
+    internal HostConnectionDemand? ConnectionDemand { get; init; }
 
     /// <summary>Whether the session is pausing, so the step must not start on any more hosts.</summary>
     internal volatile bool IsPauseRequested;

@@ -148,6 +148,7 @@ internal sealed partial class StepRunner(
                 Uploader = files.CreateArtifactUploader(
                 command, step!, time),
                 LaterSteps = execution.LaterSteps,
+                ConnectionDemand = execution.ConnectionDemand,
                 IsPauseRequested = () => execution.IsPauseRequested
             };
             return await ExecuteWithCredentialsAsync(prepared, assignment, command, execution);

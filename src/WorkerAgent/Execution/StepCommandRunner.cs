@@ -55,6 +55,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var call = connector is null ? null : CreateConnectorCall(step, host, lines);
         var launch = connector?.CreateLaunch(call!) ?? new ConnectorLaunch { Argv = step.Command.ExecArgv };
         ICommandProcess process;
+        SandboxRequest request;
         long? connectStartedAt = null;
         using var scratch = new ScratchDirectory();
         try
@@ -65,7 +66,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
                     StepReason.Unreachable,
                     $"{host.Name} cannot be reached: {string.Join(", ", network.UnresolvedNames)} does not resolve on this worker"
                 );
-            (launch, var request) = await PrepareSandboxAsync(step, launch, call, network, lines, pump, cancellationToken);
+            (launch, request) = await PrepareSandboxAsync(step, launch, call, network, lines, pump, cancellationToken);
             if (launch.Connection is { } connection)
             {
                 // A remote command cannot run until it receives its script, so its start can be persisted while the connection is being
@@ -94,10 +95,17 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var result = await RunToCompletionAsync(running with { HostOutputReader = lines }, pump, cancellationToken);
         if (step.Uploader is { } uploader)
             result = await SaveArtifactsAsync(uploader, step, host, result, pump, cancellationToken);
+        if (launch.Connection is { } used && !ShouldKeepConnection(step, host!, result))
+            _ = _connections.CloseUnneededConnectionAsync(request, used);
         if (isLocalStep)
             await WarnAboutLeftoverFilesAsync(step, filesBefore, pump);
         return result;
     }
+
+    /// <summary>A preview is followed by its step, and a failed command may be retried.</summary>
+    private static bool ShouldKeepConnection(StepExecution step, PlannedHost host, StepExecutionResult result) =>
+        step.IsPreview || (result.Outcome != StepOutcome.Succeeded && step.Planned!.MaxRetries > 0)
+        || step.ConnectionDemand?.IsNeededAfter(host.Name, step.Planned!.Number, step.IsRollback) != false;
 
     private static ConnectorCall CreateConnectorCall(StepExecution step, PlannedHost? host, MultiHostOutputReader? lines)
     {

@@ -2,6 +2,7 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Credentials;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Kubernetes;
@@ -88,6 +89,9 @@ internal sealed record StepExecution
 
     /// <summary>The steps that follow this one in the plan.</summary>
     internal ImmutableArray<PlannedStep> LaterSteps { get; init; } = [];
+
+    /// <summary>The SSH connections that the rest of the plan may use. If null, every connection is kept for reuse.</summary>
+    internal HostConnectionDemand? ConnectionDemand { get; init; }
 
     /// <summary>Masks secrets in the output. The step's credentials are registered with it.</summary>
     internal Redactor Redactor { get; init; } = new(RedactionRules.BuiltIn);

@@ -4,6 +4,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
@@ -41,6 +42,27 @@ public sealed class SshConnectionReuseTests(SandboxFixture sandbox, SshConnectio
         await executor.ReleaseSessionResourcesAsync(workFolder);
 
         FindSshClientPids(workFolder).ShouldBeEmpty();
+    }
+
+    [SshHostsFact]
+    public async Task RunStep_LastStepOnHost_ClosesConnectionBeforeSessionEnds()
+    {
+        var initialLogins = hostFixture.CountLogins();
+        var executor = sandbox.CreateExecutor();
+        var workFolder = sandbox.CreateWorkFolder();
+        var step = HostStepFactory.CreateSshStep([hostFixture.Planned], ["true"], workFolder, hostFixture.Key);
+        ImmutableArray<PlannedStep> plan = [step.Planned! with { Number = 1 }, step.Planned! with { Number = 2 }];
+
+        foreach (var planned in plan)
+        {
+            var result = await executor.RunStepAsync(
+                step with { Planned = planned, ConnectionDemand = new HostConnectionDemand(plan) }, new RecordingStepObserver(), CancellationToken.None);
+            result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        }
+
+        (hostFixture.CountLogins() - initialLogins).ShouldBe(1);
+        await new Poller(SshConnectionPool.IdleTimeout / 2, TimeSpan.FromMilliseconds(20))
+            .UntilAsync(() => FindSshClientPids(workFolder).Length == 0, "the SSH client to exit before its idle timeout");
     }
 
     [SshHostsFact]

@@ -104,6 +104,10 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
         }
     }
 
+    /// <summary>Closes the session's idle connection to a host, if it has one. Jump host logins stay open.</summary>
+    internal Task CloseUnneededConnectionAsync(SandboxRequest request, ConnectorConnection target) =>
+        TakeIdleConnection((request.WorkFolder, BuildLoginChain(request, target.Hops)[^1].Identity))?.CloseAsync() ?? Task.CompletedTask;
+
     /// <summary>Closes a session's idle connections and its jump host logins.</summary>
     /// <param name="workFolder">The session's work folder, which identifies its connections.</param>
     internal async Task CloseSessionConnectionsAsync(string workFolder)
