@@ -3,6 +3,7 @@ using Cavra.Actors.SystemTests.Chaos;
 using Cavra.Actors.SystemTests.Cluster;
 using Cavra.Actors.SystemTests.DailyWork;
 using Cavra.Actors.SystemTests.Faults;
+using Cavra.Actors.SystemTests.Guides;
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.SystemTests.Up;
 using Xunit.Sdk;
@@ -21,7 +22,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly string[] SlowestCollections =
     [
         ClusterCollection.Name, DefaultInstallationCollection.Name, nameof(RoutineRunbookTests), FaultCollection.Name,
-        nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
+        nameof(ClusterServerLossTests), nameof(GettingStartedTests), nameof(SupervisorTests), nameof(KilledProcessesTests),
+        nameof(InterruptedStartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
