@@ -22,9 +22,12 @@ internal sealed class HashingWriteStream(Stream destination) : WriteOnlyStreamBa
         UpdateHashAndLength(buffer.Span);
     }
 
-    public override void Flush() => destination.Flush();
+    // Flushing a compressor would only make the member larger. It is flushed when the member is closed.
+    public override void Flush()
+    {
+    }
 
-    public override Task FlushAsync(CancellationToken cancellationToken) => destination.FlushAsync(cancellationToken);
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected override void Dispose(bool disposing)
     {

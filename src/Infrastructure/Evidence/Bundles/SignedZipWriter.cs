@@ -5,7 +5,8 @@ namespace Cavra.Actors.Evidence.Bundles;
 
 /// <summary>
 /// Writes a session bundle or an archive of bundles as a ZIP file, one member at a time, to a stream that does not need to be seekable. The
-/// signed manifest is written last, when all hashes are known.
+/// signed manifest is written last, when all hashes are known. Without it, the ZIP directory is not written either, so an interrupted
+/// export cannot be opened as a smaller archive.
 /// </summary>
 public sealed class SignedZipWriter : IAsyncDisposable
 {
@@ -45,7 +46,7 @@ public sealed class SignedZipWriter : IAsyncDisposable
         _members.Add(content.ToManifestMember(name));
     }
 
-    /// <summary>Writes the manifest and its signature as the last members.</summary>
+    /// <summary>Writes the manifest and its signature as the last members, and completes the file.</summary>
     /// <param name="serializeManifest">Serializes the manifest for the members that were added.</param>
     public async Task WriteSignedManifestAsync(
         Func<ImmutableArray<ManifestMember>, byte[]> serializeManifest, ISigningKey key, CancellationToken cancellationToken)
@@ -56,13 +57,15 @@ public sealed class SignedZipWriter : IAsyncDisposable
             await entry.WriteAsync(bytes, cancellationToken);
         await using (var entry = await OpenNewEntryAsync(EvidenceMemberNames.Signature, cancellationToken))
             await entry.WriteAsync(signature, cancellationToken);
+        await _zip.DisposeAsync();
+        await _destination.CompleteAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await _destination.DisposeAsync();
         await _zip.DisposeAsync();
-        await _destination.FlushAsync();
     }
 
     private async Task<Stream> OpenNewEntryAsync(string name, CancellationToken cancellationToken)
