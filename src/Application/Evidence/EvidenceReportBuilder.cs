@@ -5,7 +5,6 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
-using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -39,12 +38,6 @@ public sealed class EvidenceReportBuilder(
     // A break-glass request is confirmed and expires within this time.
     private static readonly TimeSpan MaxBreakGlassAge = TimeSpan.FromDays(1);
 
-    private static readonly string[] Columns =
-    [
-        "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by",
-        "record", "file", "hosts",
-    ];
-
     /// <summary>Lists the runs that the actor may see, each with the result of verifying its event chain.</summary>
     public async Task<Page<EvidenceRun>> ListSessionsAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
     {
@@ -69,12 +62,15 @@ public sealed class EvidenceReportBuilder(
         var outOfScope = environments.Select(e => accounts.CheckScope(actor, null, e)).FirstOrDefault(r => r is not null);
         if (outOfScope is not null) return outOfScope;
 
-        var counts = await sessions.CountByStateAsync(actor.Tenant, filter, cancellationToken);
-        return counts.Complete && counts.Items.Sum(c => c.Count) <= MaxSessions
+        return await CountSessionsAsync(actor.Tenant, filter, cancellationToken) <= MaxSessions
             ? null
             : FieldRefusalFactory.Create("since",
                 $"matches {MaxSessions:N0} or more runs, which is too many for one archive; choose a shorter time range or a single environment");
     }
+
+    /// <summary>Returns the number of matching runs, or null if there are too many to count.</summary>
+    public async Task<int?> CountSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
+        await sessions.CountByStateAsync(tenant, filter, cancellationToken) is { Complete: true } counts ? counts.Items.Sum(c => c.Count) : null;
 
     /// <summary>Writes the archive. The filter must have a start and an end; <paramref name="extendManifest"/> adds further signed data.</summary>
     public async Task WriteArchiveAsync(
@@ -110,19 +106,20 @@ public sealed class EvidenceReportBuilder(
     {
         var runs = ImmutableArray.CreateBuilder<ArchivedRun>();
         var tenant = author.Actor.Tenant;
-        var table = new StringBuilder(CsvFormatter.ByteOrderMark);
-        CsvFormatter.AppendRow(table, Columns);
+        await using var table = new ArchiveRunTable();
         do
         {
-            var page = await sessions.ListSessionsAsync(tenant, filter, cancellationToken);
-            foreach (var session in page.Items)
+            var page = await evidence.ListSizedSessionsAsync(tenant, filter, cancellationToken);
+            var emergencies = await breakGlasses.FindByIdsAsync(
+                tenant, [.. page.Items.Select(r => ApprovalAuthorityFormatter.CreateEmergencyChangeId(r.Session.SessionId))], cancellationToken);
+            foreach (var batch in EvidenceBatchPlanner.CreateBatches(page.Items))
             {
-                var head = await evidence.GetEvidenceHeadAsync(tenant, session.SessionId, cancellationToken);
-                if (head is null) continue;
-                var bundle = await exporter.AddBundleAsync(author, archive, head, cancellationToken);
-                runs.Add(new(session.SessionId.Value, bundle.File));
-                var view = bundle.Break is null ? await AddHostResultsAsync(session, head, cancellationToken) : session;
-                AppendSessionRow(table, await AddEmergencyDeclarationAsync(view, cancellationToken), bundle);
+                await foreach (var bundle in exporter.AddBundlesAsync(author, archive, batch, cancellationToken))
+                {
+                    runs.Add(new(bundle.Session.SessionId.Value, bundle.File));
+                    var emergency = emergencies.GetValueOrDefault(ApprovalAuthorityFormatter.CreateEmergencyChangeId(bundle.Session.SessionId));
+                    await table.AddRowAsync(bundle, emergency?.BreakGlassId, cancellationToken);
+                }
             }
 
             filter = filter with { Cursor = page.NextCursor };
@@ -132,7 +129,7 @@ public sealed class EvidenceReportBuilder(
             EvidenceMemberNames.BreakGlasses, await SerializeBreakGlassGrantsAsync(tenant, filter, cancellationToken), cancellationToken);
         await archive.AddMemberAsync(
             EvidenceMemberNames.PolicyChangeList, await SerializePoliciesAsync(tenant, filter, cancellationToken), cancellationToken);
-        await archive.AddMemberAsync(EvidenceMemberNames.SessionList, Encoding.UTF8.GetBytes(table.ToString()), cancellationToken);
+        await archive.AddMemberAsync(EvidenceMemberNames.SessionList, table.WriteToAsync, cancellationToken);
         return runs.ToImmutable();
     }
 
@@ -189,36 +186,9 @@ public sealed class EvidenceReportBuilder(
     private async Task<SessionView> AddHostResultsAsync(SessionView session, EvidenceHead head, CancellationToken cancellationToken)
     {
         // Skip the replay for a plan without hosts. The replay returns null if retention has removed the events.
-        if (!head.PlanJson.Contains("\"hosts\"", StringComparison.Ordinal)
+        if (!head.HasHosts
             || await sessions.GetViewAtEventAsync(session.TenantId, session.SessionId, session.LastEventSeq, cancellationToken) is not { } replayed)
             return session;
         return session with { Steps = [.. session.Steps.Zip(replayed.Steps, (step, full) => step with { Hosts = full.Hosts })] };
     }
-
-    private static void AppendSessionRow(StringBuilder table, SessionView session, ExportedBundle bundle) => CsvFormatter.AppendRow(
-        table,
-        $"{session.SessionId}",
-        session.TicketId,
-        session.RunbookId,
-        $"{session.RunbookVersion}",
-        WireNames<TargetEnvironment>.GetName(session.Environment),
-        session.RequestedBy,
-        WireTimeFormatter.FormatTimestamp(session.CreatedAt),
-        session.CompletedAt is { } ended ? WireTimeFormatter.FormatTimestamp(ended) : "",
-        WireNames<SessionState>.GetName(session.State),
-        FormatApprovers(session),
-        bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
-        bundle.File,
-        string.Join(' ', session.Steps.SelectMany(s => s.Hosts.IsDefault ? [] : s.Hosts).Select(h => h.Host).Distinct(StringComparer.Ordinal))
-    );
-
-    private static string FormatApprovers(SessionView session)
-    {
-        var votes = session.Approvals.SelectMany(a => a.Votes.Where(v => v.Approved).Select(v => FormatVoter(a.Quorum, v)));
-        return string.Join("; ", votes.Prepend(ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass)).OfType<string>().Distinct());
-    }
-
-    // Omit the suffix for an on-call role, which already shows that the voter was on call.
-    private static string FormatVoter(string quorum, ApprovalVote vote) =>
-        $"{vote.By} ({vote.Role}){(OnCallRole.IsOnCallRole(vote.Role) ? "" : ApprovalAuthorityFormatter.FormatVoterSuffix(quorum, vote.BreakGlass, vote.Held))}";
 }

@@ -81,7 +81,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         Sessions = new SessionReader(Database, histories, plans, replay);
         Recovery = new RecoveryReader(Database);
         ChainVerifier = new(Database);
-        Evidence = new EvidenceReader(Database);
+        Evidence = new EvidenceReader(Database, histories, plans, replay);
         Targets = new TargetStore(Database);
         ChainHeads = new ChainHeadReader(Database);
         Approvals = new ApprovalStore(Database);

@@ -30,7 +30,7 @@ internal sealed partial class EvidenceCheckpointService(
 
     private readonly ConcurrentDictionary<SessionId, AnchoredHead> _pendingHeads = new();
 
-    // The size is limited by the number of concurrent API requests.
+    // The size is limited by the number of concurrent API requests, each of which anchors at most one batch of runs.
     private readonly Channel<CheckpointRequest> _requests = Channel.CreateUnbounded<CheckpointRequest>(new() { SingleReader = true });
     private readonly DataDirectory _data = new(place.DataDirectory);
     private AnchorFile? _file;

@@ -55,6 +55,8 @@ public sealed class EmergencyChangeTests(EmergencyChangeTests.EmergencyServerFix
         var path = $"/api/v1/break-glass/em-{id}/review";
         (await _tenant.CreateClient("otto", "auditor").PostAsync(path, new { notes = "fine" })).ShouldBeProblem(403, "self_review");
         (await _tenant.Auditor.PostAsync(path, new { notes = "the shop was down" }))["state"].GetString().ShouldBe("reviewed");
+        var archive = await _tenant.Auditor.Http.GetByteArrayAsync(EvidenceArchiveComparer.ArchiveUri);
+        await EvidenceArchiveComparer.AssertSameBundleAsync(_tenant, archive, id);
     }
 
     [Fact]

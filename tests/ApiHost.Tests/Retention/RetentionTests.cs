@@ -296,6 +296,8 @@ public sealed class RetentionTests(RetentionTests.RetentionServerFixture fixture
         var pem = (await tenant.Viewer.GetAsync("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!;
         using var key = EvidencePublicKey.FromPem(pem);
         EvidenceVerifier.Verify(new MemoryStream(bundle), [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        var archive = await tenant.Auditor.Http.GetByteArrayAsync(EvidenceArchiveComparer.ArchiveUri);
+        EvidenceArchiveComparer.ReadMembers(archive).Single(m => m.Name == $"evidence-{id}.zip").Content.ShouldBe(bundle);
     }
 
     /// <summary>A server shared by tests that inspect only their own tenant's runs.</summary>

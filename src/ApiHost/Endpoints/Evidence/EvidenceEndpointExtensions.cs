@@ -6,6 +6,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 internal static class EvidenceEndpointExtensions
 {
     public static IServiceCollection AddEvidenceEndpoints(this IServiceCollection services) => services
+        .AddSingleton<StreamingEvidenceLoader>()
         .AddSingleton<EvidenceBundleWriter>()
         .AddSingleton<EvidenceControlEndpoints>()
         .AddSingleton<EvidenceReportEndpoints>();

@@ -72,12 +72,15 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Tim
     public async Task WriteArchiveResponseAsync(
         HttpContext context, SessionFilter filter, DateTimeOffset now, string fileName, Func<ArchiveManifest, ArchiveManifest> extendManifest)
     {
+        var author = NamedResourceHelper.GetAuthor(context);
+        // The size of the archive is not known in advance, so clients show progress by counting bundles.
+        if (await builder.CountSessionsAsync(author.Actor.Tenant, filter, context.RequestAborted) is { } count)
+            context.Response.Headers[ArchiveProgressCounter.RunCountHeader] = count.ToString(CultureInfo.InvariantCulture);
         context.Response.ContentType = "application/zip";
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{fileName}\"";
         try
         {
-            await builder.WriteArchiveAsync(
-                NamedResourceHelper.GetAuthor(context), context.Response.Body, filter, now, extendManifest, context.RequestAborted);
+            await builder.WriteArchiveAsync(author, context.Response.Body, filter, now, extendManifest, context.RequestAborted);
         }
         catch (Exception e) when (e is StoreUnavailableException or IOException)
         {

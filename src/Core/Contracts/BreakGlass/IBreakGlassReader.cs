@@ -11,4 +11,7 @@ public interface IBreakGlassReader
 
     /// <summary>Returns the grant with this ID, or null if the tenant has none.</summary>
     Task<BreakGlassItem?> FindByIdAsync(TenantId tenant, string id, CancellationToken cancellationToken);
+
+    /// <summary>Returns the tenant's grants that have one of these IDs, keyed by ID.</summary>
+    Task<IReadOnlyDictionary<string, BreakGlassItem>> FindByIdsAsync(TenantId tenant, IReadOnlyList<string> ids, CancellationToken cancellationToken);
 }

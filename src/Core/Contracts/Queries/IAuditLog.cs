@@ -10,6 +10,12 @@ public interface IAuditLog
     /// </summary>
     Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken);
 
+    /// <summary>Writes several entries in order. They are all durable when the task completes.</summary>
+    async Task WriteEntriesAsync(IReadOnlyList<AuditEntry> entries, CancellationToken cancellationToken)
+    {
+        foreach (var entry in entries) await WriteEntryAsync(entry, cancellationToken);
+    }
+
     /// <summary>Returns a page of the tenant's entries, newest first.</summary>
     Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
 }

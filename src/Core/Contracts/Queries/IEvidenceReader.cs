@@ -1,4 +1,5 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Queries;
 
@@ -10,6 +11,16 @@ public interface IEvidenceReader
 {
     /// <summary>Returns the session's chain head and plan, or null if the tenant has no such session.</summary>
     Task<EvidenceHead?> GetEvidenceHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken);
+
+    /// <summary>Returns a page of sessions, newest first, with the size of their evidence. Plans and steps are not loaded.</summary>
+    Task<Page<SizedSession>> ListSizedSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Loads the complete evidence of the listed sessions into memory, so the caller must limit their total size. A session is omitted if
+    /// it has changed since it was listed, is archived, or has missing events.
+    /// </summary>
+    Task<IReadOnlyList<RunEvidence>> LoadEvidenceBatchAsync(
+        TenantId tenant, IReadOnlyList<SessionView> sessions, CancellationToken cancellationToken);
 
     /// <summary>Streams a step's stdout or stderr up to the given event, in order and in chunks of at most 4 MiB.</summary>
     IAsyncEnumerable<ReadOnlyMemory<byte>> StreamStepOutputAsync(
@@ -47,4 +58,7 @@ public sealed record EvidenceHead
     public required string PlanJson { get; init; }
 
     public required string PlanDigest { get; init; }
+
+    /// <summary>Whether the plan may have steps that run on hosts.</summary>
+    public bool HasHosts => PlanJson.Contains("\"hosts\"", StringComparison.Ordinal);
 }

@@ -150,7 +150,10 @@ public static class SessionReaderExtensions
     /// <summary>Adds each step's output tail, as of the view's last event. Returns the view unchanged if no step has started.</summary>
     public static async ValueTask<SessionView> AttachOutputTailsAsync(
         this ISessionReader reader, SessionView view, CancellationToken cancellationToken) =>
-        view.Steps.Any(s => s.Attempt > 0 || s.StartedAt is not null)
+        view.HasStartedSteps()
             ? view with { Outputs = await reader.GetOutputTailsAsync(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) }
             : view;
+
+    /// <summary>Returns whether any step has started, and can therefore have output.</summary>
+    public static bool HasStartedSteps(this SessionView view) => view.Steps.Any(s => s.Attempt > 0 || s.StartedAt is not null);
 }

@@ -1,12 +1,9 @@
 using System.Buffers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.BreakGlass;
-using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Signing;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -18,44 +15,38 @@ namespace Cavra.Actors.Evidence.Bundles;
 /// Writes a session's evidence bundle, up to its chain head, in a single pass. Events are read once and outputs are streamed, so neither is
 /// held in memory in full.
 /// </summary>
-public sealed class EvidenceBundleWriter(
-    IEvidenceReader evidence,
-    ISessionReader sessions,
-    IApprovalReader approvals,
-    ICredentialLedger ledger,
-    ISessionCommentStore comments,
-    IBreakGlassReader breakGlassReader,
-    IEvidenceSigner signer,
-    ICheckpointWriter checkpoints,
-    TimeProvider time
-)
+public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEvidenceSigner signer, ICheckpointWriter checkpoints, TimeProvider time)
 {
-    private const int EventPageSize = 1000;
+    private const int MaxBufferedEventBytes = 32 << 10;
 
     /// <summary>
     /// Writes the bundle as a ZIP file and verifies the event hash chain while doing so. Returns the first break in the chain, or null if
     /// it is intact.
     /// </summary>
     public async Task<ChainBreak?> WriteBundleAsync(
-        Stream destination, EvidenceHead head, AnchorLine anchor, string createdBy, CancellationToken cancellationToken)
+        Stream destination, EvidenceHead head, AnchorLine anchor, string createdBy, CancellationToken cancellationToken) =>
+        await WriteBundleAsync(
+            destination, await loader.LoadEvidenceAsync(head, cancellationToken), anchor, await signer.GetCurrentKeyAsync(cancellationToken),
+            createdBy, cancellationToken);
+
+    /// <summary>Writes the bundle of a run that is already loaded. Returns the first break in its hash chain, or null if it is intact.</summary>
+    public async Task<ChainBreak?> WriteBundleAsync(
+        Stream destination, RunEvidence run, AnchorLine anchor, ISigningKey key, string createdBy, CancellationToken cancellationToken)
     {
+        var (head, view) = (run.Head, run.View);
         var (tenant, session, lastEventId) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
-        var view = await sessions.GetViewAtEventAsync(tenant, session, lastEventId, cancellationToken)
-            ?? throw new InvalidOperationException($"run {session} has no event {lastEventId}");
-        var key = await signer.GetCurrentKeyAsync(cancellationToken);
         var now = time.GetUtcNow();
         await using var bundle = await SignedZipWriter.CreateAsync(destination, now, cancellationToken);
-        await bundle.AddMemberAsync(EvidenceMemberNames.Session, await SerializeSessionAsync(view, cancellationToken), cancellationToken);
+        await bundle.AddMemberAsync(EvidenceMemberNames.Session, (member, token) => WriteSessionAsync(run, member, token), cancellationToken);
         var summary = new EventScanSummary(new IncrementalChainVerifier(tenant, session));
-        await bundle.AddMemberAsync(EvidenceMemberNames.Events, (member, token) => WriteEventsAsync(head, summary, member, token), cancellationToken);
-        await bundle.AddMemberAsync(EvidenceMemberNames.Approvals,
-            SerializeApprovals(await approvals.ListBySessionAsync(tenant, session, cancellationToken)), cancellationToken);
+        await bundle.AddMemberAsync(EvidenceMemberNames.Events, (member, token) => WriteEventsAsync(run, summary, member, token), cancellationToken);
+        await bundle.AddMemberAsync(EvidenceMemberNames.Approvals, SerializeApprovals(run.Approvals), cancellationToken);
         await bundle.AddMemberAsync(EvidenceMemberNames.Policy, SerializePolicyDecisions(head, view, summary), cancellationToken);
         await bundle.AddMemberAsync(
-            EvidenceMemberNames.Credentials, (member, token) => WriteLeasesAsync(tenant, session, member, token), cancellationToken);
+            EvidenceMemberNames.Credentials, (member, token) => WriteLeasesAsync(run.Leases, member, token), cancellationToken);
         foreach (var (step, stream) in summary.Outputs)
             await bundle.AddMemberAsync(EvidenceMemberNames.GetOutputName(step, stream),
-                (member, token) => WriteStepOutputAsync(head, step, stream, member, token), cancellationToken);
+                (member, token) => WriteStepOutputAsync(run.ReadOutput(step, stream), member, token), cancellationToken);
         await bundle.AddMemberAsync(EvidenceMemberNames.Anchor, new AnchorMember(checkpoints.FileName, anchor.Text).ToBytes(), cancellationToken);
         var manifest = new Manifest
         {
@@ -76,95 +67,61 @@ public sealed class EvidenceBundleWriter(
     }
 
     /// <summary>
-    /// Serializes the session with its comments and break-glass review. These are not separate files, because verifiers from earlier
+    /// Writes the session with its comments and break-glass review. These are not separate files, because verifiers from earlier
     /// releases treat an unknown file as tampering.
     /// </summary>
-    private async Task<byte[]> SerializeSessionAsync(SessionView view, CancellationToken cancellationToken)
+    private static Task WriteSessionAsync(RunEvidence run, Stream destination, CancellationToken cancellationToken)
     {
         // The view has decrypted shell state. Bundles are archived, so they have that state only in their events, where it is encrypted.
-        var steps = view.Steps.Select(s => s.Fields.IsDefault ? s : s with { Fields = s.Fields.RemoveAll(f => f.Name == "terminal") });
-        var session = await sessions.AttachOutputTailsAsync(view with { Steps = [.. steps] }, cancellationToken);
-        var commentPage = await comments.ListCommentsAsync(view.TenantId, view.SessionId, RunComment.MaxPerSession, null, cancellationToken);
-        // Load the break-glass review separately: it happens after the session ends, when no more events can be recorded.
-        var breakGlass = view.BreakGlass is { } id ? await breakGlassReader.FindByIdAsync(view.TenantId, id, cancellationToken) : null;
-        if (commentPage.Items.IsEmpty && breakGlass is null) return SerializeToUtf8(session);
+        var steps = run.View.Steps.Select(s => s.Fields.IsDefault ? s : s with { Fields = s.Fields.RemoveAll(f => f.Name == "terminal") });
+        var session = run.View with { Steps = [.. steps] };
+        if (run.Comments.Count == 0 && run.BreakGlass is null)
+            return JsonSerializer.SerializeAsync(destination, session, WireJson.Options, cancellationToken);
         var sessionJson = JsonSerializer.SerializeToNode(session, WireJson.Options)!.AsObject();
-        if (breakGlass is not null) sessionJson["break_glass_review"] = JsonSerializer.SerializeToNode(breakGlass, WireJson.Options);
-        if (!commentPage.Items.IsEmpty)
-            sessionJson["comments"] = new JsonArray([.. commentPage.Items.Select(c => JsonSerializer.SerializeToNode(c, WireJson.Options))]);
-        return Encoding.UTF8.GetBytes(sessionJson.ToJsonString(WireJson.Options));
+        if (run.BreakGlass is not null) sessionJson["break_glass_review"] = JsonSerializer.SerializeToNode(run.BreakGlass, WireJson.Options);
+        if (run.Comments.Count > 0)
+            sessionJson["comments"] = new JsonArray([.. run.Comments.Select(c => JsonSerializer.SerializeToNode(c, WireJson.Options))]);
+        return destination.WriteAsync(Encoding.UTF8.GetBytes(sessionJson.ToJsonString(WireJson.Options)), cancellationToken).AsTask();
     }
 
-    private async Task WriteEventsAsync(
-        EvidenceHead head,
-        EventScanSummary summary,
-        Stream destination,
-        CancellationToken cancellationToken
-    )
+    private static async Task WriteEventsAsync(RunEvidence run, EventScanSummary summary, Stream destination, CancellationToken cancellationToken)
     {
-        var (lastWrittenId, lastEventId) = (0L, head.Session.LastEventSeq);
-        var environment = WireNames<TargetEnvironment>.GetName(head.Session.Environment);
-        var buffer = new ArrayBufferWriter<byte>(64 << 10);
-        while (lastWrittenId < lastEventId)
+        var head = run.Head.Session;
+        var environment = WireNames<TargetEnvironment>.GetName(head.Environment);
+        var buffer = new ArrayBufferWriter<byte>(2 * MaxBufferedEventBytes);
+        await foreach (var page in run.EventPages.WithCancellation(cancellationToken))
         {
-            var page = await sessions.ReadEventsAsync(
-                head.Session.TenantId,
-                head.Session.SessionId,
-                lastWrittenId,
-                (int)Math.Min(EventPageSize, lastEventId - lastWrittenId),
-                cancellationToken
-            );
-            if (page.IsEmpty)
-                break;
             foreach (var storedEvent in page)
             {
                 summary.RecordEvent(storedEvent);
-                EventLineSerializer.WriteLine(buffer, storedEvent, head.Session.TenantId, environment, head.Session.SandboxProfile);
+                EventLineSerializer.WriteLine(buffer, storedEvent, head.TenantId, environment, head.SandboxProfile);
+                if (buffer.WrittenCount < MaxBufferedEventBytes) continue;
+                await destination.WriteAsync(buffer.WrittenMemory, cancellationToken);
+                buffer.ResetWrittenCount();
             }
-
-            await destination.WriteAsync(buffer.WrittenMemory, cancellationToken);
-            buffer.ResetWrittenCount();
-            lastWrittenId = page[^1].EventId;
         }
+
+        await destination.WriteAsync(buffer.WrittenMemory, cancellationToken);
     }
 
     /// <summary>Writes the session's entries from the credential lease ledger. They contain IDs and timestamps, never secret values.</summary>
-    private async Task WriteLeasesAsync(
-        TenantId tenant,
-        SessionId session,
-        Stream destination,
-        CancellationToken cancellationToken
-    )
+    private static async Task WriteLeasesAsync(IAsyncEnumerable<CredentialLease> leases, Stream destination, CancellationToken cancellationToken)
     {
-        var (cursor, separator) = ((string?)null, "[\n");
-        do
+        var separator = "[\n";
+        await foreach (var lease in leases.WithCancellation(cancellationToken))
         {
-            var page = await ledger.ListLeasesAsync(tenant, new LeaseFilter(session, GapsOnly: false), 200, cursor, cancellationToken);
-            foreach (var lease in page.Items)
-            {
-                await destination.WriteAsync(Encoding.UTF8.GetBytes(separator), cancellationToken);
-                await destination.WriteAsync(SerializeToUtf8(lease), cancellationToken);
-                separator = ",\n";
-            }
+            await destination.WriteAsync(Encoding.UTF8.GetBytes(separator), cancellationToken);
+            await destination.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(lease, WireJson.Options), cancellationToken);
+            separator = ",\n";
+        }
 
-            cursor = page.NextCursor;
-        } while (cursor is not null);
         await destination.WriteAsync(Encoding.UTF8.GetBytes(separator == "[\n" ? "[]\n" : "\n]\n"), cancellationToken);
     }
 
-    private async Task WriteStepOutputAsync(
-        EvidenceHead head,
-        int step,
-        string stream,
-        Stream destination,
-        CancellationToken cancellationToken
-    )
+    private static async Task WriteStepOutputAsync(
+        IAsyncEnumerable<ReadOnlyMemory<byte>> chunks, Stream destination, CancellationToken cancellationToken)
     {
-        await foreach (
-            var chunk in evidence.StreamStepOutputAsync(
-                head.Session.TenantId, head.Session.SessionId, step, stream, head.Session.LastEventSeq, cancellationToken)
-        )
-            await destination.WriteAsync(chunk, cancellationToken);
+        await foreach (var chunk in chunks.WithCancellation(cancellationToken)) await destination.WriteAsync(chunk, cancellationToken);
     }
 
     private static ReadOnlyMemory<byte> SerializeApprovals(IReadOnlyList<ApprovalItem> items) =>
@@ -205,8 +162,6 @@ public sealed class EvidenceBundleWriter(
             json.WriteEndArray();
             json.WriteEndObject();
         });
-
-    private static byte[] SerializeToUtf8<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, WireJson.Options);
 
     private static ReadOnlyMemory<byte> BuildIndentedJson(Action<Utf8JsonWriter> write)
     {

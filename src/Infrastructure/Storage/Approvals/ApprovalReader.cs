@@ -30,6 +30,8 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
 
     private const string SelectBySessionSql = $"{SelectTasksSql} AND a.session_id = $2 ORDER BY a.ordinal";
 
+    private const string SelectBySessionsSql = $"{SelectTasksSql} AND a.session_id = ANY ($2) ORDER BY a.session_id, a.ordinal";
+
     private readonly ApprovalFindingsReader _findingsReader = new(database);
 
     public async Task<Page<ApprovalItem>> ListInboxAsync(
@@ -57,6 +59,12 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
     public async Task<IReadOnlyList<ApprovalItem>> ListBySessionAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken)
         => await database.QueryAsTenantAsync(
             tenant, DatabaseExecutor.CreateCommand(SelectBySessionSql, tenant.Value, session.Value), ReadItemsAsync, cancellationToken);
+
+    internal async Task<ILookup<SessionId, ApprovalItem>> ListBySessionsAsync(TenantId tenant, long[] sessions, CancellationToken cancellationToken)
+    {
+        var command = DatabaseExecutor.CreateCommand(SelectBySessionsSql, tenant.Value, sessions);
+        return (await database.QueryAsTenantAsync(tenant, command, ReadItemsAsync, cancellationToken)).ToLookup(a => a.SessionId);
+    }
 
     private static DateTime ParseCursorTimestamp(string part)
     {

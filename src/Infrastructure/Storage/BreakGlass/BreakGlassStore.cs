@@ -80,6 +80,17 @@ internal sealed class BreakGlassStore(DatabaseExecutor database) : IBreakGlassSt
             tenant, DatabaseExecutor.CreateCommand("SELECT item FROM break_glass WHERE tenant_id = $1 AND break_glass_id = $2", tenant.Value, id),
             async (reader, token) => await reader.ReadAsync(token) ? DeserializeItem(reader.GetString(0)) : null, cancellationToken);
 
+    public async Task<IReadOnlyDictionary<string, BreakGlassItem>> FindByIdsAsync(
+        TenantId tenant, IReadOnlyList<string> ids, CancellationToken cancellationToken)
+    {
+        if (ids.Count == 0) return ImmutableDictionary<string, BreakGlassItem>.Empty;
+        var command = DatabaseExecutor.CreateCommand(
+            "SELECT break_glass_id, item FROM break_glass WHERE tenant_id = $1 AND break_glass_id = ANY ($2)", tenant.Value, ids.ToArray());
+        var rows = await database.QueryAsTenantAsync(
+            tenant, command, DatabaseExecutor.CreateListReader(row => (row.GetString(0), DeserializeItem(row.GetString(1)))), cancellationToken);
+        return rows.ToDictionary(StringComparer.Ordinal);
+    }
+
     private static DateTime ParseCursorTimestamp(string part)
     {
         var ticks = PageCursorCodec.ParseNumber(part);

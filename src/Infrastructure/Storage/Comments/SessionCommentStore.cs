@@ -10,10 +10,12 @@ namespace Cavra.Actors.Storage.Comments;
 /// <summary>Stores run comments. Each change is written atomically with its audit log entry.</summary>
 internal sealed class SessionCommentStore(DatabaseExecutor database) : ISessionCommentStore
 {
-    private const string SelectSql = """
-        SELECT comment_seq, session_id, comment_id, author, created_at, comment, withdrawn_at FROM run_comments
-        WHERE tenant_id = $1 AND session_id = $2
-        """;
+    private const string Columns = "comment_seq, session_id, comment_id, author, created_at, comment, withdrawn_at";
+
+    private const string SelectSql = $"SELECT {Columns} FROM run_comments WHERE tenant_id = $1 AND session_id = $2";
+
+    private const string SelectBySessionsSql =
+        $"SELECT {Columns} FROM run_comments WHERE tenant_id = $1 AND session_id = ANY ($2) ORDER BY comment_seq";
 
     private static readonly string InsertSql = $"""
         INSERT INTO run_comments (tenant_id, session_id, comment_id, author, created_at, comment)
@@ -37,6 +39,13 @@ internal sealed class SessionCommentStore(DatabaseExecutor database) : ISessionC
             PageCursorCodec.DecodeNumberCursor(cursor) ?? 0, limit + 1);
         var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadComment), cancellationToken);
         return PageCursorCodec.CreatePage(rows, limit, r => r.Comment, r => PageCursorCodec.EncodeCursor(r.Seq));
+    }
+
+    internal async Task<ILookup<SessionId, RunComment>> ListBySessionsAsync(TenantId tenant, long[] sessions, CancellationToken cancellationToken)
+    {
+        var command = DatabaseExecutor.CreateCommand(SelectBySessionsSql, tenant.Value, sessions);
+        var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadComment), cancellationToken);
+        return rows.ToLookup(r => r.Comment.SessionId, r => r.Comment);
     }
 
     public async Task<RunComment?> FindByIdAsync(TenantId tenant, SessionId session, string id, CancellationToken cancellationToken)

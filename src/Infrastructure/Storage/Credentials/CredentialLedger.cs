@@ -64,6 +64,9 @@ internal sealed class CredentialLedger(DatabaseExecutor database) : ICredentialL
         ORDER BY granted_at DESC, lease_id DESC OFFSET $5 LIMIT $6
         """;
 
+    private const string SelectBySessionsSql =
+        $"SELECT {Columns} FROM credential_leases WHERE tenant_id = $1 AND session_id = ANY ($2) ORDER BY session_id, granted_at DESC, lease_id DESC";
+
     public async Task<bool> TryGrantLeasesAsync(IReadOnlyList<CredentialLease> leases)
     {
         try
@@ -132,6 +135,14 @@ internal sealed class CredentialLedger(DatabaseExecutor database) : ICredentialL
                     CultureInfo.InvariantCulture, $"{(before == MaxTimestamp ? rows[0].GrantedAt.UtcDateTime : before).Ticks}.{skip + limit}")
                 : null;
         return new([.. rows.Take(limit)], nextCursor);
+    }
+
+    internal async Task<ILookup<SessionId, CredentialLease>> ListBySessionsAsync(
+        TenantId tenant, long[] sessions, CancellationToken cancellationToken)
+    {
+        var command = DatabaseExecutor.CreateCommand(SelectBySessionsSql, tenant.Value, sessions);
+        var leases = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadLease), cancellationToken);
+        return leases.ToLookup(l => l.SessionId);
     }
 
     private static (DateTime Before, int Skip) ParseCursor(string? cursor)

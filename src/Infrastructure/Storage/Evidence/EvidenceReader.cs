@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -10,7 +11,9 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Storage.Evidence;
 
 /// <summary>Reads the session data and step output from which evidence is built.</summary>
-internal sealed class EvidenceReader(DatabaseExecutor database) : IEvidenceReader
+internal sealed class EvidenceReader(
+    DatabaseExecutor database, SessionHistoryLoader histories, StoredPlanCache plans, Func<SessionHistory, SessionView?> replay)
+    : IEvidenceReader
 {
     private const int OutputChunkBytes = 4 << 20;
 
@@ -20,6 +23,9 @@ internal sealed class EvidenceReader(DatabaseExecutor database) : IEvidenceReade
         """;
 
     private readonly StoredStepOutputReader _outputs = new(database);
+    private readonly SessionListReader _list = new(database, plans);
+    private readonly EvidenceSizeReader _sizes = new(database);
+    private readonly EvidenceBatchReader _batches = new(database, histories, replay);
 
     public Task<EvidenceHead?> GetEvidenceHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken) =>
         database.QueryAsTenantAsync(
@@ -44,6 +50,16 @@ internal sealed class EvidenceReader(DatabaseExecutor database) : IEvidenceReade
                     : null,
             cancellationToken
         );
+
+    public async Task<Page<SizedSession>> ListSizedSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var page = await _list.ReadRowsOnlyAsync(tenant, filter, cancellationToken);
+        return new(await _sizes.MeasureSessionsAsync(tenant, page.Items, cancellationToken), page.NextCursor);
+    }
+
+    public Task<IReadOnlyList<RunEvidence>> LoadEvidenceBatchAsync(
+        TenantId tenant, IReadOnlyList<SessionView> sessions, CancellationToken cancellationToken) =>
+        _batches.LoadBatchAsync(tenant, sessions, cancellationToken);
 
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamStepOutputAsync(
         TenantId tenant, SessionId session, int step, string stream, long lastEventId, [EnumeratorCancellation] CancellationToken cancellationToken)

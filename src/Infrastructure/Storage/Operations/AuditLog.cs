@@ -17,24 +17,14 @@ internal sealed class AuditLog(DatabaseExecutor database) : IAuditLog
         WHERE tenant_id = $1 AND audit_id < $2 ORDER BY audit_id DESC LIMIT $3
         """;
 
-    public async Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken)
+    public Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken) => WriteEntriesAsync([entry], cancellationToken);
+
+    public async Task WriteEntriesAsync(IReadOnlyList<AuditEntry> entries, CancellationToken cancellationToken)
     {
-        await database.ExecuteBatchAsync(
-            cancellationToken,
-            DatabaseExecutor.CreateCommand(
-                InsertSql,
-                entry.Tenant.Value,
-                entry.At.UtcDateTime,
-                entry.Actor,
-                entry.Action,
-                entry.Object,
-                entry.Outcome,
-                entry.Ip,
-                entry.TraceId,
-                entry.Detail
-            )
-        );
-        database.NotifyChanged(entry);
+        if (entries.Count == 0) return;
+        await database.ExecuteBatchAsync(cancellationToken, [.. entries.Select(e => DatabaseExecutor.CreateCommand(
+            InsertSql, e.Tenant.Value, e.At.UtcDateTime, e.Actor, e.Action, e.Object, e.Outcome, e.Ip, e.TraceId, e.Detail))]);
+        database.NotifyChanged(entries);
     }
 
     public async Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken)

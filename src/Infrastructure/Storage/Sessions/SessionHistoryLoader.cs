@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
@@ -22,9 +23,13 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         ORDER BY event_id
         """;
 
-    private const string SelectStaticRowSql = """
-        SELECT tenant_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, validation_mode, environment, environment_profile,
-            sandbox_profile, idempotency_key, requested_by, created_at
+    internal const string StaticRowColumns = """
+        tenant_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, validation_mode, environment, environment_profile,
+        sandbox_profile, idempotency_key, requested_by, created_at
+        """;
+
+    private const string SelectStaticRowSql = $"""
+        SELECT {StaticRowColumns}
         FROM execution_sessions WHERE session_id = $1 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
 
@@ -44,15 +49,24 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         return await decrypt(new(tenant, plan, row, events));
     }
 
+    /// <summary>Builds a history from all of a session's events. It skips the same output events as <see cref="SelectEventsSql"/>.</summary>
+    internal async Task<SessionHistory> BuildHistoryAsync(TenantId tenant, SessionStaticRow row, IReadOnlyList<StoredEvent> events)
+    {
+        var needed = events.Where((e, n) => e.EventType != EventTypes.StepOutput || events.ElementAtOrDefault(n + 1)?.EventType != e.EventType);
+        return await decrypt(new(tenant, await plans.GetPlanAsync(tenant, row.PlanDigest), row, [.. needed]));
+    }
+
     /// <summary>Returns the sequence number of the session's last event, or 0 if the session does not exist.</summary>
     internal Task<long> GetLastSequenceAsync(SessionId session) => database.QueryAsSystemAsync(
         DatabaseExecutor.CreateCommand("SELECT last_event_seq FROM execution_sessions WHERE session_id = $1", session.Value),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt64(0) : 0);
 
     private static async Task<(TenantId Tenant, SessionStaticRow Row)?> ReadStaticRowAsync(
-        NpgsqlDataReader reader, CancellationToken cancellationToken)
+        NpgsqlDataReader reader, CancellationToken cancellationToken) => await reader.ReadAsync(cancellationToken) ? ReadStaticRow(reader) : null;
+
+    /// <summary>Maps a row that starts with <see cref="StaticRowColumns"/>.</summary>
+    internal static (TenantId Tenant, SessionStaticRow Row) ReadStaticRow(NpgsqlDataReader reader)
     {
-        if (!await reader.ReadAsync(cancellationToken)) return null;
         return (new(reader.GetString(0)), new()
         {
             TicketId = reader.GetString(1),

@@ -34,7 +34,15 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
 
     private sealed record SessionListRow(SessionView View, string PlanDigest);
 
-    internal async Task<Page<SessionView>> ReadPageAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    /// <summary>Reads a page from the sessions table alone, so the views have no title, progress, steps or approvals.</summary>
+    internal async Task<Page<SessionView>> ReadRowsOnlyAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var (rows, cursor) = await ReadRowPageAsync(tenant, filter, cancellationToken);
+        return new([.. rows.Select(r => r.View)], cursor?.ToString());
+    }
+
+    private async Task<(List<SessionListRow> Rows, SessionCursor? Cursor)> ReadRowPageAsync(
+        TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
     {
         var rows = await database.QueryAsTenantAsync(
             tenant,
@@ -47,6 +55,12 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
             : SessionQueryBuilder.UsesScanWindow(filter) ? await FindScanWindowEndAsync(tenant, filter, cancellationToken)
             : null;
         if (rows.Count > filter.Limit) rows.RemoveAt(filter.Limit);
+        return (rows, cursor);
+    }
+
+    internal async Task<Page<SessionView>> ReadPageAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var (rows, cursor) = await ReadRowPageAsync(tenant, filter, cancellationToken);
         if (rows.Count == 0) return new([], cursor?.ToString());
         var plansByDigest = await plans.GetPlansAsync(tenant, [.. rows.Select(r => r.PlanDigest).Distinct()], cancellationToken);
         var progress = await SessionProgressReader.LoadProgressAsync(

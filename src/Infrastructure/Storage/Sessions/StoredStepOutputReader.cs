@@ -8,6 +8,9 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
+/// <summary>The columns of an output event, without its payload.</summary>
+internal readonly record struct OutputChunkInfo(long EventId, int Step, string Type, int Bytes);
+
 /// <summary>
 /// Reads step output from output events. Each chunk's type and length are stored in columns, so only the required payloads are fetched.
 /// </summary>
@@ -30,8 +33,6 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
     private const string SelectPayloadsSql =
         "SELECT event_id, payload FROM execution_events WHERE session_id = $1 AND tenant_id = $2 AND event_id = ANY ($3) ORDER BY event_id";
 
-    private readonly record struct OutputChunkInfo(long EventId, int Step, string Type, int Bytes);
-
     internal async Task<ImmutableSortedDictionary<int, StepOutputView>> ReadOutputTailsAsync(
         TenantId tenant, SessionId session, long upTo, CancellationToken cancellationToken)
     {
@@ -39,13 +40,20 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
         if (steps.Count == 0)
             return ImmutableSortedDictionary<int, StepOutputView>.Empty;
         var needed = steps.SelectMany(s =>
-            SelectTailChunks(s, Stdout).Concat(SelectTailChunks(s, Stderr)).Concat(s.Where(c => c.Type == Status).TakeLast(MaxStatusChunks))
+            SelectTailChunks(s, Stdout).Concat(SelectTailChunks(s, Stderr)).Concat(SelectLastStatusChunks(s))
         );
-        var payloads = await LoadPayloadsAsync(tenant, session, needed, cancellationToken);
-        return steps.ToImmutableSortedDictionary(s => s.Key, s => new StepOutputView(
-            DecodeTail(SelectTailChunks(s, Stdout), payloads), DecodeTail(SelectTailChunks(s, Stderr), payloads),
-            s.Where(c => c.Type != Status).Sum(c => (long)c.Bytes),
-            s.Any(c => c.Type == Status && payloads.TryGetValue(c.EventId, out var payload) && IsTruncationNotice(payload))));
+        return BuildOutputTails(steps, await LoadPayloadsAsync(tenant, session, needed, cancellationToken));
+    }
+
+    /// <summary>Builds the output tails from chunks that are already in memory.</summary>
+    internal static ImmutableSortedDictionary<int, StepOutputView> BuildOutputTails(IReadOnlyList<(OutputChunkInfo Chunk, string Payload)> output) =>
+        BuildOutputTails(output.Select(o => o.Chunk).GroupBy(c => c.Step), output.ToDictionary(o => o.Chunk.EventId, o => o.Payload));
+
+    /// <summary>Decodes one stream of a step from chunks that are already in memory.</summary>
+    internal static IEnumerable<ReadOnlyMemory<byte>> DecodeOutput(
+        IEnumerable<(OutputChunkInfo Chunk, string Payload)> output, int step, string stream)
+    {
+        foreach (var (chunk, payload) in output.Where(o => o.Chunk.Step == step && o.Chunk.Type == stream)) yield return DecodeChunk(chunk, payload);
     }
 
     internal async Task<OutputSlice> ReadOutputSliceAsync(
@@ -79,7 +87,7 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
         {
             var from = (int)Math.Max(0, offset - chunkStart);
             var to = (int)Math.Min(chunk.Bytes, end - chunkStart);
-            OutputChunkParser.ReadUtf8Text(payloads[chunk.EventId]).AsSpan(from, to - from).CopyTo(bytes.AsSpan((int)(chunkStart + from - offset)));
+            DecodeChunk(chunk, payloads[chunk.EventId]).AsSpan(from, to - from).CopyTo(bytes.AsSpan((int)(chunkStart + from - offset)));
         }
         return new(bytes, offset, total);
     }
@@ -111,6 +119,25 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
             return payloads;
         }, cancellationToken);
     }
+
+    // The text has the recorded length unless the event was modified. Keep that length, so that a modified run can still be exported and
+    // reported as broken.
+    private static byte[] DecodeChunk(OutputChunkInfo chunk, string payload)
+    {
+        var text = OutputChunkParser.ReadUtf8Text(payload);
+        Array.Resize(ref text, chunk.Bytes);
+        return text;
+    }
+
+    private static ImmutableSortedDictionary<int, StepOutputView> BuildOutputTails(
+        IEnumerable<IGrouping<int, OutputChunkInfo>> steps, Dictionary<long, string> payloads) =>
+        steps.ToImmutableSortedDictionary(s => s.Key, s => new StepOutputView(
+            DecodeTail(SelectTailChunks(s, Stdout), payloads), DecodeTail(SelectTailChunks(s, Stderr), payloads),
+            s.Where(c => c.Type != Status).Sum(c => (long)c.Bytes),
+            SelectLastStatusChunks(s).Any(c => payloads.TryGetValue(c.EventId, out var payload) && IsTruncationNotice(payload))));
+
+    private static IEnumerable<OutputChunkInfo> SelectLastStatusChunks(IEnumerable<OutputChunkInfo> chunks) =>
+        chunks.Where(c => c.Type == Status).TakeLast(MaxStatusChunks);
 
     private static List<OutputChunkInfo> SelectTailChunks(IEnumerable<OutputChunkInfo> chunks, string type)
     {

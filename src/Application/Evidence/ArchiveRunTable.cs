@@ -1,0 +1,64 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.OnCall;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Evidence;
+
+/// <summary>Builds an archive's <c>runs.csv</c>. A row lists all hosts of its run, so a large table is kept in a temporary file.</summary>
+internal sealed class ArchiveRunTable : IAsyncDisposable
+{
+    private const int MaxCharactersInMemory = 4 << 20;
+
+    private static readonly string[] Columns =
+    [
+        "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by",
+        "record", "file", "hosts",
+    ];
+
+    private readonly SpooledTextBuffer _text = new(MaxCharactersInMemory);
+
+    internal ArchiveRunTable() => CsvFormatter.AppendRow(_text.Pending.Append(CsvFormatter.ByteOrderMark), Columns);
+
+    /// <summary>Adds a run's row.</summary>
+    /// <param name="emergencyId">The ID of the emergency declaration, if the run was an emergency change.</param>
+    internal Task AddRowAsync(ExportedBundle bundle, string? emergencyId, CancellationToken cancellationToken)
+    {
+        var session = bundle.Session;
+        // Hosts are replayed from the events, so they are listed only if the hash chain is intact.
+        var steps = bundle is { Break: null, Replayed: { } replayed } ? replayed.Steps : [];
+        CsvFormatter.AppendRow(
+            _text.Pending,
+            $"{session.SessionId}",
+            session.TicketId,
+            session.RunbookId,
+            $"{session.RunbookVersion}",
+            WireNames<TargetEnvironment>.GetName(session.Environment),
+            session.RequestedBy,
+            WireTimeFormatter.FormatTimestamp(session.CreatedAt),
+            session.CompletedAt is { } ended ? WireTimeFormatter.FormatTimestamp(ended) : "",
+            WireNames<SessionState>.GetName(session.State),
+            FormatApprovers(bundle.Approvals, emergencyId),
+            bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
+            bundle.File,
+            string.Join(' ', steps.SelectMany(s => s.Hosts.IsDefault ? [] : s.Hosts).Select(h => h.Host).Distinct(StringComparer.Ordinal)));
+        return _text.SpoolIfFullAsync(cancellationToken);
+    }
+
+    /// <summary>Writes the whole table as UTF-8. Call it once, after the last row.</summary>
+    internal Task WriteToAsync(Stream destination, CancellationToken cancellationToken) => _text.WriteToAsync(destination, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _text.DisposeAsync();
+
+    private static string FormatApprovers(IEnumerable<ApprovalView> approvals, string? emergencyId)
+    {
+        var votes = approvals.SelectMany(a => a.Votes.Where(v => v.Approved).Select(v => FormatVoter(a.Quorum, v)));
+        return string.Join("; ", votes.Prepend(ApprovalAuthorityFormatter.FormatBypassNotice(emergencyId)).OfType<string>().Distinct());
+    }
+
+    // Omit the suffix for an on-call role, which already shows that the voter was on call.
+    private static string FormatVoter(string quorum, ApprovalVote vote) =>
+        $"{vote.By} ({vote.Role}){(OnCallRole.IsOnCallRole(vote.Role) ? "" : ApprovalAuthorityFormatter.FormatVoterSuffix(quorum, vote.BreakGlass, vote.Held))}";
+}
