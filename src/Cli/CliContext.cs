@@ -23,6 +23,9 @@ internal sealed record CliContext
     /// <summary>Whether standard output is a terminal. Terminal output uses colors and live updates, and escapes control characters.</summary>
     internal bool IsTerminal { get; init; }
 
+    /// <summary>Whether standard error is a terminal, on which a command can show its progress.</summary>
+    internal bool IsErrorTerminal { get; init; }
+
     /// <summary>Whether standard input is interactive, so that a command can prompt the user.</summary>
     internal bool CanPrompt { get; init; }
 
@@ -68,6 +71,7 @@ internal sealed record CliContext
         In = Console.In,
         HasPipedInput = Investigations.PipedInputReader.IsStdinRedirected,
         IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"),
+        IsErrorTerminal = !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"),
         CanPrompt = !Console.IsInputRedirected,
         Width = TerminalSizeDetector.GetWidth(),
         Height = TerminalSizeDetector.GetHeight(),

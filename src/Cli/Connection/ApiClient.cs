@@ -86,7 +86,9 @@ internal sealed class ApiClient : IDisposable
     /// <summary>
     /// Streams a response of any length to the destination. Throws if the connection breaks, so a download is never silently truncated.
     /// </summary>
-    internal async Task DownloadAsync(string path, Func<Stream> openDestination, CancellationToken cancellationToken)
+    /// <param name="reportChunk">Receives the response headers and each chunk that was written.</param>
+    internal async Task DownloadAsync(
+        string path, Func<Stream> openDestination, Action<HttpResponseHeaders, ReadOnlyMemory<byte>> reportChunk, CancellationToken cancellationToken)
     {
         try
         {
@@ -96,9 +98,15 @@ internal sealed class ApiClient : IDisposable
                 throw ApiErrorTranslator.ToException(
                     response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), Target);
             await using var file = openDestination();
-            await response.Content.CopyToAsync(file, cancellationToken);
+            await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);
+            var buffer = new byte[64 << 10];
+            while (await ReadChunkAsync(body, buffer, cancellationToken) is { IsEmpty: false } chunk)
+            {
+                await file.WriteAsync(chunk, cancellationToken);
+                reportChunk(response.Headers, chunk);
+            }
         }
-        catch (Exception e) when (e is HttpRequestException or HttpIOException)
+        catch (HttpRequestException e)
         {
             throw new CliFailureException(
                 $"the connection to the server at {Target.BaseUrl} failed: {e.Message}{UnreachableHint}");
@@ -152,6 +160,19 @@ internal sealed class ApiClient : IDisposable
         return UrlDotSegmentDetector.FindDotSegment(url) is { } dots
             ? throw new CliFailureException($"{dots} is not a valid name.", ExitCodes.Usage)
             : url;
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReadChunkAsync(Stream body, byte[] buffer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return buffer.AsMemory(0, await body.ReadAsync(buffer, cancellationToken));
+        }
+        catch (IOException e)
+        {
+            throw new CliFailureException(
+                $"the connection to the server at {Target.BaseUrl} failed during the download, so nothing was saved. Run the command again.\n  {e.Message}");
+        }
     }
 
     private static bool IsSuccess(HttpStatusCode status) => (int)status is >= 200 and < 300;

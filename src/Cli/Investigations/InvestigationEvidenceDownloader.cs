@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Evidence;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -8,8 +9,7 @@ internal static class InvestigationEvidenceDownloader
     internal static async Task<int> SaveEvidenceAsync(ApiCommandContext call, string ticket, string file)
     {
         var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
-        var path = Path.GetFullPath(file, call.Context.CurrentDirectory);
-        await call.Api.DownloadAsync(InvestigationResolver.GetApiPath(investigation, "/evidence"), () => File.Create(path), call.CancellationToken);
+        await EvidenceDownloader.SaveOrOverwriteAsync(call, file, InvestigationResolver.GetApiPath(investigation, "/evidence"));
         call.Printer.PrintLine($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {file}");
         return ExitCodes.Ok;
     }

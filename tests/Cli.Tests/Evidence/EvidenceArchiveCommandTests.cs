@@ -41,6 +41,37 @@ public sealed class EvidenceArchiveCommandTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true, "2", @"^(\r\e\[KExporting evidence: [0-2] of 2 runs \(\d+%\), 0\.0 MiB)+\r\e\[K$")]
+    [InlineData(true, "many", @"^(\r\e\[KExporting evidence: 0\.0 MiB)+\r\e\[K$")]
+    [InlineData(false, "2", "^$")]
+    public async Task EvidenceArchive_Progress_IsShownOnlyOnTerminalAndErased(bool isTerminal, string runCount, string expectedError)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddFile(NovemberArchivePath, await _evidence.CreateArchiveAsync(7, 8));
+        api.FileHeaders["X-Cavra-Run-Count"] = runCount;
+        using var cli = new CliTestHarness(api) { IsTerminal = true, IsErrorTerminal = isTerminal };
+
+        (await cli.RunAsync("evidence", "archive", "--since", "2026-11-01", "--until", "2026-12-01")).ShouldBe(0, cli.Error);
+
+        cli.Error.ShouldMatch(expectedError);
+        cli.Out.ShouldNotContain("Exporting");
+    }
+
+    [Theory]
+    [InlineData(true, "failed during the download")]
+    [InlineData(false, "not a complete ZIP file")]
+    public async Task EvidenceArchive_ResponseEndsEarly_SavesNothing(bool isConnectionLost, string expectedError)
+    {
+        var archive = await _evidence.CreateArchiveAsync(7, 8);
+        await using var api = (await StandInApi.StartAsync()).AddFile(NovemberArchivePath, archive[..^100], isConnectionLost);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("evidence", "archive", "--since", "2026-11-01", "--until", "2026-12-01")).ShouldBe(1);
+
+        cli.Error.ShouldContain(expectedError);
+        Directory.EnumerateFiles(cli.Folder).ShouldBeEmpty();
+    }
+
+    [Theory]
     [InlineData("--until", "2026-12-01")]
     [InlineData("--since", "last month")]
     [InlineData("--since", "2026-13-01")]

@@ -23,6 +23,8 @@ internal sealed class CliTestHarness : IDisposable
 
     internal bool IsTerminal { get; init; }
 
+    internal bool IsErrorTerminal { get; init; }
+
     internal int Height { get; init; } = 50;
 
     /// <summary>The terminal width, or null for output that goes to a pipe.</summary>
@@ -66,6 +68,7 @@ internal sealed class CliTestHarness : IDisposable
         OpenInput = () => PipedInput ?? new MemoryStream(System.Text.Encoding.UTF8.GetBytes(Input)),
         HasPipedInput = () => PipedInput is not null,
         IsTerminal = IsTerminal,
+        IsErrorTerminal = IsErrorTerminal,
         Height = Height,
         CanPrompt = CanPrompt,
         Width = Width ?? 250,

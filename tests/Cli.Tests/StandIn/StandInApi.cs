@@ -30,6 +30,9 @@ internal sealed class StandInApi : IAsyncDisposable
 
     internal ConcurrentQueue<StandInApiRequest> Requests { get; } = new();
 
+    /// <summary>Headers that are added to every file response.</summary>
+    internal Dictionary<string, string> FileHeaders { get; } = [];
+
     internal static async Task<StandInApi> StartAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -105,6 +108,7 @@ internal sealed class StandInApi : IAsyncDisposable
         if (FindFile(path) is var (bytes, breaks))
         {
             http.Response.ContentType = "application/zip";
+            foreach (var (name, value) in FileHeaders) http.Response.Headers[name] = value;
             var offset = http.Request.GetTypedHeaders().Range is { } range ? (int)range.Ranges.Single().From! : 0;
             if (offset > 0) http.Response.StatusCode = 206;
             // If the body is shorter than Content-Length, Kestrel sends what was written and then closes the connection.
