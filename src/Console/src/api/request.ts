@@ -117,6 +117,10 @@ export const byExample = <T>(answer: Promise<unknown>) => answer as Promise<T>
 export const getFile = async <P extends Path<'get'>>(path: P, init: Init<'get', P>): Promise<Blob> =>
   (await api.request('get', path as never, { ...init, parseAs: 'blob' } as never)).data as unknown as Blob
 
+/** Starts a download and returns the response with its body unread. */
+export const getStream = async <P extends Path<'get'>>(path: P, init: Init<'get', P>): Promise<Response> =>
+  (await api.request('get', path as never, { ...init, parseAs: 'stream' } as never)).response
+
 /** A body that is sent as it stands. */
 export const asItIs = (body: string | File, type: string, headers: Record<string, string> = {}) => ({
   body: body as never,

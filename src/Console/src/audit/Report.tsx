@@ -1,14 +1,14 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
-import { get, getFile } from '../api/request'
+import { get, getStream } from '../api/request'
 import { useMe } from '../api/session'
 import { Icon } from '../design/Icon'
-import { Empty, Note, Wrong } from '../design/Mark'
+import { Empty, Note } from '../design/Mark'
 import { count } from '../design/text'
 import { PageProblem } from '../shell/PageProblem'
-import { useSaving } from '../shell/save'
 import { UserText } from '../workspace/UserText'
+import { ArchiveDownload } from './ArchiveDownload'
 import { Controls } from './Controls'
 import { Day } from './Day'
 import { dayOf, dayStart, stamp, zone } from './entries'
@@ -128,14 +128,9 @@ function Document({ range }: { range: Range }) {
 
 /** The signed bundles of all these runs, to keep and to check without this installation. */
 function Archive({ range, isEmpty }: { range: Range; isEmpty: boolean }) {
-  const saving = useSaving('cavra-evidence.zip', () => getFile('/api/v1/evidence/archive', { params: { query: range } }))
   return (
-    <span className="row wrap no-print">
-      <button type="button" className="button" disabled={isEmpty || saving.isPending} onClick={() => saving.mutate()}>
-        <Icon name="download" size={14} /> {saving.isPending ? 'Preparing…' : 'Download signed evidence'}
-      </button>
-      {saving.data && <span className="muted">Downloaded ({saving.data})</span>}
-      <Wrong>{saving.error?.message}</Wrong>
-    </span>
+    <ArchiveDownload fileName="cavra-evidence.zip" isDisabled={isEmpty} request={(signal) => getStream('/api/v1/evidence/archive', { params: { query: range }, signal })}>
+      <Icon name="download" size={14} /> Download signed evidence
+    </ArchiveDownload>
   )
 }

@@ -1,11 +1,11 @@
 import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
-import { getFile } from '../api/request'
+import { getFile, getStream } from '../api/request'
 import { useMe } from '../api/session'
+import { ArchiveDownload } from '../audit/ArchiveDownload'
 import { Chip } from '../design/Mark'
 import { Elapsed } from '../design/Time'
 import { draftKey, writeDraft } from '../runbooks/drafts'
 import { confirm } from '../shell/confirm'
-import { useSaving } from '../shell/save'
 import { ThingPage } from '../shell/ThingPage'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
@@ -25,7 +25,6 @@ export function InvestigationPage() {
   const navigate = useNavigate()
   const { close } = useActing(id)
   const params = { path: { id: String(id) } }
-  const evidence = useSaving(`evidence-${id}.zip`, () => getFile('/api/v1/investigations/{id}/evidence', { params }))
   const draft = async () => {
     const text = await (await getFile('/api/v1/investigations/{id}/draft', { params })).text()
     const runbook = /^ {2}id: (\S+)$/m.exec(text)?.[1] ?? 'rb-new'
@@ -50,9 +49,9 @@ export function InvestigationPage() {
       )}
       actions={(i) => (
         <div className="row wrap">
-          <button type="button" className="button" onClick={() => evidence.mutate()} disabled={evidence.isPending}>
+          <ArchiveDownload fileName={`evidence-${id}.zip`} request={(signal) => getStream('/api/v1/investigations/{id}/evidence', { params, signal })}>
             Download evidence
-          </button>
+          </ArchiveDownload>
           {me.can('admin') && (
             <button type="button" className="button" onClick={() => void draft()}>
               Draft a runbook
