@@ -16,6 +16,7 @@ IScenario[] slowScenarios =
     new ClusterThroughputScenario(), new SiloFailoverScenario(), new StreamFailoverScenario(), new ServerRestartScenario(),
     new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(), new IdleUsageScenario(), new KubernetesProxyScenario(),
     new LargeRunScenario(),
+    new EvidenceExportScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));
