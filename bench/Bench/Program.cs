@@ -6,8 +6,8 @@ using Cavra.Actors.Runbooks.Model;
 IScenario[] defaults = [new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
     new RedactionThroughputScenario()];
 
-// Requires root and takes minutes, so it runs only when requested by name.
-IScenario[] fleets = [new FleetScenario()];
+// These scenarios require root and take minutes, so they run only when requested by name.
+IScenario[] fleets = [new FleetScenario(), new FleetComparisonScenario()];
 IScenario[] peers = [new PeerComparisonScenario()];
 
 // These scenarios take minutes and one needs a C compiler, so they run only when requested by name.
@@ -91,11 +91,12 @@ root.SetAction(
         return failed == 0 ? 0 : 1;
     }
 );
-var fleet = new Command("fleet", "Measures steps on 1,000 hosts against plain ssh and Ansible; the same as --only fleet.") { json };
+var fleet = new Command("fleet", "Measures steps on 1,000 hosts against plain ssh and Ansible; the same as --only fleet fleet-comparison.") { json };
 fleet.SetAction(
     (arguments, cancellation) =>
     {
-        string[] rootArguments = arguments.GetValue(json) is { } path ? ["--only", "fleet", "--json", path] : ["--only", "fleet"];
+        string[] selection = ["--only", .. fleets.Select(scenario => scenario.Name)];
+        string[] rootArguments = arguments.GetValue(json) is { } path ? [.. selection, "--json", path] : selection;
         return root.Parse(rootArguments).InvokeAsync(cancellationToken: cancellation);
     }
 );
