@@ -18,6 +18,8 @@ internal static class HostAuditFormatter
         var parts = new List<string> { summary };
         if (before is not null && after is not null && before.Environment != after.Environment)
             parts.Add($"environment: {before.Environment.ToWireName()} -> {after.Environment.ToWireName()}");
+        if (after is not null && before?.KeyExchange != after.KeyExchange)
+            parts.Add($"key_exchange: {before?.KeyExchange ?? "(default)"} -> {after.KeyExchange ?? "(default)"}");
         foreach (var key in (before?.Labels.Keys ?? []).Union(after?.Labels.Keys ?? []).Order(StringComparer.Ordinal))
         {
             var (oldValue, newValue) = (before?.Labels.GetValueOrDefault(key), after?.Labels.GetValueOrDefault(key));

@@ -35,7 +35,7 @@ public sealed class HostEditor(
             return EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
                 "Certificate login is unavailable until all servers and workers are upgraded. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
-        var problem = ValidateHost(next, inventory);
+        var problem = ValidateKeyExchangeSupport(next) ?? ValidateHost(next, inventory);
         if (problem is not null) return problem;
         return new(before is not null && InventoryHostDiff.GetChangedFields(before, next).IsEmpty ? before : next);
     }, (before, after) => HostAuditFormatter.FormatChange(
@@ -60,8 +60,8 @@ public sealed class HostEditor(
         {
             plan = HostImportPlanner.CreatePlan(inventory.Items, file, options, Time.GetUtcNow());
             var touched = plan.Added.Concat(plan.Changed.Select(c => c.Host)).ToList();
-            var credentialErrors = touched.Select(h => ValidateCredentials(h, author.Actor.Tenant)?.Refusal?.Detail);
-            var problems = credentialErrors.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+            var errors = touched.Select(h => (ValidateKeyExchangeSupport(h) ?? ValidateCredentials(h, author.Actor.Tenant))?.Refusal?.Detail);
+            var problems = errors.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
             if (problems.Count > 0) plan = new() { Problems = [.. problems.Take(MaxReportedProblems)] };
             var saved = touched.Concat(plan.Missing).Select(h => WithUpdateMetadata(h, null, inventory, author)).ToImmutableArray();
             if (isDryRun || problems.Count > 0 || saved.IsEmpty) return (null, new(null));
@@ -74,6 +74,13 @@ public sealed class HostEditor(
         });
         return edit.Refusal is null ? plan! : new() { Problems = [edit.Refusal.Detail] };
     }
+
+    // A server of an earlier release would ignore this setting, or drop it on its next update of the host.
+    private EditResult<InventoryHost>? ValidateKeyExchangeSupport(InventoryHost host) =>
+        host.KeyExchange is not null && format is { Level: < FormatLevel.Seventh }
+            ? EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
+                "The key_exchange setting is unavailable until all servers and workers are upgraded. Some still run an earlier release.")
+            : null;
 
     private EditResult<InventoryHost>? ValidateHost(InventoryHost host, Registry<InventoryHost> inventory)
     {

@@ -36,6 +36,13 @@ internal sealed class HostAddCommand
         HelpName = "ADDRESS[/BITS],...",
     };
 
+    private readonly Option<string?> _keyExchange = new("--key-exchange")
+    {
+        Description = "SSH key exchange algorithms to offer, in order of preference (default: OpenSSH's default list). curve25519-sha256 uses less "
+            + "CPU time, but is not quantum-resistant.",
+        HelpName = "ALGORITHM,...",
+    };
+
     private readonly Option<string?> _method = new("--become-method")
     {
         Description = "Program used to run commands as another user, for runbook steps that set `become` (default: sudo)",
@@ -76,7 +83,8 @@ internal sealed class HostAddCommand
         _environment.Required = true;
         var command = new Command("add", "Add an SSH host to the inventory")
         {
-            _name, _address, _port, _user, _key, _certificate, _loginFrom, _method, _password, _hostKeys, _labels, _environment, _jump, _replace,
+            _name, _address, _port, _user, _key, _certificate, _loginFrom, _keyExchange, _method, _password, _hostKeys, _labels, _environment, _jump,
+            _replace,
         };
         return command.WithApiHandler(context, "admin", AddHostAsync);
     }
@@ -97,6 +105,7 @@ internal sealed class HostAddCommand
             // Send these fields only when set, because a server on the previous release rejects unknown fields.
             if (call.GetValue(_certificate)) json.WriteBoolean("certificate", true);
             if (call.GetValue(_loginFrom) is { } networks) json.WriteString("login_from", networks);
+            if (call.GetValue(_keyExchange) is { } algorithms) json.WriteString("key_exchange", algorithms);
             if (call.GetValue(_method) is { } becomeMethod) json.WriteString("become_method", becomeMethod);
             if (call.GetValue(_password) is { } credentialId) json.WriteString("become_credential", credentialId);
             json.WriteStartArray("host_keys");

@@ -79,6 +79,7 @@ internal static class HostCommands
             ("key", FormatAuthentication(host)), ("escalation", FormatPrivilegeEscalation(host)),
             ("labels", FormatLabels(host)), ("source", host.GetText("source")), ("state", FormatState(host)),
             ("updated", $"{host.GetLocalTimeText("updated_at")} by {host.GetText("updated_by")}, version {host.GetText("version")}"));
+        if (host.GetText("key_exchange") is { Length: > 0 } algorithms) call.Printer.PrintLine($"key exchange {algorithms}");
         foreach (var (key, fingerprint) in host.GetItems("host_keys").Zip(host.GetItems("host_key_fingerprints")))
             call.Printer.PrintLine(
                 $"host key     {ApiJsonExtensions.ToDisplayString(key).Split(' ')[0]} {ApiJsonExtensions.ToDisplayString(fingerprint)}");

@@ -49,6 +49,13 @@ internal sealed class HostImportCommand(CliContext context)
         HelpName = "CREDENTIAL",
     };
 
+    private readonly Option<string?> _keyExchange = new("--key-exchange")
+    {
+        Description = "SSH key exchange algorithms for hosts that do not specify any in the file, such as curve25519-sha256. Use `default` to "
+            + "restore OpenSSH's default list.",
+        HelpName = "ALGORITHM,...",
+    };
+
     private readonly Option<bool> _adopt = new("--adopt")
     {
         Description = "Let this import take over existing hosts that were added manually or imported from another source",
@@ -68,7 +75,7 @@ internal sealed class HostImportCommand(CliContext context)
         _format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
         var command = new Command("import", "Import hosts from a file into the inventory\nIf any host cannot be imported, no changes are saved.")
         {
-            _file, _format, _source, _environment, _map, _user, _key, _adopt, _allowMissing, _dryRun,
+            _file, _format, _source, _environment, _map, _user, _key, _keyExchange, _adopt, _allowMissing, _dryRun,
         };
         return command.WithApiHandler(context, "admin", ImportHostsAsync);
     }
@@ -82,7 +89,7 @@ internal sealed class HostImportCommand(CliContext context)
             ("source", call.GetValue(_source) ?? GetDefaultSourceName(context, path)),
             ("format", call.GetValue(_format) ?? InferFormatFromExtension(path)),
             ("environment", call.GetValue(_environment)), ("environment_map", call.GetValue(_map)), ("user", call.GetValue(_user)),
-            ("key_credential", call.GetValue(_key)),
+            ("key_credential", call.GetValue(_key)), ("key_exchange", call.GetValue(_keyExchange)),
             ("adopt", FormatQueryFlag(call.GetValue(_adopt))), ("allow_missing", FormatQueryFlag(call.GetValue(_allowMissing))),
             ("dry_run", FormatQueryFlag(call.GetValue(_dryRun))));
         using var body = new ByteArrayContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };

@@ -11,7 +11,7 @@ internal static class HostScanCommand
 {
     private static readonly string[] PreservedFields =
         ["address", "port", "user", "environment", "jump_host", "key_credential", "certificate", "login_from", "become_method", "become_credential",
-        "labels", "version"];
+        "key_exchange", "labels", "version"];
 
     internal static Command Create(CliContext context)
     {

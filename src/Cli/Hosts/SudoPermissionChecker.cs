@@ -66,6 +66,7 @@ internal sealed class SudoPermissionChecker(CliContext context, JsonElement host
             "UserKnownHostsFile=" + knownHostsFile,
             "-o", "HostKeyAlias=" + host.GetText("name"), "-o", "HostName=" + host.GetText("address"), "-p", host.GetText("port"), "-l",
             host.GetText("user"),
+            .. host.GetText("key_exchange") is { Length: > 0 } algorithms ? ["-o", "KexAlgorithms=" + algorithms] : Array.Empty<string>(),
             host.GetText("name"), "/bin/sh",
         ];
         var startInfo = new ProcessStartInfo("ssh", arguments)

@@ -26,6 +26,7 @@ internal sealed partial class HostImportService(
                 Environment = source.Environment,
                 User = source.User,
                 KeyCredential = source.KeyCredential,
+                KeyExchange = source.KeyExchange,
                 Adopt = source.Adopt,
                 AllowMissing = source.AllowMissing,
             };

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Settings;
@@ -29,6 +30,7 @@ public sealed record HostSource
     public string? EnvironmentMap { get; init; }
     public string? User { get; init; }
     public string? KeyCredential { get; init; }
+    public string? KeyExchange { get; init; }
     public bool Adopt { get; init; }
     public bool AllowMissing { get; init; }
 
@@ -65,6 +67,8 @@ public sealed record HostSource
             return $"must have a name of 1 to {HostImportOptions.MaxSourceLength} characters";
         if (Tenant.Length == 0) return "must specify the tenant in the 'tenant' field";
         if (EnvironmentAliasMap.Parse(EnvironmentMap) is null) return "must have a valid 'environment_map' field, such as test=staging, qa=staging";
+        if (KeyExchange is not (null or SshKeyExchange.Default) && SshKeyExchange.Validate(KeyExchange) is { } problem)
+            return $"has an invalid field: 'key_exchange' {problem}";
         if (Url is null == Program is null) return "must set either the 'url' field or the 'program' field, but not both";
         if (Program is { } program && (program.IsDefaultOrEmpty || !Path.IsPathRooted(program[0])))
             return "must set 'program' to an absolute path followed by its arguments";

@@ -40,6 +40,8 @@ public sealed class MixedClusterTests
         GetOutdatedMembers(cluster).ShouldContain("worker w-old", cluster.Text);
         cluster["members"].EnumerateArray().ShouldContain(m => m.GetProperty("name").GetString() == "new-1", cluster.Text);
         (await PutNewFormatRunbookAsync(admin)).ShouldBeProblem(409, "cluster_upgrading");
+        var fastHost = new { address = "192.0.2.1", user = "deploy", environment = "dev", key_exchange = "curve25519-sha256" };
+        (await admin.PutAsync("/api/v1/hosts/fast-1", fastHost)).ShouldBeProblem(409, "cluster_upgrading");
         (await StartUnassignableSessionAsync(host, "INC-501")).TryGetProperty("facts", out _).ShouldBeFalse("that release does not know them");
 
         await oldServerConnection.DisposeAsync();
@@ -51,6 +53,7 @@ public sealed class MixedClusterTests
 
         (await admin.PostAsync("/api/v1/workers/w-old/unregister", new { reason = "replaced" })).Status.ShouldBeLessThan(300);
         await poller.UntilAsync(async () => (await PutNewFormatRunbookAsync(admin)).Status == 201);
+        (await admin.PutAsync("/api/v1/hosts/fast-1", fastHost))["key_exchange"].GetString().ShouldBe("curve25519-sha256");
         (await StartUnassignableSessionAsync(host, "INC-502")).GetProperty("facts").GetProperty("requester").GetString().ShouldBe("person");
 
         await using var returningOldServer = new NpgsqlConnection(oldConnectionString);

@@ -38,6 +38,24 @@ public sealed class InventoryHostValidatorTests
         InventoryHostValidator.Validate(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
     }
 
+    [Theory]
+    [InlineData("curve25519-sha256", null)]
+    [InlineData("mlkem768x25519-sha256,sntrup761x25519-sha512@openssh.com,ecdh-sha2-nistp384", null)]
+    [InlineData("curve25519-sha256,diffie-hellman-group14-sha1", "'diffie-hellman-group14-sha1', which uses SHA-1")]
+    [InlineData("curve25519", "unsupported algorithm 'curve25519'")]
+    [InlineData("*", "unsupported algorithm")]
+    [InlineData("+curve25519-sha256", "comma-separated list")]
+    [InlineData("curve25519-sha256\n  User root", "comma-separated list")]
+    [InlineData("curve25519-sha256,", "comma-separated list")]
+    [InlineData("", "comma-separated list")]
+    public void Validate_KeyExchange_AcceptsOnlyStrongAlgorithms(string algorithms, string? problem)
+    {
+        var problems = InventoryHostValidator.Validate(CreateHostWithField("name", "web-1") with { KeyExchange = algorithms }).ToList();
+
+        problems.Select(p => p.Field).ShouldBe(problem is null ? [] : ["key_exchange"]);
+        if (problem is not null) problems[0].Message.ShouldContain(problem);
+    }
+
     [Fact]
     public void Validate_DoasWithPassword_ReturnsProblem()
     {

@@ -165,6 +165,17 @@ public sealed class SshConnectorTests
     }
 
     [Fact]
+    public void Compile_KeyExchange_ChangesDigestAndRequiresCapability()
+    {
+        var plain = CompileForHosts("web-1").Plan!;
+
+        var plan = CompileForHosts("web-1", host => host with { KeyExchange = "curve25519-sha256" }).Plan!;
+
+        plan.Steps[1].Digest.ShouldNotBe(plain.Steps[1].Digest);
+        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe([SshConnector.KeyExchangeCapability]);
+    }
+
+    [Fact]
     public void GetForcedCommand_Step_IsCommandSpecificAndSafeForAnyLoginShell()
     {
         var step = CompileForHosts("web-1", host => host with { Certificate = true }).Plan!.Steps[1] with

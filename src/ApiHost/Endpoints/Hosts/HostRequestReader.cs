@@ -44,6 +44,9 @@ internal static class HostRequestReader
             LoginFrom = body.ReadString(
                 "login_from", "Source IP addresses and networks allowed to use the certificate, such as 192.0.2.7,198.51.100.0/24 (default: all)",
                 InventoryHostValidator.MaxLoginFromLength),
+            KeyExchange = body.ReadString(
+                "key_exchange", "Comma-separated SSH key exchange algorithms to offer, such as curve25519-sha256 (default: OpenSSH's default list)",
+                SshKeyExchange.MaxLength),
             BecomeMethod = body.OneOf<BecomeMethod>("become_method", "The privilege escalation method (default: sudo)") ?? BecomeMethod.Sudo,
             BecomeCredential = body.ReadString("become_credential", "The ID of the credential that contains the sudo password", MaxIdLength),
             HostKeys = keys,

@@ -6,7 +6,7 @@ import { CredentialPicker } from '../credentials/CredentialPicker'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { bodyOf, environments, fieldsOf, type HostFields, problemsOf } from './fields'
 
-const advanced = ['jump_host', 'become_credential', 'host_keys'] as const
+const advanced = ['jump_host', 'become_credential', 'key_exchange', 'host_keys'] as const
 
 /** Adds a host, or changes the one that is given. What the API refuses is said at its field. */
 export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () => void; onDone: (host: Host) => void }) {
@@ -49,6 +49,7 @@ export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () =
         <Field label="Privilege escalation" hint="Used in steps that set “become”" choices={['sudo', 'doas'].map((m) => [m, m])} {...bind('become_method')} />
         <CredentialPicker label="Sudo password (optional)" environment={fields.environment} hint="The credential that holds the password, if sudo requires one" {...bind('become_credential')} />
         <Field label="Jump host (optional)" mono hint="Another host in the inventory to connect through" {...bind('jump_host')} />
+        <Field label="Key exchange (optional)" mono hint="Comma-separated SSH algorithms (default: OpenSSH’s list). curve25519-sha256 is faster, but not quantum-resistant." {...bind('key_exchange')} />
         <Field label="Host keys" lines hint="One per line, in known_hosts format. You can also fetch the keys after you add the host." {...bind('host_keys')} />
       </FormSection>
     </FormDialog>

@@ -123,6 +123,12 @@ function Facts({ host }: { host: Host }) {
       ) : (
         <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ? <Link to="/credentials" search={{ id: host.key_credential }}>{host.key_credential}</Link> : 'none (steps cannot log in)'}</dd>
       )}
+      {host.key_exchange && (
+        <>
+          <dt>Key exchange</dt>
+          <dd className="mono">{host.key_exchange.replaceAll(',', ', ')}</dd>
+        </>
+      )}
       <dt>Privilege escalation</dt>
       <dd>
         {host.become_method}

@@ -40,7 +40,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
   const id = useId()
   const queries = useQueryClient()
   const [file, setFile] = useState<File>()
-  const [fields, setFields] = useState({ source: '', environment: 'dev', user: '', key_credential: '', environment_map: '', adopt: '', allow_missing: '' })
+  const [fields, setFields] = useState({ source: '', environment: 'dev', user: '', key_credential: '', key_exchange: '', environment_map: '', adopt: '', allow_missing: '' })
   const [plan, setPlan] = useState<HostImportAnswer>()
   const [refused, setRefused] = useState<Problem>()
   const wrong = problemsOf(refused, fields)
@@ -54,7 +54,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
     setRefused(undefined)
     // Content detection can mistake a CSV file for an Ansible inventory.
     const format = /\.[ct]sv$/i.test(file.name) ? 'csv' : undefined
-    const query = { ...fields, format, adopt: !!fields.adopt, allow_missing: !!fields.allow_missing, dry_run: !plan }
+    const query = { ...fields, key_exchange: fields.key_exchange.trim() || undefined, format, adopt: !!fields.adopt, allow_missing: !!fields.allow_missing, dry_run: !plan }
     const result = await post('/api/v1/hosts/import', { params: { query }, ...asItIs(file, 'application/octet-stream') })
     if (result.dry_run) return setPlan(result)
     await queries.invalidateQueries({ queryKey: ['hosts'] })
@@ -90,6 +90,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
         <Field label="If hosts already exist in another source" choices={[['', 'Reject the import'], ['yes', 'Move them to this source']]} {...bind('adopt')} />
         <Field label="If more than half of this source’s hosts are missing from the file" choices={[['', 'Reject the import'], ['yes', 'Import anyway']]} {...bind('allow_missing')} />
         <Field label="Environment names (optional)" mono hint="Maps environment names in the file to Cavra environments, e.g. test=staging, qa=staging" {...bind('environment_map')} />
+        <Field label="Key exchange (optional)" mono hint="SSH algorithms for hosts that have none in the file, e.g. curve25519-sha256 (faster, but not quantum-resistant)" {...bind('key_exchange')} />
       </FormSection>
     </FormDialog>
   )

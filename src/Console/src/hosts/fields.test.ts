@@ -12,6 +12,10 @@ describe('a host as typed', () => {
     const typed = { ...fieldsOf({ certificate: true, login_from: '192.0.2.7' } as Host), user: 'deploy' }
     expect(bodyOf(typed, 1)).toMatchObject({ certificate: true, login_from: '192.0.2.7' })
   })
+  it('keeps the key exchange when another field changes', () => {
+    const typed = { ...fieldsOf({ key_exchange: 'curve25519-sha256' } as Host), user: 'deploy' }
+    expect(bodyOf(typed, 1).key_exchange).toBe('curve25519-sha256')
+  })
   it('has refusals at the fields that they are about', () => {
     const fields = fieldsOf()
     expect(problemsOf(new Problem(400, { detail: 'not valid', errors: { user: ['is required'], version: ['must be a whole number'] } }), fields)).toEqual({ at: { user: 'is required' }, other: 'version: must be a whole number' })

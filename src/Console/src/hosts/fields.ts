@@ -14,6 +14,7 @@ export interface HostFields {
   key_credential: string
   certificate: string
   login_from: string
+  key_exchange: string
   jump_host: string
   become_method: string
   become_credential: string
@@ -30,6 +31,7 @@ export const fieldsOf = (host?: Host): HostFields => ({
   key_credential: host?.key_credential ?? '',
   certificate: host?.certificate ? 'yes' : 'no',
   login_from: host?.login_from ?? '',
+  key_exchange: host?.key_exchange ?? '',
   jump_host: host?.jump_host ?? '',
   become_method: host?.become_method ?? 'sudo',
   become_credential: host?.become_credential ?? '',
@@ -56,6 +58,7 @@ export function bodyOf(fields: HostFields, version: number): BodyOf<'put', '/api
     key_credential: fields.key_credential.trim() || undefined,
     certificate: fields.certificate === 'yes' || undefined,
     login_from: fields.login_from.trim() || undefined,
+    key_exchange: fields.key_exchange.trim() || undefined,
     jump_host: fields.jump_host.trim() || undefined,
     become_method: fields.become_method === 'sudo' ? undefined : fields.become_method,
     become_credential: fields.become_credential.trim() || undefined,

@@ -37,6 +37,9 @@ public sealed record InventoryHost : IRegistryItem<InventoryHost>
     /// <summary>With <see cref="Certificate"/>, the IP addresses and networks that logins may come from; null allows any source.</summary>
     public string? LoginFrom { get; init; }
 
+    /// <summary>The SSH key exchange algorithms to offer, comma-separated and in order of preference; null uses OpenSSH's default.</summary>
+    public string? KeyExchange { get; init; }
+
     /// <summary>The program that the login user runs to switch to another user.</summary>
     public BecomeMethod BecomeMethod { get; init; }
 

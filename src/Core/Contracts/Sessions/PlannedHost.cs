@@ -48,6 +48,10 @@ public sealed record PlannedHost
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableSortedDictionary<string, string>? Labels { get; init; }
 
+    /// <summary>The SSH key exchange algorithms to offer, comma-separated. Null uses OpenSSH's default.</summary>
+    [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyExchange { get; init; }
+
     /// <summary>The SSH login for display, such as <c>deploy@10.0.0.7</c>. Includes the port if it is not 22.</summary>
     [JsonIgnore]
     public string Login => Port == 22 ? $"{User}@{Address}"

@@ -37,7 +37,8 @@ internal sealed class AnsibleGroupScope
 
     /// <summary>Returns whether a variable describes the host, as opposed to how Ansible connects to it.</summary>
     public static bool IsLabelVariable(string key) =>
-        !key.StartsWith("ansible_", StringComparison.Ordinal) && key != AnsibleHostConverter.EnvironmentKey;
+        !key.StartsWith("ansible_", StringComparison.Ordinal)
+        && key is not (AnsibleHostConverter.EnvironmentKey or AnsibleHostConverter.KeyExchangeKey);
 
     /// <summary>Returns a variable's value from the innermost group that defines it.</summary>
     public string? GetVariable(string key)

@@ -7,6 +7,10 @@ internal static class AnsibleHostConverter
 {
     /// <summary>The name of the variable that sets a host's environment.</summary>
     public const string EnvironmentKey = "cavra_environment";
+
+    /// <summary>The name of the variable that sets a host's SSH key exchange algorithms.</summary>
+    public const string KeyExchangeKey = "cavra_key_exchange";
+
     private static readonly string[] SshArgumentKeys = ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"];
 
     private static readonly string[] PasswordKeys = ["ansible_become_password", "ansible_become_pass", "ansible_sudo_pass"];
@@ -42,6 +46,7 @@ internal static class AnsibleHostConverter
             User = user,
             JumpChain = ParseJumpHosts(builder, name, address ?? name, user, string.Join(' ', SshArgumentKeys.Select(GetExpandedValue))),
             BecomeMethod = builder.ParseBecomeMethod(GetExpandedValue("ansible_become_method")),
+            KeyExchange = ReadSetting(KeyExchangeKey, KeyExchangeKey),
             Environment = builder.ParseEnvironment(ReadSetting(EnvironmentKey, EnvironmentKey), line),
             Labels = builder.BuildLabels(labels),
         });

@@ -45,6 +45,9 @@ public sealed record ListedHost(string Name, int Line)
     /// <summary>The source addresses from which the SSH certificate is valid.</summary>
     public string? LoginFrom { get; init; }
 
+    /// <summary>The SSH key exchange algorithms, or <c>default</c> to restore OpenSSH's default.</summary>
+    public string? KeyExchange { get; init; }
+
     /// <summary>The privilege escalation program, such as sudo or doas.</summary>
     public BecomeMethod? BecomeMethod { get; init; }
 

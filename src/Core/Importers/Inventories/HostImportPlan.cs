@@ -22,6 +22,9 @@ public sealed record HostImportOptions(string Source)
     /// <summary>The default SSH key credential for hosts that do not have one yet.</summary>
     public string? KeyCredential { get; init; }
 
+    /// <summary>The SSH key exchange algorithms for hosts that have none in the file, or <c>default</c> to restore OpenSSH's default.</summary>
+    public string? KeyExchange { get; init; }
+
     /// <summary>Whether the import may take over hosts that belong to other sources or were added manually.</summary>
     public bool Adopt { get; init; }
 

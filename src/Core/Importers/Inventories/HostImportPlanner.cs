@@ -97,6 +97,7 @@ public sealed class HostImportPlanner
         if (environment is null) AddProblem(listed, "has no environment, and the import has no default environment.");
         if (user is null) AddProblem(listed, "has no user, and the import has no default user.");
         if (environment is null || user is null) return null;
+        var keyExchange = listed.KeyExchange ?? _options.KeyExchange ?? existing?.KeyExchange;
         return new()
         {
             Name = listed.Name,
@@ -108,6 +109,7 @@ public sealed class HostImportPlanner
             KeyCredential = listed.KeyCredential ?? existing?.KeyCredential ?? _options.KeyCredential,
             Certificate = listed.Certificate ?? existing?.Certificate ?? false,
             LoginFrom = listed.Certificate == false ? null : listed.LoginFrom ?? existing?.LoginFrom,
+            KeyExchange = keyExchange == SshKeyExchange.Default ? null : keyExchange,
             BecomeMethod = listed.BecomeMethod ?? existing?.BecomeMethod ?? BecomeMethod.Sudo,
             BecomeCredential = listed.BecomeCredential ?? existing?.BecomeCredential,
             HostKeys = !listed.HostKeys.IsDefaultOrEmpty ? listed.HostKeys : existing?.HostKeys ?? [],

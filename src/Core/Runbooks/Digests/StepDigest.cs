@@ -116,6 +116,8 @@ public static class StepDigest
         // Write nothing for a host that uses a stored key, so the digest matches the one from earlier releases.
         if (host.Certificate)
             digest.WriteString("certificate").WriteString(host.LoginFrom);
+        if (host.KeyExchange is not null)
+            digest.WriteString("key-exchange").WriteString(host.KeyExchange);
         if (host.Labels is not null)
             digest.WriteString("labels").WriteList(host.Labels, label => digest.WriteString(label.Key).WriteString(label.Value));
         WriteHost(digest, host.Jump);

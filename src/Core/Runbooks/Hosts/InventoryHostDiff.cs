@@ -20,6 +20,7 @@ public static class InventoryHostDiff
             ("key_credential", before.KeyCredential != after.KeyCredential),
             ("certificate", before.Certificate != after.Certificate),
             ("login_from", before.LoginFrom != after.LoginFrom),
+            ("key_exchange", before.KeyExchange != after.KeyExchange),
             ("become_method", before.BecomeMethod != after.BecomeMethod),
             ("become_credential", before.BecomeCredential != after.BecomeCredential),
             ("host_keys", !before.HostKeys.SequenceEqual(after.HostKeys)),

@@ -53,6 +53,7 @@ public static class InventoryHostValidator
         if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "can only be set when 'certificate' is true");
         if (host.LoginFrom is { } from && (from.Length > MaxLoginFromLength || !from.Split(',').All(IsValidAddressOrNetwork)))
             yield return ("login_from", "must be a comma-separated list of IP addresses or networks, such as 192.0.2.7,198.51.100.0/24");
+        if (host.KeyExchange is { } algorithms && SshKeyExchange.Validate(algorithms) is { } reason) yield return ("key_exchange", reason);
         if (host.BecomeCredential is { } credentialId && !Credential.IsValidId(credentialId))
             yield return ("become_credential", "must be a credential ID");
         else if (host is { BecomeCredential: not null, BecomeMethod: BecomeMethod.Doas })

@@ -107,6 +107,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             KeyCredential = host.Certificate ? "" : host.KeyCredential!,
             Certificate = host.Certificate,
             LoginFrom = host.LoginFrom,
+            KeyExchange = host.KeyExchange,
             HostKeys = host.HostKeys,
             Jump = jump,
         };

@@ -35,6 +35,29 @@ public sealed class HostImportPlannerTests
     }
 
     [Theory]
+    [InlineData("name\nweb-1", null, "ecdh-sha2-nistp256")]
+    [InlineData("name\nweb-1", "curve25519-sha256", "curve25519-sha256")]
+    [InlineData("name\nweb-1", "default", null)]
+    [InlineData("name,key_exchange\nweb-1,default", "curve25519-sha256", null)]
+    [InlineData("name,key_exchange\nweb-1,ecdh-sha2-nistp384", "curve25519-sha256", "ecdh-sha2-nistp384")]
+    public void CreatePlan_KeyExchange_PrefersFileThenOptionThenInventory(string csv, string? option, string? expected)
+    {
+        var inventory = ImportNewHosts([], "name,address,key_exchange\nweb-1,old,ecdh-sha2-nistp256");
+
+        CreatePlan(inventory, csv, Options with { KeyExchange = option }).Changed.Single().Host.KeyExchange.ShouldBe(expected);
+    }
+
+    [Fact]
+    public void CreatePlan_AnsibleKeyExchangeVariable_SetsFieldInsteadOfLabel()
+    {
+        var file = HostFileTestHelper.ReadFile("[web]\nweb-1\n[web:vars]\ncavra_key_exchange=curve25519-sha256\n");
+
+        var host = HostImportPlanner.CreatePlan(ImmutableDictionary<string, InventoryHost>.Empty, file, Options, Noon).Added.Single();
+
+        (host.KeyExchange, host.Labels.Keys.Single()).ShouldBe(("curve25519-sha256", "group"));
+    }
+
+    [Theory]
     [InlineData("gate", null)]
     [InlineData("deploy@gate:22", null)]
     [InlineData("admin@gate", "user admin and port 22")]

@@ -86,6 +86,8 @@ public sealed class AnsibleConnector : StepConnector
     public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
     {
         ImmutableArray<string> capabilities = UsesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
+        if (SshConnector.UsesKeyExchange(step))
+            capabilities = capabilities.Add(SshConnector.KeyExchangeCapability);
         return PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
             ? capabilities.Add(InventoryOptionCapability)
             : capabilities;

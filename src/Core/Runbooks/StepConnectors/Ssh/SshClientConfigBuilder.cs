@@ -114,5 +114,5 @@ public static class SshClientConfigBuilder
               HostKeyAlias {host.Name}
               IdentityFile {ConnectorLaunch.CredentialsDirectory}/{GetKeyCredentialId(host)}
 
-            """);
+            """) + (host.KeyExchange is null ? "" : $"  KexAlgorithms {host.KeyExchange}\n");
 }

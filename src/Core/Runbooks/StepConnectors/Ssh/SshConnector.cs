@@ -21,6 +21,9 @@ public sealed class SshConnector : StepConnector
     /// <summary>The capability of a worker that can log in with an SSH certificate.</summary>
     public const string CertificateCapability = "ssh-certificates";
 
+    /// <summary>The capability of a worker that applies a host's <c>key_exchange</c> setting.</summary>
+    public const string KeyExchangeCapability = "ssh-key-exchange";
+
     private const string CertificateAdvice =
         " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
         + "clock, and check that login_from matches the client address in its SSH log";
@@ -40,6 +43,7 @@ public sealed class SshConnector : StepConnector
         new(Capability, "install the OpenSSH client on a worker and restart the worker") { RequiredProgram = "ssh" },
         new(BecomeCapability) { RequiredProgram = "ssh" },
         new(CertificateCapability) { RequiredProgram = "ssh" },
+        new(KeyExchangeCapability) { RequiredProgram = "ssh" },
     ];
 
     /// <inheritdoc/>
@@ -48,10 +52,16 @@ public sealed class SshConnector : StepConnector
         var capabilities = ImmutableArray.Create(Capability);
         if ((step.Become ?? step.Rollback?.Become) is not null)
             capabilities = capabilities.Add(BecomeCapability);
+        if (UsesKeyExchange(step))
+            capabilities = capabilities.Add(KeyExchangeCapability);
         return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
             ? capabilities.Add(CertificateCapability)
             : capabilities;
     }
+
+    /// <summary>Returns whether one of the step's hosts or jump hosts has a <c>key_exchange</c> setting.</summary>
+    internal static bool UsesKeyExchange(PlannedStep step) =>
+        !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(hop => hop.KeyExchange is not null));
 
     /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call)
@@ -130,10 +140,22 @@ public sealed class SshConnector : StepConnector
             ? $"the login shell of {host.User} exited with code {exit.ExitCode} without reading the command"
             : "the SSH client exited without an error message";
         var advice = failedHost.Certificate && exit.ConnectorOutput.Contains("Permission denied", StringComparison.Ordinal) ? CertificateAdvice : "";
+        var reason = DescribeKeyExchangeFailure(failedHost, exit.ConnectorOutput) ?? SshLoginErrorParser.SummarizeError(exit.ConnectorOutput);
         return new ConnectorFailure(
-            StepOutcome.NotRun, StepReason.Unreachable,
-            $"{host.Name} cannot be reached: {jumpHostPrefix}{SshLoginErrorParser.SummarizeError(exit.ConnectorOutput) ?? fallbackReason}{advice}");
+            StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {jumpHostPrefix}{reason ?? fallbackReason}{advice}");
     }
+
+    /// <summary>Explains a login failure that the host's <c>key_exchange</c> setting caused. Returns null for any other failure.</summary>
+    private static string? DescribeKeyExchangeFailure(PlannedHost host, string clientOutput) => host.KeyExchange switch
+    {
+        { } algorithms when clientOutput.Contains("no matching key exchange method", StringComparison.Ordinal) =>
+            $"the SSH server accepts none of the algorithms in the host's key_exchange setting ({algorithms}). Change or remove the setting, "
+                + "or add one of the algorithms to KexAlgorithms in the host's sshd_config",
+        { } algorithms when clientOutput.Contains("Bad SSH2 KexAlgorithms", StringComparison.Ordinal) =>
+            $"the worker's OpenSSH client does not support every algorithm in the host's key_exchange setting ({algorithms}). "
+                + "Use only algorithms that 'ssh -Q kex' lists on the worker, or upgrade OpenSSH there",
+        _ => null,
+    };
 
     /// <summary>Returns whether the host confirmed that none of the command's processes are still running.</summary>
     private static bool IsStopConfirmed(ConnectorCall call, PrivilegeEscalation? become, ConnectorExitResult end) => become switch
