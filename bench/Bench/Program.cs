@@ -15,6 +15,7 @@ IScenario[] slowScenarios =
 [
     new ClusterThroughputScenario(), new SiloFailoverScenario(), new StreamFailoverScenario(), new ServerRestartScenario(),
     new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(), new IdleUsageScenario(), new KubernetesProxyScenario(),
+    new PlaybookScenario(),
     new LargeRunScenario(),
     new EvidenceExportScenario(),
 ];
