@@ -211,6 +211,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
                 ? [.. step.Credentials.Where(file => connection.KeyCredentialIds.Contains(file.Id, StringComparer.Ordinal))]
                 : step.Credentials,
             HoldsConnection = launch.Connection is not null,
+            BackgroundProgram = launch.BackgroundProgram,
             Label = label,
             View = launch.View,
             ReadOnlyMounts = launch.Marks is null ? [.. step.Files.Select(file => new ReadOnlyMount(file.SourcePath, file.Input.Path))] : [],
@@ -294,7 +295,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         await inputTask;
         var stoppedGracefully = await stopTask;
         await CloseStreamsAsync(process);
-        // Do not warn for Ansible: its leftover processes are persistent connections, not the step's own.
+        // Do not warn for Ansible: it can leave processes of its own, such as those of persistent connections.
         if (!exit.LeftoverProcesses.IsEmpty && !running.Launch.ReportsPerHostStatus)
             await pump.WriteStatusAsync(FormatLeftoverProcessWarning(step, exit));
 

@@ -15,6 +15,8 @@ internal sealed class LeftoverProcessDetector : IDisposable
     /// <summary>How long to wait for processes that are about to exit, such as a <c>tee</c> that the command wrote to.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly ProcessFdHandle _monitor;
     private readonly ProcessFdHandle _init;
     private readonly SafeFileHandle _exitEvent;
@@ -45,16 +47,23 @@ internal sealed class LeftoverProcessDetector : IDisposable
     }
 
     /// <summary>Waits for the command to exit, then resumes the monitor so that the sandbox shuts down.</summary>
+    /// <param name="ignoredName">The name of processes that are killed without a grace period and are not reported.</param>
     /// <returns>The names of the processes that were still running. Empty if the sandbox was killed.</returns>
-    internal async Task<ImmutableArray<string>> WaitForLeftoverProcessesAsync()
+    internal async Task<ImmutableArray<string>> WaitForLeftoverProcessesAsync(string? ignoredName)
     {
         try
         {
             await _init.WaitForExitOrReadableAsync(_exitEvent);
-            if (GetLeftoverProcessNames().IsEmpty)
-                return [];
-            await Task.WhenAny(_init.WaitUntilExitedAsync(), Task.Delay(GracePeriod));
-            return GetLeftoverProcessNames();
+            var exitedAt = Environment.TickCount64;
+            Task? initExit = null;
+            while (true)
+            {
+                var names = GetLeftoverProcessNames().RemoveAll(name => name == ignoredName);
+                if (names.IsEmpty || Environment.TickCount64 - exitedAt >= GracePeriod.TotalMilliseconds)
+                    return names;
+                // Init does not exit while an ignored process is running, so poll as well.
+                await Task.WhenAny(initExit ??= _init.WaitUntilExitedAsync(), Task.Delay(PollInterval));
+            }
         }
         finally
         {

@@ -98,6 +98,9 @@ internal sealed record SandboxRequest
     /// </summary>
     internal bool HoldsConnection { get; init; }
 
+    /// <inheritdoc cref="ConnectorLaunch.BackgroundProgram"/>
+    internal string? BackgroundProgram { get; init; }
+
     /// <summary>The working directory inside the sandbox.</summary>
     internal string Cwd { get; init; } = "/work";
 

@@ -50,7 +50,7 @@ internal static class SandboxStartBarrier
 
         var process = new SandboxedProcess(
             sandbox.Monitor, child, status, sandbox.Pipes, sandbox.Cgroup)
-        { HoldsConnection = sandbox.Request.HoldsConnection };
+        { HoldsConnection = sandbox.Request.HoldsConnection, BackgroundProgram = sandbox.Request.BackgroundProgram };
         if (child is null)
             return process;
         try

@@ -77,6 +77,9 @@ internal sealed class SandboxedProcess : ICommandProcess
     /// <summary>Whether the process holds a connection instead of running a command. Leftover processes are not tracked in that case.</summary>
     internal bool HoldsConnection { get; init; }
 
+    /// <inheritdoc cref="SandboxRequest.BackgroundProgram"/>
+    internal string? BackgroundProgram { get; init; }
+
     /// <summary>
     /// The worker-side services for this sandbox, such as the egress proxy and the service broker. They are disposed when the tree exits.
     /// </summary>
@@ -108,7 +111,7 @@ internal sealed class SandboxedProcess : ICommandProcess
     private async Task DetectLeftoverProcessesAsync()
     {
         using var detector = _init is null || HoldsConnection ? null : LeftoverProcessDetector.AttachToSandbox(_monitor, _init);
-        _leftovers.SetResult(detector is null ? [] : await detector.WaitForLeftoverProcessesAsync());
+        _leftovers.SetResult(detector is null ? [] : await detector.WaitForLeftoverProcessesAsync(BackgroundProgram));
     }
 
     /// <summary>Kills the whole process tree. Idempotent.</summary>

@@ -221,6 +221,12 @@ public sealed record ConnectorLaunch
     /// <summary>The sandbox path of an empty directory on the worker's disk that is deleted when the process ends, or null.</summary>
     public string? ScratchDirectory { get; init; }
 
+    /// <summary>
+    /// The name of a program that the process leaves running on purpose, or null. When the process exits, the worker kills that program at
+    /// once instead of waiting for it.
+    /// </summary>
+    public string? BackgroundProgram { get; init; }
+
     /// <summary>The directory in which the process starts, or null for the step's working directory.</summary>
     public string? StartDirectory { get; init; }
 

@@ -235,6 +235,8 @@ public sealed class AnsibleConnector : StepConnector
             // The sandbox's /tmp is in memory, and too small for a large folder.
             ScratchDirectory = folder.Size > InputFile.MaxBytes ? FolderCopyPath : null,
             InputScript = "",
+            // With ControlPersist, one ssh process per host outlives Ansible.
+            BackgroundProgram = "ssh",
             Network = access.Network,
             Routes = routes,
             WithheldCredentials = access.JumpHostKeys,
