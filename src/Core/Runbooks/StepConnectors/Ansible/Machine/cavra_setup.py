@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 from pathlib import Path
@@ -48,6 +49,8 @@ class InventoryModule(BaseInventoryPlugin):
         waves.install()
         install_inventory()
         install_checks()
+        # Ansible's modules stay loaded until the process exits. Without this, the garbage collector would scan them in forks and at exit.
+        gc.freeze()
 
 
 def mask_messages() -> None:
