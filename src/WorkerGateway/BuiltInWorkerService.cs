@@ -94,6 +94,9 @@ internal sealed partial class BuiltInWorkerService(
             StepUserId = int.TryParse(configuration["SANDBOX:UID"], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
                 ? user
                 : WorkerAgentOptions.Default.StepUserId,
+            FolderCacheBytes = long.TryParse(configuration["WORKER:FOLDER_CACHE"], NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
+                ? bytes
+                : WorkerAgentOptions.Default.FolderCacheBytes,
             NetworkAllow = configuration["SANDBOX:NETWORK_ALLOW"] ?? "",
             PrivatePaths =
             [

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.Workers.Channel;
@@ -9,15 +11,19 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// Downloads a step's input files, once per assignment. They are stored next to the work folder, where steps cannot modify them. Their
+/// Downloads a step's input files, once per assignment, and its folder, unless that is cached. Steps cannot modify the downloads. Their
 /// digests are part of the step digest, so they are exactly the approved files. Also creates the uploader for the step's artifacts.
 /// </summary>
-internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFolderManager folders)
+internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFolderManager folders, StepFolderCache cache)
 {
     private const UnixFileMode ReadOnly = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    /// <summary>Downloads the step's input files. Returns their local paths, or the reason that a download failed.</summary>
+    /// <summary>
+    /// Downloads the step's input files. Returns their local paths, or the reason that a download failed. The caller must pass the files to
+    /// <see cref="ReleaseInputFiles"/> when the step has ended.
+    /// </summary>
     internal async Task<(ImmutableArray<StepInputFile> Files, string? Problem)> DownloadInputFilesAsync(
+        TenantId tenant,
         CommandFrame command,
         PlannedStep step,
         CancellationToken cancellationToken
@@ -30,16 +36,23 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         {
             try
             {
-                files.Add(new StepInputFile(file, await DownloadInputFileAsync(command, file, cancellationToken)));
+                files.Add(await GetInputFileAsync(tenant, command, file, cancellationToken));
             }
             catch (Exception error)
                 when (error is OrchestratorClientException or IOException or UnauthorizedAccessException or OperationCanceledException)
             {
+                ReleaseInputFiles(files);
                 return ([], $"cannot download the file {file.Name}: {error.Message}");
             }
         }
 
         return (files.MoveToImmutable(), null);
+    }
+
+    internal void ReleaseInputFiles(IEnumerable<StepInputFile> files)
+    {
+        foreach (var cached in files.Select(file => file.Cached).OfType<CachedStepFolder>())
+            cache.Release(cached);
     }
 
     /// <summary>Creates the uploader for a step's artifacts. Returns null for a rollback or a step without artifacts.</summary>
@@ -53,16 +66,32 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
     internal SavedObjectClient? CreateSavedObjectClient(CommandFrame command, PlannedStep step, TimeProvider time) =>
         step.Rollback is { Automatic: true } ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time) : null;
 
-    private async Task<string> DownloadInputFileAsync(CommandFrame command, InputFile file, CancellationToken cancellationToken)
+    private async Task<StepInputFile> GetInputFileAsync(TenantId tenant, CommandFrame command, InputFile file, CancellationToken cancellationToken)
     {
         // The digest comes from the network and is used as a file name, so validate it.
         if (!InputFile.IsValidDigest(file.Sha256))
             throw new IOException("the file's digest is invalid");
+        // Cache only folders, which belong to the runbook. A run's input files may be confidential, and are deleted when the run ends.
+        if (file.Input == InputFile.StepFolderInputName)
+        {
+            var cached = await cache.AcquireAsync(
+                tenant, file.Sha256, target => DownloadFileAsync(command, file, target, cancellationToken), cancellationToken);
+            return new(file, cached.ArchivePath) { Cached = cached };
+        }
+
         var folder = folders.GetFilesFolderPath(command.AssignmentId);
         var path = Path.Combine(folder, file.Sha256);
-        if (File.Exists(path))
-            return path;
-        WorkFolderManager.CreateFolder(folder);
+        if (!File.Exists(path))
+        {
+            WorkFolderManager.CreateFolder(folder);
+            await DownloadFileAsync(command, file, path, cancellationToken);
+        }
+
+        return new(file, path);
+    }
+
+    private async Task DownloadFileAsync(CommandFrame command, InputFile file, string path, CancellationToken cancellationToken)
+    {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         await using (var output = File.Create(path + ".part"))
         {
@@ -80,7 +109,6 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             throw new IOException("the downloaded content does not match the approved file");
         File.SetUnixFileMode(path + ".part", ReadOnly);
         File.Move(path + ".part", path);
-        return path;
     }
 
     /// <summary>Returns the digests to download, in order. Only a large folder has more than one part.</summary>

@@ -4,8 +4,8 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Holds one command's copy of the step's folder. It is next to the step's downloaded files, so the assignment's cleanup also removes it
-/// after a crash.
+/// Holds one command's copy of the step's folder. It is in the worker's folder cache or next to the step's downloaded files, so
+/// their cleanup also removes it after a crash.
 /// </summary>
 internal sealed class ScratchDirectory : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class ScratchDirectory : IDisposable
     /// <param name="ownerId">The step's user ID, or null for the current process's user.</param>
     internal SandboxBindMount CreateMount(StepExecution step, string target, int? ownerId)
     {
-        _path = Path.Combine(Path.GetDirectoryName(step.Files[0].SourcePath)!, $"copy-{Guid.NewGuid():N}");
+        _path = Path.Combine(step.Files[0].Cached?.Root ?? Path.GetDirectoryName(step.Files[0].SourcePath)!, $"copy-{Guid.NewGuid():N}");
         WorkFolderManager.CreateFolder(_path, ownerId);
         return new(_path, target, IsWritable: true);
     }

@@ -78,8 +78,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             }
             else
             {
-                var mount = launch.ScratchDirectory is { } target ? scratch.CreateMount(step, target, launcher.User?.Id) : null;
-                process = await launcher.StartSandboxAsync(request with { Scratch = mount }, cancellationToken);
+                request = await AddFolderMountAsync(request, launch, step, scratch, cancellationToken);
+                process = await launcher.StartSandboxAsync(request, cancellationToken);
             }
         }
         catch (Exception error) when (ToStartFailure(error, step, host, cancellationToken) is { } failure)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -11,6 +12,9 @@ internal sealed record StepInputFile(InputFile Input, string SourcePath)
 {
     // A multiple of three, so that only the last Base64 line is padded.
     private const int LineBytes = 48 * 1024;
+
+    /// <summary>The cache entry that holds the file. Null unless the file is the archive of the step's folder.</summary>
+    internal CachedStepFolder? Cached { get; init; }
 
     /// <summary>Writes POSIX shell commands that recreate the file on a remote host, in the folder named by <c>$cavra_files</c>.</summary>
     internal async Task WriteTransferScriptAsync(Stream script)

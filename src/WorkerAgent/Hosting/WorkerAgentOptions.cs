@@ -42,6 +42,9 @@ public sealed record WorkerAgentOptions
     /// <summary>The output limit per step (<c>CAVRA_OUTPUT__LIMIT</c>). Output beyond it is dropped.</summary>
     public long OutputLimitBytes { get; init; } = Execution.StepOutputPump.DefaultLimitBytes;
 
+    /// <summary>The disk space for cached step folders (<c>CAVRA_WORKER__FOLDER_CACHE</c>).</summary>
+    public long FolderCacheBytes { get; init; } = Execution.Folders.StepFolderCache.DefaultMaxBytes;
+
     /// <summary>
     /// The patterns that are masked in output, in addition to the step's own secrets. <c>CAVRA_REDACTION__PATTERNS</c> adds more.
     /// </summary>

@@ -36,6 +36,7 @@ public static class WorkerAgentOptionsReader
                 ?? defaults.MaxConcurrency,
             MaxWaiting = ReadInt32("--max-waiting (CAVRA_WORKER__MAX_WAITING)", settings["Worker:Max_Waiting"]) ?? defaults.MaxWaiting,
             OutputLimitBytes = ReadNumber("CAVRA_OUTPUT__LIMIT", settings["Output:Limit"]) ?? defaults.OutputLimitBytes,
+            FolderCacheBytes = ReadNumber("CAVRA_WORKER__FOLDER_CACHE", settings["Worker:Folder_Cache"]) ?? defaults.FolderCacheBytes,
             Redaction = ReadRedactionRules(settings["Redaction:Patterns"], currentFolder),
             MacAssumed = string.Equals(settings["Sandbox:Mac"], "available", StringComparison.OrdinalIgnoreCase),
             StepUserId = (int)(ReadNumber("CAVRA_SANDBOX__UID", settings["Sandbox:Uid"]) is { } uid

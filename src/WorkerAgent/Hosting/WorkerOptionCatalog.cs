@@ -60,6 +60,8 @@ public static class WorkerOptionCatalog
         ),
         new("CAVRA_WORKER__POLICY", "--policy", "local", "local or accepted",
             "The policy that the worker enforces: its own (`local`) or the server's active policy (`accepted`). `CAVRA_POLICY__DATA` overrides this setting."),
+        new("CAVRA_WORKER__FOLDER_CACHE", "", FormatNumber(Defaults.FolderCacheBytes), "bytes",
+            "The disk space that the worker uses to cache the folders of steps. With 0, each step downloads its folder again."),
         new("CAVRA_WORKER__LOG", "--log", "", "a path", "The log file. Default: standard output."),
         new(
             "CAVRA_OUTPUT__LIMIT",

@@ -347,7 +347,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
                 CreateStepExecutor(targets),
                 new StepCommandValidator(new WorkerId(options.Name), policy, digests, paths),
                 credentials,
-                new StepFileTransferService(server, folders),
+                new StepFileTransferService(server, folders, new(options.DataFolder, options.FolderCacheBytes, time)),
                 options.Redaction,
                 folders,
                 new StepConcurrencyLimiter(options.MaxConcurrency),

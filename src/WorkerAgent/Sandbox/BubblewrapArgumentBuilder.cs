@@ -113,7 +113,12 @@ internal static class BubblewrapArgumentBuilder
     private static void AddBindMounts(List<string> options, SandboxMountSet files)
     {
         foreach (var bind in files.Binds)
-            AddOptions(options, bind.IsWritable ? "--bind" : "--ro-bind", bind.Source, bind.Target);
+        {
+            if (bind.IsOverlay)
+                AddOptions(options, "--overlay-src", bind.Source, "--tmp-overlay", bind.Target);
+            else
+                AddOptions(options, bind.IsWritable ? "--bind" : "--ro-bind", bind.Source, bind.Target);
+        }
     }
 
     /// <summary>

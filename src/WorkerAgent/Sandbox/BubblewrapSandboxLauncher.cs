@@ -81,6 +81,9 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
             throw new SandboxException("start", problem);
         if (request.Network.FirstOrDefault(target => GatewayPorts.Contains(target.Port)) is { } gateway)
             throw new SandboxException(SandboxControlNames.EgressByList, EgressAddressPolicy.FormatGatewayPortError(gateway.Host, gateway.Port));
+        // bwrap cannot limit the size of an overlay's writable layer. Only the cgroup's memory limit does.
+        if (request.Overlay is not null && _cgroups is null)
+            throw new SandboxException(SandboxControlNames.Cgroup, "an overlay mount requires a control group");
         // A step that can see the machine's processes needs an exclusive user.
         var user = _user;
         if (request.View == MachineView.Host && _exclusiveUsers is not null)

@@ -4,7 +4,11 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>A path on the machine that is bind-mounted into a sandbox.</summary>
 /// <param name="Source">The path that bwrap mounts: the original path, or its mount point in the <see cref="MountStagingArea"/>.</param>
-internal sealed record SandboxBindMount(string Source, string Target, bool IsWritable);
+internal sealed record SandboxBindMount(string Source, string Target, bool IsWritable)
+{
+    /// <summary>Whether the path is the read-only layer of an overlay (<see cref="SandboxRequest.Overlay"/>).</summary>
+    internal bool IsOverlay { get; init; }
+}
 
 /// <summary>
 /// The bind mounts of one sandbox, apart from the system folders. Each path is opened once and verified again after the sandbox is created.
@@ -42,6 +46,13 @@ internal sealed class SandboxMountSet
         {
             foreach (var path in requested)
                 binds.Add(await files.PrepareBindMountAsync(path, user, idMaps));
+            if (request.Overlay is { } overlay)
+            {
+                var (bind, facts) = await files.PrepareBindMountAsync(
+                    new(overlay.Source, overlay.Target, IsWritable: false, NoLinks: false, AsOwner: true), user, idMaps);
+                binds.Add((bind with { IsOverlay = true }, facts));
+            }
+
             return files;
         }
         catch (Exception error)
@@ -57,7 +68,8 @@ internal sealed class SandboxMountSet
     /// </summary>
     internal void VerifyMounts(int sandboxPid)
     {
-        foreach (var (bind, expected) in _binds)
+        // An overlay is a file system of its own, so it cannot be compared. Its source is in the worker's private data directory.
+        foreach (var (bind, expected) in _binds.Where(mount => !mount.Bind.IsOverlay))
         {
             var actual = LinuxFileStatus.FromPath($"/proc/{sandboxPid}/root{bind.Target}");
             if ((actual.Device, actual.Inode) != (expected.Device, expected.Inode))

@@ -131,6 +131,11 @@ internal sealed record SandboxRequest
     /// <summary>A directory on the worker that only this process uses, mounted read-write.</summary>
     internal SandboxBindMount? Scratch { get; init; }
 
+    /// <summary>
+    /// A directory that is mounted as the read-only layer of an overlay. The process can write to the mount, but its changes stay in memory.
+    /// </summary>
+    internal ReadOnlyMount? Overlay { get; init; }
+
     /// <summary>The <c>argv[0]</c> of the bwrap processes, which lets a restarted worker find the sandboxes that a dead one left.</summary>
     internal required string Label { get; init; }
 

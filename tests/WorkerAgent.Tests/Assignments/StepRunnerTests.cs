@@ -84,7 +84,7 @@ public sealed class StepRunnerTests : IDisposable
             executor,
             new StepCommandValidator(new WorkerId("worker-1"), WorkerTestBase.Policy, new WorkerStepDigestCalculator(), new WritablePathValidator([])),
             new LeasedCredentialSource(new WorkerId("worker-1"), server, null, TimeProvider.System, NullLogger<LeasedCredentialSource>.Instance),
-            new StepFileTransferService(server, folders),
+            new StepFileTransferService(server, folders, new(_folder, maxBytes: 0, TimeProvider.System)),
             RedactionRules.BuiltIn,
             folders,
             new StepConcurrencyLimiter(1),

@@ -78,6 +78,31 @@ public sealed class WorkerRuntimeSessionTests : WorkerTestBase
     }
 
     [Fact]
+    public async Task Step_FolderOfAnEarlierRun_IsReusedOnlyWithinTheTenant()
+    {
+        await StartWorkerAsync();
+        // Two empty blocks are an empty tar archive.
+        var content = new byte[1024];
+        var folder = new InputFile(InputFile.StepFolderInputName, "a.tar", content.Length, Convert.ToHexStringLower(SHA256.HashData(content)));
+        Orchestrator.InputFiles[folder.Sha256] = content;
+        var results = new List<(StepOutcome, string?)>();
+
+        foreach (var (index, tenant) in new[] { "demo", "demo", "other" }.Index())
+        {
+            var step = OrchestratorStandIn.CreateStep(1, "true") with { Files = [folder] };
+            var assignment = OrchestratorStandIn.CreateAssignment(index + 1, step) with { TenantId = new(tenant) };
+            await Orchestrator.AssignSessionAsync(assignment);
+            await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+            var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+            results.Add((result.Status, result.Detail));
+            Orchestrator.InputFiles.Clear();
+        }
+
+        results.ShouldBe(
+            [(StepOutcome.Succeeded, null), (StepOutcome.Succeeded, null), (StepOutcome.Failed, "cannot download the file a.tar: no such file")]);
+    }
+
+    [Fact]
     public async Task Command_Repeated_RunsOnce()
     {
         await StartWorkerAsync();

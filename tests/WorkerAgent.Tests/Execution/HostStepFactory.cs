@@ -5,6 +5,7 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
@@ -37,6 +38,16 @@ internal static class HostStepFactory
         archive.Position = 0;
         var file = new InputFile(InputFile.StepFolderInputName, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
         return step with { Planned = step.Planned! with { Files = [file] }, Files = [new StepInputFile(file, archivePath)] };
+    }
+
+    /// <summary>Moves the step's folder into a new cache, as a download does.</summary>
+    internal static async Task<StepExecution> CacheFolderAsync(StepExecution step)
+    {
+        var archive = step.Files.Single();
+        var cache = new StepFolderCache(step.WorkFolder + "-data", StepFolderCache.DefaultMaxBytes, TimeProvider.System);
+        var cached = await cache.AcquireAsync(
+            new("demo"), archive.Input.Sha256, path => Task.Run(() => File.Move(archive.SourcePath, path)), CancellationToken.None);
+        return step with { Files = [new StepInputFile(archive.Input, cached.ArchivePath) { Cached = cached }] };
     }
 
     /// <summary>Creates an SSH step that runs on one host at a time and continues after failures.</summary>

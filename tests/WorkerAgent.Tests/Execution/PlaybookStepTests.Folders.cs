@@ -22,6 +22,32 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
+    public async Task Playbook_CachedFolder_EachRunGetsAWritableFreshCopy()
+    {
+        const string Play = """
+            - hosts: localhost
+              gather_facts: false
+              tasks:
+                - raw: cat files/note; ls; grep -c ' /tmp/cavra-playbook/folder overlay ' /proc/mounts; echo new >files/note && mv files moved && rm ballast
+                  register: found
+                - debug: {msg: "{{ playbook_dir }} {{ found.stdout_lines | join(' ') }}"}
+            """;
+        Assert.SkipUnless(sandbox.SupportsOverlays, "overlays need control groups and bubblewrap 0.11 or later");
+        var folder = CreateFolder(("site.yml", Play), ("files/note", "original\n"), ("ballast", new string('x', 2 << 20)));
+        var step = await HostStepFactory.CacheFolderAsync(HostStepFactory.ConvertToPlaybook(
+            HostStepFactory.CreateSshStep([hostFixture.CreatePlannedWebHosts()[0]], ["site.yml"], sandbox.CreateWorkFolder(), []), folder));
+
+        for (var run = 0; run < 2; run++)
+        {
+            var observer = new RecordingStepObserver();
+            var result = await sandbox.CreateExecutor().RunStepAsync(step, observer, CancellationToken.None);
+
+            result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail + observer.GetText("stdout"));
+            observer.GetText("stdout").ShouldContain("/tmp/cavra-playbook/folder original ballast files site.yml 1\n");
+        }
+    }
+
+    [SshHostsFact]
     public async Task SshStep_WithFolder_RunsInACopyOnTheHost()
     {
         var step = HostStepFactory.CreateSshStep(

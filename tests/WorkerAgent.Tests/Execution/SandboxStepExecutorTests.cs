@@ -86,6 +86,22 @@ public sealed class SandboxStepExecutorTests(SandboxFixture sandbox) : IClassFix
         observer.GetText("status").ShouldContain($"background processes were terminated when the step finished: {names}.");
     }
 
+    [Fact]
+    public async Task Sandbox_BackgroundProgramRemains_IsNotALeftoverProcess()
+    {
+        // The command ends only after the background process has its final name.
+        var request = sandbox.CreateRequest("dev-flex", "sh", "-c", "sleep 305 & until grep -qx sleep /proc/$!/comm; do :; done");
+        var process = await sandbox.Launcher.StartSandboxAsync(request with { BackgroundProgram = "sleep" }, CancellationToken.None);
+        await using var output = process.Output;
+        await using var error = process.Error;
+
+        process.Release();
+        var exit = await process.Completion.WaitAsync(SandboxFixture.WaitTimeout);
+
+        (exit.ExitCode, exit.AllProcessesExited).ShouldBe((0, true));
+        exit.LeftoverProcesses.ShouldBeEmpty();
+    }
+
     [Theory]
     [InlineData("true")]
     [InlineData("sleep 0.01 & wait")]

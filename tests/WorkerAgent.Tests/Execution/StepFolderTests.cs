@@ -1,5 +1,7 @@
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
+using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
@@ -29,5 +31,25 @@ public sealed class StepFolderTests(SandboxFixture sandbox) : IClassFixture<Sand
         }
 
         Directory.GetDirectories(Path.GetDirectoryName(folder)!).ShouldBe([folder]);
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task MountUnpacked_NoMemoryLimitOrInvalidArchive_LeavesUnpackingToTheStep(bool hasCgroups, bool isValidArchive)
+    {
+        var step = HostStepFactory.AddFolder(HostStepFactory.CreateSshStep([], ["true"], sandbox.CreateWorkFolder(), []), sandbox.CreateWorkFolder());
+        if (!isValidArchive)
+            await File.WriteAllTextAsync(step.Files[0].SourcePath, "not an archive");
+        step = await HostStepFactory.CacheFolderAsync(step);
+        var launcher = hasCgroups
+            ? sandbox.Launcher
+            : new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.CreateWorkFolder(), cgroups: null, sandbox.Launcher.User);
+
+        var request = await new StepFolderUnpacker(launcher, TimeProvider.System)
+            .TryMountUnpackedAsync(sandbox.CreateRequest("dev-flex", "true"), step, "/tmp/folder", CancellationToken.None);
+
+        request.ShouldBeNull();
+        Directory.GetDirectories(step.Files[0].Cached!.Root, "unpacked-*").ShouldBeEmpty();
     }
 }

@@ -23,6 +23,8 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     internal bool HasCgroups => _cgroups is not null;
 
+    internal bool SupportsOverlays => HasCgroups && File.ReadAllBytes(Launcher.ProgramPath).AsSpan().IndexOf("--tmp-overlay"u8) >= 0;
+
     public async ValueTask InitializeAsync()
     {
         (_cgroups, var detail) = CgroupHierarchy.CreateIfSupported(CgroupHierarchy.GetFolderName(Environment.ProcessId) + "-" + Guid.NewGuid().ToString("N")[..8]);

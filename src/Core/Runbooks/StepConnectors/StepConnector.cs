@@ -222,6 +222,12 @@ public sealed record ConnectorLaunch
     public string? ScratchDirectory { get; init; }
 
     /// <summary>
+    /// The sandbox path at which the worker may mount the step's folder, already unpacked, or null. If it does, the process gets neither the
+    /// folder's archive nor <see cref="ScratchDirectory"/>.
+    /// </summary>
+    public string? UnpackedFolderPath { get; init; }
+
+    /// <summary>
     /// The name of a program that the process leaves running on purpose, or null. When the process exits, the worker kills that program at
     /// once instead of waiting for it.
     /// </summary>

@@ -37,6 +37,9 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>The directory into which the <c>start</c> script unpacks the step's folder.</summary>
     private const string FolderCopyPath = "/tmp/cavra-playbook/folder";
 
+    /// <summary>Up to this size, unpacking a folder takes only a few milliseconds, so a cached copy would save nothing.</summary>
+    private const int MaxDirectlyUnpackedBytes = 1024 * 1024;
+
     /// <summary>The embedded helper scripts that run with Ansible in the sandbox.</summary>
     private static readonly string[] HelperFiles =
     [
@@ -234,6 +237,7 @@ public sealed class AnsibleConnector : StepConnector
             ],
             // The sandbox's /tmp is in memory, and too small for a large folder.
             ScratchDirectory = folder.Size > InputFile.MaxBytes ? FolderCopyPath : null,
+            UnpackedFolderPath = folder.Size > MaxDirectlyUnpackedBytes ? FolderCopyPath : null,
             InputScript = "",
             // With ControlPersist, one ssh process per host outlives Ansible.
             BackgroundProgram = "ssh",
