@@ -37,6 +37,7 @@ internal static class McpEndpointExtensions
             .WithHttpTransport(options => options.Stateless = true)
             .WithTools<RunbookTools>()
             .WithTools<RunTools>()
+            .WithTools<RunPageTools>()
             .WithTools<HostTools>()
             .WithTools<InvestigationTools>()
             .WithRequestFilters(filters =>

@@ -5,9 +5,13 @@ namespace Cavra.Actors.ApiHost.Mcp;
 /// <summary>Summarizes sessions for AI agents: the results so far and the pending approvals, without machine-only fields.</summary>
 internal static class McpSessionSummarizer
 {
-    /// <summary>Summarizes a session as returned by the API.</summary>
+    public const string ApprovalHint =
+        "A person must approve this in the console or with `cavra approve`. You cannot approve it. To wait for the decision, call get_run with wait_seconds.";
+
+    /// <summary>Summarizes a session as returned by the API, in either the full or the brief form.</summary>
     public static JsonObject SummarizeSession(JsonObject session)
     {
+        if (session.ContainsKey("summary")) return McpBriefSummarizer.SummarizeSession(session);
         var summary = CopyProperties(
             session,
             "session_id",
@@ -28,16 +32,7 @@ internal static class McpSessionSummarizer
         var pending = GetPendingApprovals(session).ToList();
         if (pending.Count == 0) return summary;
         summary["waits_for"] = new JsonArray([.. pending.Select(a => CopyProperties(a, "step_numbers", "quorum", "expires_at"))]);
-        summary["next"] =
-            "A person must approve this in the console or with `cavra approve`. You cannot approve it. To wait for the decision, call get_run with wait_seconds.";
-        return summary;
-    }
-
-    /// <summary>Summarizes a session for a list. Each step has only its number, name and state.</summary>
-    public static JsonObject SummarizeForList(JsonObject session)
-    {
-        var summary = SummarizeSession(session);
-        summary["steps"] = new JsonArray([.. session["steps"]!.AsArray().Select(s => CopyProperties(s!.AsObject(), "step_number", "name", "state"))]);
+        summary["next"] = ApprovalHint;
         return summary;
     }
 
@@ -67,7 +62,7 @@ internal static class McpSessionSummarizer
         CopyProperties(
             step, "step_number", "name", "state", "reason", "outcome", "detail", "exit_code", "execution_ms", "hosts", "outputs", "fields");
 
-    private static JsonObject CopyProperties(JsonObject source, params ReadOnlySpan<string> names)
+    public static JsonObject CopyProperties(JsonObject source, params ReadOnlySpan<string> names)
     {
         var result = new JsonObject();
         foreach (var name in names)

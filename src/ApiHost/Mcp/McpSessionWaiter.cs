@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using ModelContextProtocol;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
@@ -7,7 +7,7 @@ using ModelContextProtocol.Server;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>Waits until a session finishes or needs a person, and reports its status to an MCP client.</summary>
-internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory grains, TimeProvider time)
+internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotReader snapshots, TimeProvider time)
 {
     /// <summary>The maximum wait for a client that receives no progress notifications. Most clients time out after one minute.</summary>
     public const int MaxWaitSeconds = 50;
@@ -29,8 +29,9 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory gra
     /// <summary>Waits until the session finishes, newly requires a person or the wait times out, and returns the session's status.</summary>
     /// <param name="waitSeconds">The maximum time to wait.</param>
     /// <param name="waitThroughApprovals">Whether to keep waiting when the session newly requires an approval or is paused.</param>
+    /// <param name="full">Whether to return the full form of the session instead of the brief form.</param>
     public async Task<CallToolResult> WaitForStatusAsync(
-        long sessionId, long waitSeconds, bool waitThroughApprovals, RequestContext<CallToolRequestParams> call)
+        long sessionId, long waitSeconds, bool waitThroughApprovals, RequestContext<CallToolRequestParams> call, bool full = true)
     {
         var (startedAt, lastProgressAt) = (time.GetTimestamp(), time.GetTimestamp());
         var progressToken = call.Params?.ProgressToken;
@@ -38,24 +39,27 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory gra
         string? previousKey = null;
         while (true)
         {
-            var response = await api.GetAsync(SessionsPath + "/{id}", ("id", FormatInvariant(sessionId)));
+            var response = await api.GetAsync(SessionsPath + "/{id}", ("id", FormatInvariant(sessionId)), SelectView(full));
             if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+            var session = response.Json;
             var remaining = timeout - time.GetElapsedTime(startedAt);
-            var pendingKey = GetPendingActionKey(response.Json);
+            var pendingKey = GetPendingActionKey(session);
             var hasNewRequest = previousKey is not null && pendingKey.Length > 0 && pendingKey != previousKey && !waitThroughApprovals;
             if (remaining <= TimeSpan.Zero || pendingKey == EndedKey || hasNewRequest)
-                return ToolResultFactory.FromJson(
-                    McpSessionSummarizer.SummarizeSession(response.Json), await GetStepOutputAsync(sessionId, response.Json));
+                return ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(session), await GetStepOutputAsync(sessionId, session));
             previousKey = pendingKey;
             if (progressToken is { } token && time.GetElapsedTime(lastProgressAt) >= ProgressInterval)
             {
                 lastProgressAt = time.GetTimestamp();
-                await ReportProgressAsync(call, token, time.GetElapsedTime(startedAt), response.Json);
+                await ReportProgressAsync(call, token, time.GetElapsedTime(startedAt), session);
             }
 
-            await grains.GetGrain<IExecutionSession>(sessionId).WaitForCompletionAsync(remaining < PollInterval ? remaining : PollInterval);
+            await snapshots.WaitForEndAsync(new(sessionId), remaining < PollInterval ? remaining : PollInterval);
         }
     }
+
+    /// <summary>Returns the query parameter that selects the API's response form for a tool's <c>full</c> argument.</summary>
+    public static (string Name, string? Value) SelectView(bool full) => (ViewParameter.Name, full ? null : ViewParameter.Brief);
 
     private static Task ReportProgressAsync(
         RequestContext<CallToolRequestParams> call, ProgressToken progressToken, TimeSpan elapsed, JsonObject session)
@@ -93,7 +97,7 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory gra
         }
 
         if (session["state"]!.ToString() != "waiting_for_approval") return [];
-        var inbox = await api.GetAsync("/api/v1/approvals", ("session_id", FormatInvariant(sessionId)));
+        var inbox = await api.GetAsync("/api/v1/approvals", ("session_id", FormatInvariant(sessionId)), SelectView(full: false));
         if (!inbox.IsSuccess) return [];
         return
             from item in inbox.Json["items"]!.AsArray()
@@ -116,7 +120,7 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory gra
         foreach (var step in session["steps"]!.AsArray())
         {
             var stepNumber = step!["step_number"]!.ToString();
-            if (step["hosts"] is not JsonArray { Count: > 1 and <= MaxPrefixedHosts } hosts)
+            if (step["hosts"] is not JsonArray { Count: > 1 and <= MaxPrefixedHosts } hosts || step["host_counts"] is not null)
                 continue;
             if (session["outputs"]?[stepNumber] is not JsonObject stepOutput || stepOutput["bytes"]!.GetValue<long>() > MaxPrefixedBytes)
                 continue;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 
@@ -11,6 +12,7 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
 {
     private const string SessionsPath = "/api/v1/executions";
     private const int MaxOutputBytes = 32 * 1024;
+    private const int MaxListedSteps = 200;
     private const string InputsDescription = "Runbook input values, keyed by the names that read_runbook lists.";
     private const string ProfileDescription =
         "The environment profile, e.g. dev-flex, staging-standard or prod-critical. Optional if the runbook has only one environment.";
@@ -46,7 +48,8 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
         [Description("An idempotency key that you choose. Retrying with the same key does not start a second run.")]
             string? request_id = null,
         [Description("The expected benefit of the run, if your organization requires it.")] string? expected_outcome = null,
-        [Description("The security impact of the run, if your organization requires it.")] string? security_effect = null
+        [Description("The security impact of the run, if your organization requires it.")] string? security_effect = null,
+        [Description(ToolResultFactory.FullArgumentDescription)] bool full = true
     )
     {
         var request = BuildStartRequest(runbook_id, ticket_id, inputs, environment_profile);
@@ -54,7 +57,7 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
         if (!string.IsNullOrEmpty(expected_outcome)) request["expected_outcome"] = expected_outcome;
         if (!string.IsNullOrEmpty(security_effect)) request["security_effect"] = security_effect;
         if (!string.IsNullOrEmpty(request_id)) request["idempotency_key"] = request_id;
-        var response = await api.PostAsync(SessionsPath, request);
+        var response = await api.PostAsync(SessionsPath, request, McpSessionWaiter.SelectView(full));
         return response.IsSuccess
             ? ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(response.Json))
             : ToolResultFactory.FromErrorResponse(response);
@@ -68,8 +71,9 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
     public Task<CallToolResult> GetSessionAsync(
         RequestContext<CallToolRequestParams> call,
         [Description("The run ID.")] long run,
-        [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications.")] long wait_seconds = 0) =>
-        waiter.WaitForStatusAsync(run, wait_seconds, waitThroughApprovals: false, call);
+        [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications.")] long wait_seconds = 0,
+        [Description("Set to false for a brief response of bounded size. Use this for runs on many hosts.")] bool full = true) =>
+        waiter.WaitForStatusAsync(run, wait_seconds, waitThroughApprovals: false, call, full);
 
     [McpServerTool(Name = "list_runs", Title = "List runs", ReadOnly = true, OpenWorld = false)]
     [Description("Lists the most recent runs, optionally filtered by ticket, state or requester.")]
@@ -83,13 +87,27 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
         [Description(ToolResultFactory.FullArgumentDescription)] bool full = true
     )
     {
-        var response = await api.GetAsync(SessionsPath, ("ticket_id", ticket_id), ("state", state), ("requested_by", requested_by), ("limit", "20"));
-        return response.IsSuccess
-            ? ToolResultFactory.FromJson(new JsonArray([.. response.Json["items"]!.AsArray().Select(s => SummarizeItem(s!.AsObject()))]))
-            : ToolResultFactory.FromErrorResponse(response);
+        var response = await api.GetAsync(
+            SessionsPath, ("ticket_id", ticket_id), ("state", state), ("requested_by", requested_by), ("limit", "20"),
+            McpSessionWaiter.SelectView(full));
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        var runs = new JsonArray();
+        foreach (var item in response.Json["items"]!.AsArray().Select(s => s!.AsObject()))
+            runs.Add(full ? McpSessionSummarizer.SummarizeSession(item) : McpBriefSummarizer.SummarizeListItem(item, await FindListedRunAsync(item)));
+        return ToolResultFactory.FromJson(runs);
+    }
 
-        JsonObject SummarizeItem(JsonObject session) =>
-            full ? McpSessionSummarizer.SummarizeSession(session) : McpSessionSummarizer.SummarizeForList(session);
+    /// <summary>
+    /// Returns the brief form of a listed run, for its steps and pending approval. Returns null if the caller cannot open the run, or if the
+    /// run is large and is not waiting for approval.
+    /// </summary>
+    private async Task<JsonObject?> FindListedRunAsync(JsonObject item)
+    {
+        // Requesting a run that is outside the caller's environments would be audited as a denied request.
+        if (item["title"]?.ToString() == OutOfScopeRedactor.HiddenPlaceholder) return null;
+        if (item["progress"]?["steps"]?.GetValue<int>() > MaxListedSteps && item["state"]!.ToString() != "waiting_for_approval") return null;
+        var response = await api.GetAsync(SessionsPath + "/{id}", ("id", item["session_id"]!.ToString()), McpSessionWaiter.SelectView(full: false));
+        return response.IsSuccess ? response.Json : null;
     }
 
     [McpServerTool(Name = "read_output", Title = "Read a step's output", ReadOnly = true, OpenWorld = false)]
@@ -126,9 +144,12 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
     [McpServerTool(Name = "cancel_run", Title = "Cancel a run", Destructive = true, Idempotent = true, OpenWorld = false)]
     [Description("Cancels a run immediately. Completed steps are not rolled back.")]
     public async Task<CallToolResult> CancelSessionAsync(
-        [Description("The run ID.")] long run, [Description("The reason for cancelling.")] string reason)
+        [Description("The run ID.")] long run,
+        [Description("The reason for cancelling.")] string reason,
+        [Description(ToolResultFactory.FullArgumentDescription)] bool full = true)
     {
-        var response = await api.PostAsync(SessionsPath + "/{id}/cancel", new JsonObject { ["reason"] = reason }, ("id", FormatInvariant(run)));
+        var response = await api.PostAsync(
+            SessionsPath + "/{id}/cancel", new JsonObject { ["reason"] = reason }, ("id", FormatInvariant(run)), McpSessionWaiter.SelectView(full));
         return response.IsSuccess
             ? ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(response.Json))
             : ToolResultFactory.FromErrorResponse(response);

@@ -33,6 +33,8 @@ internal static class ToolSchemaValidator
         ["run_commands"] = SessionSchema,
         ["close_investigation"] = """{"type":"object","properties":{"closed":{"type":"string"}},"required":["closed"]}""",
         ["list_runs"] = ListSchema,
+        ["list_run_steps"] = ListSchema,
+        ["list_run_hosts"] = ListSchema,
         ["list_hosts"] = ListSchema,
         ["list_kube_clusters"] = ListSchema,
         ["find_runbooks"] = ListSchema,

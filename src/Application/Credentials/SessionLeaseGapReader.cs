@@ -15,7 +15,8 @@ public sealed class SessionLeaseGapReader(ICredentialLedger ledger)
     public async Task<SessionView> AddLeaseGapsAsync(SessionView session, CancellationToken cancellationToken)
     {
         // A step that failed while it fetched credentials does not list them as used.
-        if (session.Steps.All(step => step.CredentialsUsed.IsDefaultOrEmpty && step.Reason is null)) return session;
+        if (session.Summary is not { Complete: false } && session.Steps.All(step => step.CredentialsUsed.IsDefaultOrEmpty && step.Reason is null))
+            return session;
         var leases = await ledger.ListLeasesAsync(
             session.TenantId, new LeaseFilter(session.SessionId, GapsOnly: true), MaxLeases, null, cancellationToken);
         var gaps = LeaseGap.FindGaps(leases.Items, hasSessionEnded: session.CompletedAt is not null);

@@ -21,6 +21,9 @@ public sealed record SessionStartRequest(PlanRequest Request)
     /// <summary>The idempotency key. A second request with the same key within a day does not start another session.</summary>
     public IdempotencyMark? Idempotency { get; init; }
 
+    /// <summary>Whether to return the brief form of the new session.</summary>
+    public bool WantsBriefReply { get; init; }
+
     /// <summary>The W3C trace ID of the request that caused the start.</summary>
     public string? TraceId { get; init; }
 

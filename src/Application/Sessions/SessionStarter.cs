@@ -52,6 +52,7 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids
             TraceId = startRequest.TraceId,
             Traceparent = startRequest.Traceparent,
             Idempotency = startRequest.Idempotency,
+            WantsBriefReply = startRequest.WantsBriefReply,
         });
         if (emergency is not null && (reply.Replayed || reply.Refusal is not null))
             await grains.GetGrain<IBreakGlass>(tenant.Value).WithdrawEmergencyChangeAsync(request.Actor, id, startRequest.TraceId);

@@ -31,7 +31,7 @@ namespace Cavra.Actors.Grains.Sessions;
 /// </summary>
 [GrainType("executionsession")]
 [CollectionAgeLimit(Minutes = 2)]
-internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher, IRemindable, ISessionStoreListener
+internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunPublisher, IRemindable, ISessionStoreListener
 {
     private readonly SessionContext _context;
     private readonly StoredSession _stored;
@@ -85,6 +85,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
     public async Task<SessionReply> ExecuteCommandAsync(SessionCommand command)
     {
+        _commands.WantsBriefReply = command.WantsBriefReply;
         if (command is CreateSession) _stored.SkipInitialLoad();
         if (!await _stored.TryEnsureLoadedAsync()) return _commands.CreateUnavailableReply();
         if (_stored.Current is { } session && session.Tenant != command.Actor.Tenant)
@@ -173,29 +174,6 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
             Requester = session.RequestedBy,
             Ticket = session.TicketId,
         };
-    }
-
-    public async Task<SessionView?> GetViewAsync() =>
-        await GetLastKnownSessionAsync() is { } session ? SessionViewBuilder.BuildSessionView(session) : null;
-
-    public async Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout)
-    {
-        // If the database is unavailable, keep waiting. The end is reported as soon as the session can be loaded again.
-        await _stored.TryEnsureLoadedAsync();
-        if (_stored.Current is { Ended: false } && !_context.IsDeactivating)
-        {
-            _endSignal ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            try
-            {
-                await _endSignal.Task.WaitAsync(timeout, _context.Time);
-            }
-            catch (TimeoutException)
-            {
-                // The session is still active. Return its current state.
-            }
-        }
-
-        return await GetViewAsync();
     }
 
     public async Task<WhyView?> ExplainWaitAsync()

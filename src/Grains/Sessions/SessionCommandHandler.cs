@@ -19,6 +19,9 @@ internal sealed class SessionCommandHandler(
     IAuditLog auditLog
 )
 {
+    /// <summary>Whether the current command asked for the brief form. Commands do not interleave, so one value is enough.</summary>
+    public bool WantsBriefReply { get; set; }
+
     /// <summary>
     /// Creates the session. A worker is requested first, so that creation, queueing and assignment are committed in one append. An unused
     /// worker offer is withdrawn.
@@ -98,7 +101,9 @@ internal sealed class SessionCommandHandler(
     public SessionReply CreateReply(Refusal? refusal = null, bool replayed = false, Session? snapshot = null) =>
         new()
         {
-            View = (snapshot ?? stored.Current) is { } session ? SessionViewBuilder.BuildSessionView(session) : null,
+            View = (snapshot ?? stored.Current) is not { } session ? null
+                : WantsBriefReply ? new SessionSnapshot(session).BuildBriefView()
+                : SessionViewBuilder.BuildSessionView(session),
             Refusal = refusal,
             Replayed = replayed,
             Traceparent = (snapshot ?? stored.Current)?.Traceparent,

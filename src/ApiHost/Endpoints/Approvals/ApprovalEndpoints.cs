@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
@@ -9,6 +10,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
@@ -36,6 +38,7 @@ internal sealed class ApprovalEndpoints(
                 new("all_hosts",
                     $"Set to false to list at most {MaxHostsPerStep} hosts per step. The total is returned in host_count",
                     Schema: QueryParameterDoc.BooleanSchema),
+                ViewParameter.CreateDoc("list each repeated step once, even if steps is false, and change the default of all_hosts to false"),
                 .. QueryParameterDoc.PagingParameters,
             ],
         });
@@ -46,7 +49,8 @@ internal sealed class ApprovalEndpoints(
         var state = query.ReadText("state") ?? "open";
         if (state is not ("open" or "decided" or "all")) query.Fail<string>("state", "must be one of open, decided, all");
         var sessionId = query.GetInteger("session_id", null, 1, long.MaxValue) is { } id ? new SessionId(id) : (SessionId?)null;
-        var (withSteps, allHosts) = (query.GetBoolean("steps", true), query.GetBoolean("all_hosts", true));
+        var isBrief = ViewParameter.ReadIsBrief(query);
+        var (withSteps, allHosts) = (query.GetBoolean("steps", true), query.GetBoolean("all_hosts", !isBrief));
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
@@ -57,7 +61,10 @@ internal sealed class ApprovalEndpoints(
             return page with
             {
                 Items =
-                [.. items.Select(i => !withSteps ? i with { Steps = [], Commands = [] } : allHosts ? i : TruncateHostLists(i))]
+                [
+                    .. items.Select((item, index) => isBrief ? ToBrief(item, page.Items[index]) : item)
+                        .Select(i => !withSteps ? i with { Steps = [], Commands = [] } : allHosts ? i : TruncateHostLists(i)),
+                ],
             };
         });
     }
@@ -84,6 +91,19 @@ internal sealed class ApprovalEndpoints(
             }),
         ],
     };
+
+    /// <summary>Collapses repeated steps. A redacted item has no steps, so its step numbers are taken from the stored item.</summary>
+    private static ApprovalItem ToBrief(ApprovalItem item, ApprovalItem stored)
+    {
+        var collapsed = CollapseRepeatedSteps(stored);
+        return collapsed.StepCount is null ? item : item with
+        {
+            StepNumbers = collapsed.StepNumbers,
+            Commands = item.Commands.IsEmpty ? [] : collapsed.Commands,
+            StepCount = collapsed.StepCount,
+            Covers = CoveredSteps.FromStepNumbers(stored.StepNumbers),
+        };
+    }
 
     private static ApprovalItem CollapseRepeatedSteps(ApprovalItem item)
     {

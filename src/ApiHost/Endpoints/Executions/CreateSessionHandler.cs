@@ -16,6 +16,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed class CreateSessionHandler(
     IGrainFactory grains,
     SessionStarter starter,
+    SessionSnapshotReader snapshots,
     IdempotentRequestExecutor idempotentRequests,
     ApiServerMetrics metrics,
     DeniedRequestAuditor audit,
@@ -43,8 +44,9 @@ internal sealed class CreateSessionHandler(
         if (body is null) return;
         var (request, bodyKey) = ReadRequest(body, actor);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        await StartSessionAsync(context, new(request) { Origin = request.Origin }, key is null ? null : new(key, body.ComputeDigest(), Route));
+        if (!await body.ValidateOrWriteProblemAsync(context) || !await ViewParameter.ValidateOrWriteProblemAsync(context)) return;
+        var startRequest = new SessionStartRequest(request) { Origin = request.Origin, WantsBriefReply = ViewParameter.IsBrief(context) };
+        await StartSessionAsync(context, startRequest, key is null ? null : new(key, body.ComputeDigest(), Route));
     }
 
     /// <summary>Starts a session from a parsed request and writes the response. Honors the idempotency key, if there is one.</summary>
@@ -67,6 +69,7 @@ internal sealed class CreateSessionHandler(
         if (result.View is { } view)
         {
             context.Response.Headers.Location = $"/api/v1/executions/{view.SessionId}";
+            if (startRequest.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
             if (PreferWaitHeader.ReadAndAcknowledgeWait(context) is { } wait) view = await WaitForSessionEndAsync(view, wait);
             await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, view);
             return true;
@@ -116,9 +119,16 @@ internal sealed class CreateSessionHandler(
         {
             var remaining = timeout - time.GetElapsedTime(startTimestamp);
             if (remaining <= TimeSpan.Zero) break;
-            view = await session.WaitForCompletionAsync(remaining < MaxWaitPerCall ? remaining : MaxWaitPerCall) ?? view;
+            var wait = remaining < MaxWaitPerCall ? remaining : MaxWaitPerCall;
+            view = await (view.Summary is null ? session.WaitForCompletionAsync(wait) : WaitForBriefViewAsync(view, wait)) ?? view;
         }
 
         return view;
+    }
+
+    private async Task<SessionView?> WaitForBriefViewAsync(SessionView view, TimeSpan timeout)
+    {
+        await snapshots.WaitForEndAsync(view.SessionId, timeout);
+        return await snapshots.GetBriefViewAsync(new(view.TenantId, view.SessionId), CancellationToken.None);
     }
 }

@@ -13,7 +13,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// Resolves the session ID in the request path within the caller's tenant. Another tenant's session gets the same response as a session
 /// that does not exist.
 /// </summary>
-internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader)
+internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader, SessionSnapshotReader snapshots)
 {
     private const string NotFoundMessage = "The run was not found.";
 
@@ -39,6 +39,40 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
         if (view is not null && view.TenantId == AuthenticatedCaller.FromContext(context).Actor.Tenant) return view;
         await WriteNotFoundOrArchivedAsync(context);
         return null;
+    }
+
+    /// <summary>Returns the session in the request path at the given event. If the ID is invalid, writes a 404 response and returns null.</summary>
+    public static async ValueTask<SessionPosition?> GetPositionOrWriteNotFoundAsync(HttpContext context, long? eventId = null) =>
+        await ParseIdOrWriteNotFoundAsync(context) is { } id ? new(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, eventId) : null;
+
+    /// <summary>Returns the brief form of the session, or null after writing an error response.</summary>
+    public async ValueTask<SessionView?> GetBriefViewOrWriteNotFoundAsync(HttpContext context, long? eventId = null)
+    {
+        if (await GetPositionOrWriteNotFoundAsync(context, eventId) is not { } position) return null;
+        var view = await snapshots.GetBriefViewAsync(position, context.RequestAborted);
+        if (view is null) await WritePositionNotFoundAsync(context, position);
+        return view;
+    }
+
+    /// <summary>Returns the step in the request path, or null after writing an error response.</summary>
+    public async ValueTask<StepView?> GetStepOrWriteProblemAsync(HttpContext context, SessionPosition position)
+    {
+        var isValid = int.TryParse(context.Request.RouteValues["step"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+        var page = await snapshots.ListStepsAsync(position, new() { From = number, Limit = 1 }, context.RequestAborted);
+        if (isValid && page is { Items: [var step] } && step.StepNumber == number) return step;
+        await (page is null
+            ? WritePositionNotFoundAsync(context, position)
+            : ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchStep, $"The step was not found. This run has steps 1 to {page.Total}."));
+        return null;
+    }
+
+    /// <summary>Writes the error response for a session or event that does not exist.</summary>
+    public async Task WritePositionNotFoundAsync(HttpContext context, SessionPosition position)
+    {
+        if (position.EventId is null) await WriteNotFoundOrArchivedAsync(context);
+        else if (await GetHeadOrWriteNotFoundAsync(context) is { } head)
+            await ProblemResponseWriter.WriteAsync(
+                context, ApiError.NoSuchEvent, $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
     }
 
     /// <summary>Returns the session's head record from the database, or null after writing a not-found response.</summary>

@@ -15,7 +15,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class SessionCommandRequestHandler(
     IGrainFactory grains, RequestSessionResolver sessionResolver, IdempotentRequestExecutor idempotentRequests,
-    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit)
+    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit, SessionSnapshotReader snapshots)
 {
     private const int MaxReasonLength = 2000;
     private const int MaxNameLength = 200;
@@ -76,10 +76,13 @@ internal sealed class SessionCommandRequestHandler(
         var key = IdempotencyKeyReader.ReadFromRequest(context, body);
         var idempotency = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
         var trace = RequestTrace.GetOrCreate(context);
+        var isBrief = ViewParameter.IsBrief(context);
         var command = readCommand(body, actor) with { Idempotency = idempotency, TraceId = trace.TraceId, Traceparent = trace.Traceparent };
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || !await ViewParameter.ValidateOrWriteProblemAsync(context)) return;
         // Enforce tenant isolation here as well, before the command reaches the session grain.
-        var session = await sessionResolver.GetViewOrWriteNotFoundAsync(context);
+        var session = await (isBrief
+            ? sessionResolver.GetBriefViewOrWriteNotFoundAsync(context)
+            : sessionResolver.GetViewOrWriteNotFoundAsync(context));
         if (session is null) return;
         if (accountLimits.CheckScope(actor, session.RunbookId, session.Environment) is { } outside)
         {
@@ -94,12 +97,18 @@ internal sealed class SessionCommandRequestHandler(
             command = authorizedVote;
         }
 
-        await idempotentRequests.ExecuteOrReplayAsync(context, actor.Tenant, idempotency, checkStoreFirst: true, async writeRefusal =>
+        await SendCommandAsync(context, successStatus, session.SessionId, command with { WantsBriefReply = isBrief });
+    }
+
+    private async Task SendCommandAsync(HttpContext context, int successStatus, SessionId session, SessionCommand command)
+    {
+        await idempotentRequests.ExecuteOrReplayAsync(context, command.Actor.Tenant, command.Idempotency, checkStoreFirst: true, async writeRefusal =>
         {
-            var reply = await grains.GetGrain<IExecutionSession>(session.SessionId.Value).ExecuteCommandAsync(command);
+            var reply = await grains.GetGrain<IExecutionSession>(session.Value).ExecuteCommandAsync(command);
             RequestTrace.LinkToSessionTrace(reply.Traceparent);
             if (reply.Refusal is null && !reply.Replayed && reply.View is { } view)
             {
+                if (command.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
                 await ApiResponseWriter.WriteJsonAsync(
                     context, successStatus, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
                 return true;

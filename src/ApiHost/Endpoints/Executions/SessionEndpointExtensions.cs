@@ -8,6 +8,8 @@ internal static class SessionEndpointExtensions
 {
     public static IServiceCollection AddSessionEndpoints(this IServiceCollection services) => services
         .AddSingleton<RequestSessionResolver>()
+        .AddSingleton<SessionSnapshotReader>()
+        .AddSingleton<SessionPageEndpoints>()
         .AddSingleton<CreateSessionHandler>()
         .AddSingleton<PreviewSessionHandler>()
         .AddSingleton<WorkerAcceptanceChecker>()

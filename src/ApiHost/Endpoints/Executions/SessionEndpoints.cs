@@ -17,6 +17,7 @@ internal sealed class SessionEndpoints(
     PreviewSessionHandler previewHandler,
     SessionCommandRequestHandler commandHandler,
     SessionQueryHandler queryHandler,
+    SessionPageEndpoints pageEndpoints,
     SessionEventListHandler eventListHandler,
     EventSocketHandler socketHandler,
     IInputFileStore inputFileStore
@@ -83,6 +84,7 @@ internal sealed class SessionEndpoints(
                     ResponseType = typeof(SessionView),
                     Body = new("ExecutionRequest", static body => CreateSessionHandler.ReadRequest(body, PlaceholderActor)),
                     BodyExample = PlanRequestReader.BodyExample,
+                    QueryParameters = [ViewParameter.RunDoc],
                     ErrorCodes = [.. CreateErrorCodes],
                     SupportsIdempotencyKey = true,
                 }
@@ -146,6 +148,7 @@ internal sealed class SessionEndpoints(
             group.MapPost($"/{{id}}/{verb}", context => commandHandler.ExecuteCommandAsync(context, doc.Status, readCommand), doc with
             {
                 ResponseType = typeof(SessionView),
+                QueryParameters = [ViewParameter.RunDoc],
                 Body = new($"{char.ToUpperInvariant(verb[0])}{verb[1..]}Request", body => readCommand(body, PlaceholderActor)),
                 SupportsIdempotencyKey = true,
             });
@@ -158,6 +161,8 @@ internal sealed class SessionEndpoints(
     {
         MapSearchEndpoints(group);
         MapDetailEndpoints(group);
+        pageEndpoints.Map(group);
+        MapEventListEndpoint(group);
     }
 
     private void MapSearchEndpoints(IEndpointRouteBuilder group)
@@ -176,6 +181,7 @@ internal sealed class SessionEndpoints(
                     .. FilterParameters,
                     new("steps", "Set to false to omit steps and approvals. Progress and failure details are always included",
                         Schema: QueryParameterDoc.BooleanSchema),
+                    ViewParameter.CreateDoc("omit steps and approvals, and limit the size of the progress"),
                     .. QueryParameterDoc.PagingParameters,
                 ],
             }
@@ -214,7 +220,11 @@ internal sealed class SessionEndpoints(
             new RouteDoc("Get a run")
             {
                 ResponseType = typeof(SessionView),
-                QueryParameters = [new("at", "Return the state of the run at the time of the event with this ID", Schema: QueryParameterDoc.IntegerSchema)],
+                QueryParameters =
+                [
+                    new("at", "Return the state of the run at the time of the event with this ID", Schema: QueryParameterDoc.IntegerSchema),
+                    ViewParameter.RunDoc,
+                ],
                 ErrorCodes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
             }
         );
@@ -236,6 +246,10 @@ internal sealed class SessionEndpoints(
                 ErrorCodes = [ApiError.NoSuchStep, ApiError.NoSuchHost, ApiError.SessionArchived],
             }
         );
+    }
+
+    private void MapEventListEndpoint(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "/{id}/events",
             eventListHandler.ListSessionEventsAsync,
@@ -245,6 +259,7 @@ internal sealed class SessionEndpoints(
                 [
                     new("since", "Return events after this event ID", Schema: QueryParameterDoc.IntegerSchema),
                     new("limit", "Maximum number of events, from 1 to 1000", Schema: QueryParameterDoc.IntegerSchema),
+                    new("step", "Return only the events of this step. Cannot be combined with wait", Schema: QueryParameterDoc.IntegerSchema),
                     new("wait", "Seconds to wait for the first event, from 0 to 25", Schema: QueryParameterDoc.IntegerSchema),
                 ],
                 ResponseExample =

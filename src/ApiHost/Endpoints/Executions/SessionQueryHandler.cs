@@ -18,7 +18,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed class SessionQueryHandler(
     IGrainFactory grains, ISessionReader reader, RequestSessionResolver sessionResolver, IRetentionStore retention,
     ServiceAccountAuthorizer accountLimits, SessionLeaseGapReader leaseGaps,
-    TimeProvider time)
+    SessionSnapshotReader snapshots, TimeProvider time)
 {
     private const int MaxHistogramIntervals = 1000;
     private static readonly TimeSpan DefaultHistogramPeriod = TimeSpan.FromDays(14);
@@ -28,13 +28,15 @@ internal sealed class SessionQueryHandler(
     public async Task ListSessionsAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
+        var isBrief = ViewParameter.ReadIsBrief(query);
         var filter = ReadFilter(query) with
         {
             State = query.GetEnum<SessionState>("state"),
             Limit = query.Limit,
             Cursor = query.Cursor,
-            IncludeSteps = query.GetBoolean("steps", true),
+            IncludeSteps = query.GetBoolean("steps", !isBrief),
         };
+        if (isBrief && filter.IncludeSteps) query.Fail<string>("steps", "must not be true when view is brief");
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         await PaginationHelper.WritePageAsync(context, async () =>
@@ -43,7 +45,10 @@ internal sealed class SessionQueryHandler(
             return page with
             {
                 Items =
-                [.. page.Items.Select(s => accountLimits.CanViewEnvironment(actor, s.Environment) ? s : OutOfScopeRedactor.RedactSession(s))]
+                [
+                    .. page.Items.Select(s => isBrief ? s with { Progress = s.Progress?.ToBrief() } : s)
+                        .Select(s => accountLimits.CanViewEnvironment(actor, s.Environment) ? s : OutOfScopeRedactor.RedactSession(s)),
+                ],
             };
         });
     }
@@ -78,24 +83,23 @@ internal sealed class SessionQueryHandler(
     {
         var query = new QueryParameterReader(context);
         var atEventId = query.GetInteger("at", null, 0, long.MaxValue);
+        var isBrief = ViewParameter.ReadIsBrief(query);
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        if (atEventId is not null)
-        {
-            var head = await sessionResolver.GetHeadOrWriteNotFoundAsync(context);
-            if (head is null) return;
-            var pastView = await reader.GetViewAtEventAsync(head.TenantId, head.SessionId, atEventId.Value, context.RequestAborted);
-            if (pastView is null) await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchEvent,
-                $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
-            else await ApiResponseWriter.WriteJsonAsync(
-                context, StatusCodes.Status200OK, await sessionResolver.AddOutputTailsAsync(pastView, context.RequestAborted));
-            return;
-        }
-
-        var view = await sessionResolver.GetViewOrWriteNotFoundAsync(context);
+        var view = isBrief ? await sessionResolver.GetBriefViewOrWriteNotFoundAsync(context, atEventId)
+            : atEventId is null ? await sessionResolver.GetViewOrWriteNotFoundAsync(context)
+            : await GetPastViewOrWriteNotFoundAsync(context, atEventId.Value);
         if (view is null) return;
-        view = await leaseGaps.AddLeaseGapsAsync(view, context.RequestAborted);
+        if (atEventId is null) view = await leaseGaps.AddLeaseGapsAsync(view, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(
             context, StatusCodes.Status200OK, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
+    }
+
+    private async Task<SessionView?> GetPastViewOrWriteNotFoundAsync(HttpContext context, long eventId)
+    {
+        if (await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context, eventId) is not { } position) return null;
+        var view = await reader.GetViewAtEventAsync(position.Tenant, position.Session, eventId, context.RequestAborted);
+        if (view is null) await sessionResolver.WritePositionNotFoundAsync(context, position);
+        return view;
     }
 
     /// <summary>Handles <c>GET /api/v1/executions/{id}/why</c>, which explains why a session is blocked.</summary>
@@ -122,27 +126,18 @@ internal sealed class SessionQueryHandler(
         var limit = (int)query.GetInteger("limit", DefaultOutputBytes, 1, MaxOutputBytes)!.Value;
         if (!await query.ValidateOrWriteProblemAsync())
             return;
-        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } view)
+        if (await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context) is not { } position
+            || await sessionResolver.GetStepOrWriteProblemAsync(context, position) is not { } step)
             return;
-        if (
-            !int.TryParse(context.Request.RouteValues["step"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var step)
-            || step < 1
-            || step > view.Steps.Length
-        )
-        {
-            await ProblemResponseWriter.WriteAsync(
-                context, ApiError.NoSuchStep, $"The step was not found. This run has steps 1 to {view.Steps.Length}.");
-            return;
-        }
-
-        if (host is not null && GetUnknownHostError(view.Steps[step - 1], host) is { } problem)
+        if (host is not null && await GetUnknownHostErrorAsync(position, step, host, context.RequestAborted) is { } problem)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchHost, problem);
             return;
         }
 
-        var slice = await reader.ReadStepOutputAsync(view.TenantId, view.SessionId, step, stream, offset, limit, context.RequestAborted, host);
-        var archive = slice.Total == 0 ? await retention.FindArchiveAsync(view.TenantId, view.SessionId, context.RequestAborted) : null;
+        var slice = await reader.ReadStepOutputAsync(
+            position.Tenant, position.Session, step.StepNumber, stream, offset, limit, context.RequestAborted, host);
+        var archive = slice.Total == 0 ? await retention.FindArchiveAsync(position.Tenant, position.Session, context.RequestAborted) : null;
         if (archive is { Stage: > RetentionStage.Archived })
         {
             await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The logs");
@@ -156,10 +151,12 @@ internal sealed class SessionQueryHandler(
         await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "text/plain; charset=utf-8", slice.Bytes);
     }
 
-    private static string? GetUnknownHostError(StepView step, string host)
+    private async Task<string?> GetUnknownHostErrorAsync(SessionPosition position, StepView step, string host, CancellationToken cancellationToken)
     {
         if (step.Hosts.IsDefaultOrEmpty) return $"Step {step.StepNumber} does not run on any inventory host.";
-        return step.Hosts.Any(h => h.Host == host) ? null : $"Step {step.StepNumber} does not run on {host}.";
+        var isKnown = step.Hosts.Any(h => h.Host == host)
+            || await snapshots.ListStepHostsAsync(position, step.StepNumber, new() { Host = host }, cancellationToken) is { Total: > 0 };
+        return isKnown ? null : $"Step {step.StepNumber} does not run on {host}.";
     }
 
     private static SessionFilter ReadFilter(QueryParameterReader query) => new()

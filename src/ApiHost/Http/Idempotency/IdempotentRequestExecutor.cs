@@ -106,7 +106,9 @@ internal sealed class IdempotentRequestExecutor(
         if (record.Location is not null) context.Response.Headers.Location = record.Location;
         if (record.Session is { } sessionId)
         {
-            var view = await sessions.GetViewAtEventAsync(tenant, sessionId, record.EventId ?? 0, context.RequestAborted)
+            var view = (ViewParameter.IsBrief(context)
+                ? (await sessions.LoadSnapshotAsync(tenant, sessionId, record.EventId ?? 0, context.RequestAborted))?.BuildBriefView()
+                : await sessions.GetViewAtEventAsync(tenant, sessionId, record.EventId ?? 0, context.RequestAborted))
                 ?? throw new InvalidOperationException(
                     $"an idempotency record refers to event {record.EventId} of run {sessionId}, which does not exist");
             if (record.Status == StatusCodes.Status201Created) context.Response.Headers.Location = $"/api/v1/executions/{sessionId}";

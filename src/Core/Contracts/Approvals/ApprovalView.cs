@@ -49,6 +49,9 @@ public record ApprovalView
     [Id(8)] public DateTimeOffset? ExpiresAt { get; init; }
     [Id(9)] public ApprovalId? EscalatedFrom { get; init; }
 
+    /// <summary>All steps that the approval covers. Present only if the brief form lists just some of their numbers (additive).</summary>
+    [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public CoveredSteps? Covers { get; init; }
+
     public ApprovalView() { }
 
     [SetsRequiredMembers]

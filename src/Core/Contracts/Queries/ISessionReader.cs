@@ -29,6 +29,13 @@ public interface ISessionReader
     /// </summary>
     Task<SessionView?> GetViewAtEventAsync(TenantId tenant, SessionId session, long eventId, CancellationToken cancellationToken);
 
+    /// <summary>Replays the session up to the given event, or to its last event. Returns null if the session or event does not exist.</summary>
+    Task<ISessionSnapshot?> LoadSnapshotAsync(TenantId tenant, SessionId session, long? eventId, CancellationToken cancellationToken);
+
+    /// <summary>Returns one step's events after <paramref name="since"/>, oldest first, up to <paramref name="limit"/> events.</summary>
+    Task<ImmutableArray<StoredEvent>> ReadStepEventsAsync(
+        TenantId tenant, SessionId session, int step, long since, int limit, CancellationToken cancellationToken);
+
     /// <summary>
     /// Returns a page of sessions, newest first. Text searches and combined filters scan at most <see cref="SessionFilter.MaxScannedSessions"/>
     /// sessions per page, so such a page can be short or empty and still have a cursor.
@@ -54,6 +61,10 @@ public interface ISessionReader
         long lastEventId,
         CancellationToken cancellationToken
     );
+
+    /// <summary>Returns a shorter tail, the last 1 KiB of each output stream, for the given steps only.</summary>
+    Task<ImmutableSortedDictionary<int, StepOutputView>> GetShortOutputTailsAsync(
+        TenantId tenant, SessionId session, int[] steps, long lastEventId, CancellationToken cancellationToken);
 
     /// <summary>Returns a byte range of a step's output.</summary>
     /// <param name="stream"><c>stdout</c>, <c>stderr</c> or <c>all</c>.</param>
@@ -147,12 +158,25 @@ public sealed record HistogramBucket(DateTimeOffset At, int Completed, int Faile
 
 public static class SessionReaderExtensions
 {
-    /// <summary>Adds each step's output tail, as of the view's last event. Returns the view unchanged if no step has started.</summary>
+    private const int MaxBriefOutputs = 3;
+
+    /// <summary>
+    /// Adds each step's output tail, as of the view's last event. The brief form of a large run gets short tails of only a few steps: the
+    /// latest step and the last failed ones.
+    /// </summary>
     public static async ValueTask<SessionView> AttachOutputTailsAsync(
-        this ISessionReader reader, SessionView view, CancellationToken cancellationToken) =>
-        view.HasStartedSteps()
-            ? view with { Outputs = await reader.GetOutputTailsAsync(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) }
-            : view;
+        this ISessionReader reader, SessionView view, CancellationToken cancellationToken)
+    {
+        if (view.Steps.LastOrDefault(s => s.Attempt > 0 || s.StartedAt is not null) is not { } latest) return view;
+        if (view.Summary is not { Complete: false })
+            return view with { Outputs = await reader.GetOutputTailsAsync(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) };
+        var steps = view.Steps.Where(s => s.StepNumber == latest.StepNumber || s.Reason is not null)
+            .TakeLast(MaxBriefOutputs).Select(s => s.StepNumber).ToArray();
+        return view with
+        {
+            Outputs = await reader.GetShortOutputTailsAsync(view.TenantId, view.SessionId, steps, view.LastEventSeq, cancellationToken),
+        };
+    }
 
     /// <summary>Returns whether any step has started, and can therefore have output.</summary>
     public static bool HasStartedSteps(this SessionView view) => view.Steps.Any(s => s.Attempt > 0 || s.StartedAt is not null);

@@ -21,6 +21,9 @@ public abstract record SessionCommand
     /// commands are linked to it.
     /// </summary>
     [Id(3)] public string? Traceparent { get; init; }
+
+    /// <summary>Whether to reply with the brief form of the session. Silos of the previous release ignore this.</summary>
+    [Id(4)] public bool WantsBriefReply { get; init; }
 }
 
 /// <summary>An idempotency key with the body digest and route of the request that used it.</summary>

@@ -84,6 +84,9 @@ public sealed record SessionView
 
     /// <summary>Credentials whose revocation is not confirmed. Absent if there are none, in lists, and in historical views.</summary>
     [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<LeaseGap> LeaseGaps { get; init; }
+
+    /// <summary>Totals for the whole run. Present only in the brief form of a single run (additive).</summary>
+    [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunSummary? Summary { get; init; }
 }
 
 /// <summary>An action that is available for a paused run.</summary>
@@ -91,7 +94,11 @@ public sealed record SessionView
 /// <param name="Effect">A human-readable description of what the action does.</param>
 /// <param name="Steps">The steps that the action retries, skips or rolls back.</param>
 [GenerateSerializer, Alias("cavra.directive-view"), Immutable]
-public sealed record DirectiveView(DirectiveKind Directive, string Effect, ImmutableArray<int> Steps);
+public sealed record DirectiveView(DirectiveKind Directive, string Effect, ImmutableArray<int> Steps)
+{
+    /// <summary>The total number of steps. Present only if the brief form lists just the first steps (additive).</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
+}
 
 /// <summary>A requested pause or rollback that is waiting for running work to finish.</summary>
 /// <param name="Reason">The reason for the request.</param>
@@ -115,14 +122,24 @@ public sealed record RunFailure(int StepNumber, string Name, string? Detail)
 /// <summary>The progress of a run.</summary>
 /// <param name="Steps">The total number of steps.</param>
 /// <param name="Done">The number of steps that succeeded or were skipped.</param>
-/// <param name="Parts">The step states in order, with consecutive steps in the same state merged into one entry.</param>
+/// <param name="Parts">
+/// The step states in order, with consecutive steps in the same state merged into one entry. If a brief list would have more than 20 entries,
+/// it has one entry for each state instead.
+/// </param>
 [GenerateSerializer, Alias("cavra.run-progress"), Immutable]
 public sealed record RunProgress(int Steps, int Done, ImmutableArray<StepsInState> Parts)
 {
+    private const int MaxBriefParts = 20;
+
     /// <summary>
     /// When the first step started; any earlier time was spent waiting. Null before that step starts and after it is retried (additive).
     /// </summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? BeganAt { get; init; }
+
+    /// <summary>Returns the progress with a bounded number of parts. Failures and skipped steps in a rolling update can create thousands.</summary>
+    public RunProgress ToBrief() => Parts.Length <= MaxBriefParts
+        ? this
+        : this with { Parts = [.. Parts.GroupBy(p => p.State, (state, parts) => new StepsInState(state, parts.Sum(p => p.Count)))] };
 
     /// <summary>Summarizes a session's step states, which must be in step order.</summary>
     public static RunProgress FromStepStates(IReadOnlyCollection<StepState> states)
@@ -138,7 +155,7 @@ public sealed record RunProgress(int Steps, int Done, ImmutableArray<StepsInStat
     }
 }
 
-/// <summary>A sequence of consecutive steps in the same state.</summary>
+/// <summary>A number of steps in the same state.</summary>
 [GenerateSerializer, Alias("cavra.steps-in-state"), Immutable]
 public sealed record StepsInState(StepState State, int Count);
 
@@ -205,6 +222,9 @@ public sealed record StepView
 
     /// <summary>The step's artifacts. Artifacts collected from a host are listed with that host instead (additive).</summary>
     [Id(34), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptFile> KeptFiles { get; init; }
+
+    /// <summary>The number of hosts in each state. Present only if the response lists just some of the step's hosts (additive).</summary>
+    [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public HostCounts? HostCounts { get; init; }
 
     /// <summary>The step's changes to shell variables, for the next block of a notebook. Not part of the API.</summary>
     [Id(115), JsonIgnore] public ImmutableArray<ShellState> ShellChanges { get; init; }

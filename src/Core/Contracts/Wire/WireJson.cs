@@ -59,6 +59,9 @@ public static class WireJson
 /// <summary>The source-generated JSON metadata for API and worker protocol types.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
 [JsonSerializable(typeof(SessionView))]
+[JsonSerializable(typeof(StepPage))]
+[JsonSerializable(typeof(RunHostPage))]
+[JsonSerializable(typeof(StepHostPage))]
 [JsonSerializable(typeof(SessionPlan))]
 [JsonSerializable(typeof(WhyView))]
 [JsonSerializable(typeof(AgentFrame))]

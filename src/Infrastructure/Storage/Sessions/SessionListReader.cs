@@ -31,6 +31,7 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
     private const int MaxCountedSessions = 10_000;
 
     private readonly SessionFailureDetailReader _failures = new(database);
+    private readonly PlanTitleCache _titles = new(database);
 
     private sealed record SessionListRow(SessionView View, string PlanDigest);
 
@@ -62,15 +63,17 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
     {
         var (rows, cursor) = await ReadRowPageAsync(tenant, filter, cancellationToken);
         if (rows.Count == 0) return new([], cursor?.ToString());
-        var plansByDigest = await plans.GetPlansAsync(tenant, [.. rows.Select(r => r.PlanDigest).Distinct()], cancellationToken);
+        var digests = rows.Select(r => r.PlanDigest).Distinct().ToList();
+        var plansByDigest = filter.IncludeSteps ? await plans.GetPlansAsync(tenant, digests, cancellationToken) : null;
+        var titles = plansByDigest?.ToDictionary(p => p.Key, p => p.Value.Title) ?? await _titles.GetTitlesAsync(tenant, digests, cancellationToken);
         var progress = await SessionProgressReader.LoadProgressAsync(
             database, tenant, [.. rows.Select(r => r.View.SessionId.Value)], cancellationToken);
         var views = rows.Select(r =>
         {
             var progressRow = progress.GetValueOrDefault(r.View.SessionId.Value);
-            return r.View with { Title = plansByDigest[r.PlanDigest].Title, Progress = progressRow?.Progress, Failure = progressRow?.Failure };
+            return r.View with { Title = titles[r.PlanDigest], Progress = progressRow?.Progress, Failure = progressRow?.Failure };
         }).ToImmutableArray();
-        if (filter.IncludeSteps)
+        if (plansByDigest is not null)
             views = await AddStepsAndApprovalsAsync(tenant, views, [.. rows.Select(r => plansByDigest[r.PlanDigest])], cancellationToken);
         return new(await _failures.AddFailureDetailsAsync(tenant, views, cancellationToken), cursor?.ToString());
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
@@ -29,6 +30,11 @@ internal sealed class SessionReader(
         WHERE session_id = $1 AND tenant_id = $2 AND (event_id > $3 OR followers IS NOT NULL)
             AND event_id >= (SELECT coalesce(max(event_id), 0) FROM execution_events WHERE session_id = $1 AND event_id <= $3)
         ORDER BY event_id LIMIT $4 + 1
+        """;
+
+    private const string SelectStepEventsSql = $"""
+        SELECT {StoredEventRowMapper.Columns} FROM execution_events
+        WHERE session_id = $1 AND tenant_id = $2 AND event_id > $3 AND step_number = $4 ORDER BY event_id LIMIT $5
         """;
 
     private const string SelectActiveByTicketSql =
@@ -94,6 +100,26 @@ internal sealed class SessionReader(
         return await histories.LoadHistoryAsync(session, eventId) is { } history ? replay(history) : null;
     }
 
+    public async Task<ISessionSnapshot?> LoadSnapshotAsync(TenantId tenant, SessionId session, long? eventId, CancellationToken cancellationToken)
+    {
+        if (await GetSessionHeadAsync(tenant, session, cancellationToken) is not { } head || eventId < 1 || eventId > head.LastEventSeq)
+            return null;
+        var lastEventId = eventId ?? head.LastEventSeq;
+        return await histories.LoadHistoryAsync(session, lastEventId) is { } history ? SessionHistoryFold.BuildSnapshot(history, lastEventId) : null;
+    }
+
+    public async Task<ImmutableArray<StoredEvent>> ReadStepEventsAsync(
+        TenantId tenant, SessionId session, int step, long since, int limit, CancellationToken cancellationToken)
+    {
+        var events = await database.QueryAsTenantAsync(
+            tenant,
+            DatabaseExecutor.CreateCommand(SelectStepEventsSql, session.Value, tenant.Value, since, step, Math.Min(limit, MaxPageSize)),
+            (reader, token) => StoredEventRowMapper.ReadEventRangeAsync(reader, session, since, long.MaxValue, token),
+            cancellationToken);
+        // A row written by an earlier release can also contain events of other steps.
+        return [.. events.Where(e => e.StepNumber == step).Take(limit)];
+    }
+
     public Task<Page<SessionView>> ListSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
         _list.ReadPageAsync(tenant, filter, cancellationToken);
 
@@ -108,7 +134,11 @@ internal sealed class SessionReader(
         SessionId session,
         long lastEventId,
         CancellationToken cancellationToken
-    ) => _outputs.ReadOutputTailsAsync(tenant, session, lastEventId, cancellationToken);
+    ) => _outputs.ReadOutputTailsAsync(tenant, session, null, lastEventId, cancellationToken);
+
+    public Task<ImmutableSortedDictionary<int, StepOutputView>> GetShortOutputTailsAsync(
+        TenantId tenant, SessionId session, int[] steps, long lastEventId, CancellationToken cancellationToken) =>
+        _outputs.ReadOutputTailsAsync(tenant, session, steps, lastEventId, cancellationToken);
 
     public Task<OutputSlice> ReadStepOutputAsync(
         TenantId tenant, SessionId session, int step, string stream, long offset, int limit, CancellationToken cancellationToken, string? host = null)

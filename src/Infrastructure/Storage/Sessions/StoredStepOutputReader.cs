@@ -17,6 +17,7 @@ internal readonly record struct OutputChunkInfo(long EventId, int Step, string T
 internal sealed class StoredStepOutputReader(DatabaseExecutor database)
 {
     private const int TailBytes = 8 << 10;
+    private const int ShortTailBytes = 1 << 10;
     private const int MaxSliceBytes = 4 << 20;
     private const int MaxStatusChunks = 16;
     private const string Stdout = "stdout";
@@ -25,7 +26,7 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
 
     private const string SelectChunksSql = $"""
         SELECT event_id, step_number, chunk_type, output_bytes FROM execution_events
-        WHERE session_id = $1 AND tenant_id = $2 AND event_type = '{EventTypes.StepOutput}' AND chunk_type IS NOT NULL AND ($3::integer IS NULL OR step_number = $3) AND event_id <= $4
+        WHERE session_id = $1 AND tenant_id = $2 AND event_type = '{EventTypes.StepOutput}' AND chunk_type IS NOT NULL AND ($3::integer[] IS NULL OR step_number = ANY ($3)) AND event_id <= $4
             AND ($5::text IS NULL OR payload ->> 'host' = $5)
         ORDER BY event_id
         """;
@@ -33,21 +34,23 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
     private const string SelectPayloadsSql =
         "SELECT event_id, payload FROM execution_events WHERE session_id = $1 AND tenant_id = $2 AND event_id = ANY ($3) ORDER BY event_id";
 
+    /// <summary>Reads the tails of all steps or, if <paramref name="onlySteps"/> is set, short tails of those steps.</summary>
     internal async Task<ImmutableSortedDictionary<int, StepOutputView>> ReadOutputTailsAsync(
-        TenantId tenant, SessionId session, long upTo, CancellationToken cancellationToken)
+        TenantId tenant, SessionId session, int[]? onlySteps, long upTo, CancellationToken cancellationToken)
     {
-        var steps = (await ListChunksAsync(tenant, session, null, null, upTo, cancellationToken)).GroupBy(c => c.Step).ToList();
+        var maxBytes = onlySteps is null ? TailBytes : ShortTailBytes;
+        var steps = (await ListChunksAsync(tenant, session, onlySteps, null, upTo, cancellationToken)).GroupBy(c => c.Step).ToList();
         if (steps.Count == 0)
             return ImmutableSortedDictionary<int, StepOutputView>.Empty;
         var needed = steps.SelectMany(s =>
-            SelectTailChunks(s, Stdout).Concat(SelectTailChunks(s, Stderr)).Concat(SelectLastStatusChunks(s))
+            SelectTailChunks(s, Stdout, maxBytes).Concat(SelectTailChunks(s, Stderr, maxBytes)).Concat(SelectLastStatusChunks(s))
         );
-        return BuildOutputTails(steps, await LoadPayloadsAsync(tenant, session, needed, cancellationToken));
+        return BuildOutputTails(steps, await LoadPayloadsAsync(tenant, session, needed, cancellationToken), maxBytes);
     }
 
     /// <summary>Builds the output tails from chunks that are already in memory.</summary>
     internal static ImmutableSortedDictionary<int, StepOutputView> BuildOutputTails(IReadOnlyList<(OutputChunkInfo Chunk, string Payload)> output) =>
-        BuildOutputTails(output.Select(o => o.Chunk).GroupBy(c => c.Step), output.ToDictionary(o => o.Chunk.EventId, o => o.Payload));
+        BuildOutputTails(output.Select(o => o.Chunk).GroupBy(c => c.Step), output.ToDictionary(o => o.Chunk.EventId, o => o.Payload), TailBytes);
 
     /// <summary>Decodes one stream of a step from chunks that are already in memory.</summary>
     internal static IEnumerable<ReadOnlyMemory<byte>> DecodeOutput(
@@ -68,7 +71,7 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
         string? host = null
     )
     {
-        var chunks = (await ListChunksAsync(tenant, session, step, host, upTo, cancellationToken))
+        var chunks = (await ListChunksAsync(tenant, session, [step], host, upTo, cancellationToken))
             .Where(c => stream == "all" ? c.Type != Status : c.Type == stream).ToList();
         var total = chunks.Sum(c => (long)c.Bytes);
         var end = Math.Min(total, offset + Math.Clamp(limit, 0, MaxSliceBytes));
@@ -93,10 +96,11 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
     }
 
     private Task<List<OutputChunkInfo>> ListChunksAsync(
-        TenantId tenant, SessionId session, int? step, string? host, long upTo, CancellationToken cancellationToken)
+        TenantId tenant, SessionId session, int[]? steps, string? host, long upTo, CancellationToken cancellationToken)
         => database.QueryAsTenantAsync(
             tenant,
-            DatabaseExecutor.CreateCommand(SelectChunksSql, session.Value, tenant.Value, new NpgsqlParameter<int?> { TypedValue = step }, upTo, host),
+            DatabaseExecutor.CreateCommand(
+                SelectChunksSql, session.Value, tenant.Value, new NpgsqlParameter<int[]?> { TypedValue = steps }, upTo, host),
             async (reader, token) =>
             {
                 var chunks = new List<OutputChunkInfo>();
@@ -130,25 +134,26 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
     }
 
     private static ImmutableSortedDictionary<int, StepOutputView> BuildOutputTails(
-        IEnumerable<IGrouping<int, OutputChunkInfo>> steps, Dictionary<long, string> payloads) =>
+        IEnumerable<IGrouping<int, OutputChunkInfo>> steps, Dictionary<long, string> payloads, int maxBytes) =>
         steps.ToImmutableSortedDictionary(s => s.Key, s => new StepOutputView(
-            DecodeTail(SelectTailChunks(s, Stdout), payloads), DecodeTail(SelectTailChunks(s, Stderr), payloads),
+            DecodeTail(SelectTailChunks(s, Stdout, maxBytes), payloads, maxBytes),
+            DecodeTail(SelectTailChunks(s, Stderr, maxBytes), payloads, maxBytes),
             s.Where(c => c.Type != Status).Sum(c => (long)c.Bytes),
             SelectLastStatusChunks(s).Any(c => payloads.TryGetValue(c.EventId, out var payload) && IsTruncationNotice(payload))));
 
     private static IEnumerable<OutputChunkInfo> SelectLastStatusChunks(IEnumerable<OutputChunkInfo> chunks) =>
         chunks.Where(c => c.Type == Status).TakeLast(MaxStatusChunks);
 
-    private static List<OutputChunkInfo> SelectTailChunks(IEnumerable<OutputChunkInfo> chunks, string type)
+    private static List<OutputChunkInfo> SelectTailChunks(IEnumerable<OutputChunkInfo> chunks, string type, int maxBytes)
     {
         var bytes = 0L;
-        return chunks.Where(c => c.Type == type).Reverse().TakeWhile(c => (bytes += c.Bytes) - c.Bytes < TailBytes).Reverse().ToList();
+        return chunks.Where(c => c.Type == type).Reverse().TakeWhile(c => (bytes += c.Bytes) - c.Bytes < maxBytes).Reverse().ToList();
     }
 
-    private static string DecodeTail(List<OutputChunkInfo> chunks, Dictionary<long, string> payloads)
+    private static string DecodeTail(List<OutputChunkInfo> chunks, Dictionary<long, string> payloads, int maxBytes)
     {
         var bytes = chunks.SelectMany(c => OutputChunkParser.ReadUtf8Text(payloads[c.EventId])).ToArray();
-        var start = Math.Max(0, bytes.Length - TailBytes);
+        var start = Math.Max(0, bytes.Length - maxBytes);
         // Do not start in the middle of a UTF-8 sequence.
         while (start > 0 && start < bytes.Length && (bytes[start] & 0xC0) == 0x80) start++;
         return Encoding.UTF8.GetString(bytes.AsSpan(start));

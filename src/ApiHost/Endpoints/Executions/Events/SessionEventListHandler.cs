@@ -20,16 +20,22 @@ internal sealed class SessionEventListHandler(
         var since = query.GetInteger("since", 0, 0, long.MaxValue)!.Value;
         var limit = (int)query.GetInteger("limit", DefaultLimit, 1, MaxLimit)!.Value;
         var waitSeconds = (int)query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value;
+        var step = (int?)query.GetInteger("step", null, 1, SessionPlan.MaxSteps);
+        if (step is not null && waitSeconds > 0) query.Fail<string>("step", "cannot be combined with wait");
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var head = await sessionResolver.GetHeadOrWriteNotFoundAsync(context);
         if (head is null) return;
-        var events = await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted);
+        var events = step is null
+            ? await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted)
+            : await reader.ReadStepEventsAsync(head.TenantId, head.SessionId, step.Value, since, limit, context.RequestAborted);
         if (events.Length == 0 && waitSeconds > 0 && !head.Ended && since <= head.LastEventSeq)
         {
             if (await WaitForNewEventsAsync(head, since, TimeSpan.FromSeconds(waitSeconds), context.RequestAborted))
                 events = await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted);
         }
 
+        // If the step has no more events, the reader has reached the end of the run's history.
+        if (step is not null && events.IsEmpty) since = Math.Max(since, head.LastEventSeq);
         var next = events.Length > 0 ? events[^1].EventId : since;
         var lastEventId = Math.Max(head.LastEventSeq, events.Length > 0 ? next : 0);
         var isEnd = events.Length > 0 ? EventTypes.IsTerminalEvent(events[^1].EventType) : head.Ended && since >= head.LastEventSeq;

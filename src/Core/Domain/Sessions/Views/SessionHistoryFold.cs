@@ -18,6 +18,10 @@ public static class SessionHistoryFold
             ? SessionViewBuilder.BuildSessionView(throughSeq is { } seq && seq > session.LastSeq ? session with { LastSeq = seq } : session)
             : null;
 
+    /// <summary>Returns the session's state after event <paramref name="throughSeq"/>, or null if there are no events up to that point.</summary>
+    public static ISessionSnapshot? BuildSnapshot(SessionHistory history, long throughSeq) =>
+        ReplayEvents(history, throughSeq) is { } session ? new SessionSnapshot(session with { LastSeq = throughSeq }) : null;
+
     /// <summary>Returns the session state after event <paramref name="throughSeq"/>, or after the last event if that is null.</summary>
     internal static Session? ReplayEvents(SessionHistory history, long? throughSeq = null)
     {

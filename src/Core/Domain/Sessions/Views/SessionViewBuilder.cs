@@ -10,7 +10,15 @@ internal static class SessionViewBuilder
     /// <summary>
     /// Builds the session view. Step output has only its size and truncation flag; callers add the head and tail of the text.
     /// </summary>
-    public static SessionView BuildSessionView(Session session)
+    public static SessionView BuildSessionView(Session session) => BuildViewWithoutSteps(session) with
+    {
+        Steps = BuildStepViews(session),
+        Approvals = BuildApprovalViews(session),
+        Outputs = BuildOutputViews(session),
+    };
+
+    /// <summary>Builds the session view without steps, approvals or output.</summary>
+    public static SessionView BuildViewWithoutSteps(Session session)
     {
         var plan = session.Plan;
         var placement = session.Placement.HasWorker ? session.Placement : session.Former?.Placement;
@@ -39,9 +47,7 @@ internal static class SessionViewBuilder
             CreatedAt = session.CreatedAt,
             StartedAt = session.StartedAt,
             CompletedAt = session.CompletedAt,
-            Steps = BuildStepViews(session),
-            Approvals = BuildApprovalViews(session),
-            Outputs = BuildOutputViews(session),
+            Steps = [],
             Title = plan.Title,
             Detail = session.Detail,
             BreakGlass = session.BreakGlass,
@@ -81,7 +87,7 @@ internal static class SessionViewBuilder
         return views.MoveToImmutable();
     }
 
-    private static StepView BuildStepView(PlannedStep planned, StepProgress step)
+    public static StepView BuildStepView(PlannedStep planned, StepProgress step)
     {
         var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step));
         return view with

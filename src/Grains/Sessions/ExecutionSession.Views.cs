@@ -1,0 +1,46 @@
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Grains.Sessions;
+
+/// <summary>Reads the session's current state.</summary>
+internal sealed partial class ExecutionSession : ISessionViewer
+{
+    public async Task<SessionView?> GetViewAsync() =>
+        await GetLastKnownSessionAsync() is { } session ? SessionViewBuilder.BuildSessionView(session) : null;
+
+    public async Task<SessionView?> GetBriefViewAsync(TenantId tenant) => (await GetSnapshotAsync(tenant))?.BuildBriefView();
+
+    public async Task<StepPage?> ListStepsAsync(TenantId tenant, RunPageQuery query) => (await GetSnapshotAsync(tenant))?.ListSteps(query);
+
+    public async Task<RunHostPage?> ListHostsAsync(TenantId tenant, RunPageQuery query) => (await GetSnapshotAsync(tenant))?.ListHosts(query);
+
+    public async Task<StepHostPage?> ListStepHostsAsync(TenantId tenant, int stepNumber, RunPageQuery query) =>
+        (await GetSnapshotAsync(tenant))?.ListStepHosts(stepNumber, query);
+
+    public async Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout)
+    {
+        await WaitForEndAsync(timeout);
+        return await GetViewAsync();
+    }
+
+    public async Task WaitForEndAsync(TimeSpan timeout)
+    {
+        // If the database is unavailable, keep waiting. The end is reported as soon as the session can be loaded again.
+        await _stored.TryEnsureLoadedAsync();
+        if (_stored.Current is not { Ended: false } || _context.IsDeactivating) return;
+        _endSignal ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await _endSignal.Task.WaitAsync(timeout, _context.Time);
+        }
+        catch (TimeoutException)
+        {
+            // The session is still active. The caller reads its current state.
+        }
+    }
+
+    private async ValueTask<SessionSnapshot?> GetSnapshotAsync(TenantId tenant) =>
+        await GetLastKnownSessionAsync() is { } session && session.Tenant == tenant ? new(session) : null;
+}
