@@ -79,7 +79,7 @@ internal static class ApprovalCommands
             else call.Printer.PrintStatus("warning: the rejection has no comment. To tell the requester why, use --comment TEXT.");
         }
         var response = await call.Api.PostAsync(
-            RunCommands.GetSessionPath(vote.RunId, "/approve"),
+            BriefResponseReader.GetCommandPath(call, RunCommands.GetSessionPath(vote.RunId, "/approve")),
             json =>
             {
                 json.WriteNumber("step_number", vote.Step);
@@ -100,7 +100,7 @@ internal static class ApprovalCommands
 
     private static async Task<int> GetSinglePendingStepAsync(ApiCommandContext call, long session)
     {
-        var run = await call.Api.GetAsync(RunCommands.GetSessionPath(session), call.CancellationToken);
+        var run = await BriefResponseReader.GetRunAsync(call, session);
         var pendingSteps = run.GetItems("approvals").Where(IsPending).Select(GetFirstStep).ToList();
         return pendingSteps.Count switch
         {
@@ -114,11 +114,14 @@ internal static class ApprovalCommands
 
     // A vote that does not reach the quorum leaves the approval pending, so show the vote count and the quorum.
     private static string FormatQuorumProgress(JsonElement session, int step) =>
-        session.GetItems("approvals").LastOrDefault(a => IsPending(a) && a.GetItems("step_numbers").Any(n => n.GetInt32() == step))
+        session.GetItems("approvals").LastOrDefault(a => IsPending(a) && MayCoverStep(a, step))
             is { ValueKind: JsonValueKind.Object } approval
             ? string.Create(
                 CultureInfo.InvariantCulture, $"; votes so far: {approval.GetItems("votes").Count()}, requires {approval.GetText("quorum")}")
             : "";
+
+    private static bool MayCoverStep(JsonElement approval, int step) => approval.GetItems("step_numbers").Any(n => n.GetInt32() == step)
+        || (approval.GetInt64OrNull("covers.first") <= step && step <= approval.GetInt64OrNull("covers.last"));
 
     internal static bool IsPending(JsonElement approval) => approval.GetText("state") is "pending" or "notified";
 

@@ -23,9 +23,11 @@ internal static class ApprovalListCommand
         return command.WithApiHandler(context, "approver", async call =>
         {
             var runId = call.FindRunId(id);
-            var page = runId is null
-                ? await call.Api.GetAsync($"/api/v1/approvals?state={call.GetValue(state)}&limit=200", call.CancellationToken)
-                : await GetRequestsForRunAsync(call, runId.Value, call.GetValue(state)!);
+            var path = $"/api/v1/approvals?state={call.GetValue(state)}&limit=200";
+            // A request that is printed in full must name every host.
+            var page = await (runId is not null ? GetRequestsForRunAsync(call, runId.Value, call.GetValue(state)!)
+                : call.Printer.IsJson || call.GetValue(verbose) ? call.Api.GetAsync(path, call.CancellationToken)
+                : BriefResponseReader.GetAsync(call, path));
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
             var (requests, isOpen) = (page.GetItems("items").ToList(), call.GetValue(state) == "open");
             var questions = isOpen && runId is null ? await PendingQuestionFinder.DescribePendingQuestionsAsync(call) : [];

@@ -11,7 +11,8 @@ internal static class ApprovalRequestPrinter
     internal static string FormatSummary(JsonElement approval)
     {
         var commands = approval.GetItems("commands").ToList();
-        return (commands.Count > 1 ? $"{commands.Count} commands, starting with " : "") + commands.FirstOrDefault().GetCommandSummary("");
+        var count = approval.GetInt64OrNull("covers.count") ?? commands.Count;
+        return (count > 1 ? $"{count} commands, starting with " : "") + commands.FirstOrDefault().GetCommandSummary("");
     }
 
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>

@@ -10,30 +10,36 @@ namespace Cavra.Actors.Cli.Approvals;
 /// </summary>
 internal static class PendingQuestionFinder
 {
-    // Limits the number of requests. Each run is fetched in full, because the list does not show whether a step's rollback is asking a
-    // question.
-    private const int MaxSessionsFetched = 20;
+    // Limits the number of requests. Each paused run is fetched, because the list does not show whether it is asking a question.
+    private const int MaxSessionsFetched = 50;
 
     /// <summary>Returns one line per waiting run, including the command that answers its question.</summary>
     internal static async Task<IReadOnlyList<string>> DescribePendingQuestionsAsync(ApiCommandContext call)
     {
-        var paused = await call.Api.GetAsync("/api/v1/executions?state=paused&limit=200", call.CancellationToken);
-        var candidates = paused.GetItems("items")
-            .Where(run => run.GetItems("steps").Any(s => IsQuestion(s.GetByPath("ask")) || IsQuestion(s.GetByPath("rollback.ask")))).ToList();
+        var paused = await BriefResponseReader.GetAsync(call, "/api/v1/executions?state=paused&limit=200&steps=false");
+        // A run that paused after a failure asks a question only for a manual rollback, which is rare.
+        var candidates = paused.GetItems("items").OrderBy(run => run.GetText("reason").Length > 0).ToList();
         List<string> lines = [];
-        foreach (var run in candidates.Take(MaxSessionsFetched))
-        {
-            var session = await call.Api.GetAsync(RunCommands.GetSessionPath(run.GetInt64OrNull("session_id") ?? 0), call.CancellationToken);
-            if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not { } step)
-                continue;
-            var id = session.GetText("session_id");
-            lines.Add($"run {id} is waiting for an answer at step {step.GetText("step_number")} {step.GetText("name")}: {CliExecutable.Name} run show {id}, "
-                + $"then {RunAnswerCommand.FormatAnswerCommand(session, step)}");
-        }
-
+        foreach (var id in candidates.Take(MaxSessionsFetched).Select(run => run.GetInt64OrNull("session_id") ?? 0))
+            if (await DescribeQuestionAsync(call, id) is { } line) lines.Add(line);
         if (candidates.Count > MaxSessionsFetched) lines.Add($"more runs may be waiting for an answer: {CliExecutable.Name} run list --state paused");
         return lines;
     }
 
-    private static bool IsQuestion(JsonElement ask) => ask.ValueKind == JsonValueKind.Object;
+    private static async Task<string?> DescribeQuestionAsync(ApiCommandContext call, long id)
+    {
+        try
+        {
+            var session = await BriefResponseReader.GetRunAsync(call, id);
+            return RunAnswerCommand.FindStepAwaitingAnswer(session) is not { } step
+                ? null
+                : $"run {id} is waiting for an answer at step {step.GetText("step_number")} {step.GetText("name")}: {CliExecutable.Name} run show {id}, "
+                    + $"then {RunAnswerCommand.FormatAnswerCommand(session, step)}";
+        }
+        catch (CliFailureException e) when (e.Code is not null)
+        {
+            // A service account can list runs that it cannot open.
+            return null;
+        }
+    }
 }

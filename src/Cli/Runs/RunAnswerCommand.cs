@@ -41,9 +41,9 @@ internal static class RunAnswerCommand
         {
             var values = (call.GetValue(value) ?? []).Select(ParseNameValuePair).ToList();
             var path = RunCommands.GetSessionPath(call.GetValue(id));
-            var number = call.GetValue(step) ?? GetAwaitingStepNumber(await call.Api.GetAsync(path, call.CancellationToken));
+            var number = call.GetValue(step) ?? GetAwaitingStepNumber(await BriefResponseReader.GetAsync(call, path));
             var session = await call.Api.PostAsync(
-                path + "/answer",
+                BriefResponseReader.GetCommandPath(call, path + "/answer"),
                 json =>
                 {
                     json.WriteNumber("step_number", number);

@@ -11,6 +11,8 @@ internal static class RunCommands
         RunPreviewCommand.Create(context),
         RunListCommand.Create(context),
         RunShowCommand.Create(context),
+        RunPageCommands.CreateStepsCommand(context),
+        RunPageCommands.CreateHostsCommand(context),
         RunWatchCommand.Create(context),
         RunLogsCommand.Create(context),
         RunOutputCommand.Create(context),

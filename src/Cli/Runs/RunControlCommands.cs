@@ -99,7 +99,7 @@ internal static class RunControlCommands
             return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
 
             Task<JsonElement> SendAsync(bool withRejectionCheck) => call.Api.PostAsync(
-                RunCommands.GetSessionPath(call.GetValue(id), "/" + (route ?? verb)),
+                BriefResponseReader.GetCommandPath(call, RunCommands.GetSessionPath(call.GetValue(id), "/" + (route ?? verb))),
                 json =>
                 {
                     getBodyWriter(call)?.Invoke(json);

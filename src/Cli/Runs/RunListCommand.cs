@@ -37,9 +37,11 @@ internal static class RunListCommand
             var query = string.Concat(filters
                 .Where(f => call.GetValue(f.Option) is not null)
                 .Select(f => $"&{f.Field}={Uri.EscapeDataString(ToApiValue(context, f.Field, call.GetValue(f.Option)!))}"));
-            // The table does not show steps, so do not request them.
-            var steps = call.Printer.IsJson ? "" : "&steps=false";
-            var page = await call.Api.GetAsync($"/api/v1/executions?limit={call.GetValue(limit)}{query}{steps}", call.CancellationToken);
+            var path = $"/api/v1/executions?limit={call.GetValue(limit)}{query}";
+            // The table does not show steps. Earlier servers have no brief form, so omit the steps explicitly.
+            var page = await (call.Printer.IsJson
+                ? call.Api.GetAsync(path, call.CancellationToken)
+                : BriefResponseReader.GetAsync(call, path + "&steps=false"));
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
             PrintRuns(call.Printer, page, await FindRunsAwaitingAnswerAsync(call, page));
             if (page.GetText("next_cursor") is { Length: > 0 } next) call.Printer.PrintStatus($"more: --cursor {next}");
@@ -56,7 +58,7 @@ internal static class RunListCommand
             var id = run.GetInt64OrNull("session_id") ?? 0;
             try
             {
-                var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+                var session = await BriefResponseReader.GetRunAsync(call, id);
                 if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not null) ids.Add(id);
             }
             catch (CliFailureException e) when (e.Code is not null)

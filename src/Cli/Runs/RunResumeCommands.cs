@@ -38,7 +38,7 @@ internal static class RunResumeCommands
 
     private static async Task<JsonElement> GetPausedSessionAsync(ApiCommandContext call, long id)
     {
-        var session = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+        var session = await BriefResponseReader.GetRunAsync(call, id);
         var state = session.GetText("state");
         return state == "paused"
             ? session

@@ -17,6 +17,12 @@ internal static class RunShowCommand
     // If a step has more hosts than this, the hosts without problems are counted instead of listed.
     private const int MaxHostsListed = 20;
 
+    /// <summary>The table columns that show a step's result.</summary>
+    internal static readonly JsonTableColumn[] ResultColumns =
+    [
+        new("STATE", step => FormatStateWithReason(step, StateNameFormatter.FormatStepState)), new("EXIT", "exit_code"), new("TIME", FormatDuration),
+    ];
+
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.CreateIdArgument();
@@ -30,8 +36,10 @@ internal static class RunShowCommand
         var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus, verbose };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var session = await call.Api.GetAsync(
-                RunCommands.GetSessionPath(call.GetValue(id), call.GetValue(atEvent) is { } seq ? $"?at={seq}" : ""), call.CancellationToken);
+            var path = RunCommands.GetSessionPath(call.GetValue(id), call.GetValue(atEvent) is { } seq ? $"?at={seq}" : "");
+            var session = await (call.Printer.IsJson || call.GetValue(verbose)
+                ? call.Api.GetAsync(path, call.CancellationToken)
+                : BriefResponseReader.GetAsync(call, path));
             if (call.Printer.IsJson) call.Printer.PrintJson(session);
             else PrintSession(call, session, call.GetValue(verbose));
             return call.GetValue(exitStatus) ? ExitCodes.FromSessionState(session.GetText("state")) : ExitCodes.Ok;
@@ -45,10 +53,8 @@ internal static class RunShowCommand
         printer.PrintLine("");
         PrintSteps(printer, session, verbose);
         foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
-        var hasManySteps = session.GetItems("steps").Skip(StepDetailsPrinter.MaxStepsShown).Any();
-        foreach (var step in session.GetItems("steps")
-            .Where(s => hasManySteps ? s.GetItems("hosts").Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
-            PrintHostResults(printer, step);
+        if (BriefResponseReader.IsExcerpt(session)) RunTotalsPrinter.PrintTotals(printer, session);
+        else PrintAllHostResults(printer, session);
         // Leave out approvals that the policy granted or that ended without a vote.
         var approvals = session.GetItems("approvals").Where(a => verbose || ApprovalCommands.IsPending(a) || a.GetItems("votes").Any()).ToList();
         if (approvals.Count > 0) printer.PrintLine("");
@@ -57,6 +63,14 @@ internal static class RunShowCommand
         if (!RunAnswerCommand.PrintOpenQuestion(printer, session))
             foreach (var line in NextActionFormatter.FormatNextActions(session)) printer.PrintLine(line);
         PrintStepOutputs(printer, session, verbose);
+    }
+
+    private static void PrintAllHostResults(CliOutputPrinter printer, JsonElement session)
+    {
+        var hasManySteps = session.GetItems("steps").Skip(StepDetailsPrinter.MaxStepsShown).Any();
+        foreach (var step in session.GetItems("steps")
+            .Where(s => hasManySteps ? s.GetItems("hosts").Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
+            PrintHostResults(printer, step);
     }
 
     private static void PrintSummary(CliOutputPrinter printer, JsonElement session, string url, bool verbose) =>
@@ -91,13 +105,7 @@ internal static class RunShowCommand
 
     private static void PrintSteps(CliOutputPrinter printer, JsonElement session, bool verbose)
     {
-        StepDetailsPrinter.PrintStepTable(
-            printer,
-            session,
-            new JsonTableColumn("STATE", step => FormatStateWithReason(step, StateNameFormatter.FormatStepState)),
-            new JsonTableColumn("EXIT", "exit_code"),
-            new JsonTableColumn("TIME", FormatDuration),
-            new JsonTableColumn("BLAST RADIUS", "blast_radius") { IsOptional = true });
+        StepDetailsPrinter.PrintStepTable(printer, session, [.. ResultColumns, new("BLAST RADIUS", "blast_radius") { IsOptional = true }]);
         foreach (var step in session.GetItems("steps").Where(s => s.GetText("detail").Length > 0 || (verbose && s.GetItems("fields").Any())))
         {
             printer.PrintWrapped($"step {step.GetText("step_number")} {StateNameFormatter.FormatStepState(step.GetText("state"))}"
@@ -199,7 +207,7 @@ internal static class RunShowCommand
         );
         if (isPending)
             printer.PrintLine(
-                $"  approve it with: {CliExecutable.Name} approve {session.GetText("session_id")} --step {steps.Split(',', ' ')[0]}   (expires "
+                $"  approve it with: {CliExecutable.Name} approve {session.GetText("session_id")} --step {ApprovalCommands.GetFirstStep(approval)}   (expires "
                     + $"{printer.FormatTime(approval, "expires_at")})"
             );
     }

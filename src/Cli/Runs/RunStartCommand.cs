@@ -66,7 +66,7 @@ internal static class RunStartCommand
     {
         try
         {
-            return await request.SendRequestAsync(call, "/api/v1/executions", idempotencyKey);
+            return await request.SendRequestAsync(call, BriefResponseReader.GetCommandPath(call, "/api/v1/executions"), idempotencyKey);
         }
         catch (UnknownOutcomeException e)
         {

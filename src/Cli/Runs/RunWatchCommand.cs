@@ -36,7 +36,7 @@ internal static class RunWatchCommand
 
     internal static async Task<int> WatchSessionAsync(ApiCommandContext call, long sessionId, bool useExitStatus, long since = 0)
     {
-        var session = await call.Api.GetAsync(RunCommands.GetSessionPath(sessionId), call.CancellationToken);
+        var session = await BriefResponseReader.GetRunAsync(call, sessionId);
         var watched = new WatchedSession(session, since);
         await using var view = SessionWatchView.Create(call, watched);
         var watcher = new SessionEventWatcher(call, watched, view, stopWhenPaused: useExitStatus);

@@ -23,8 +23,8 @@ internal static class RunWhyCommand
             if (call.Printer.TryPrintJson(explanation)) return ExitCodes.Ok;
             PrintExplanation(call.Printer, explanation);
             if (explanation.GetText("state") != "paused") return ExitCodes.Ok;
-            foreach (var line in NextActionFormatter.FormatNextActions(
-                await call.Api.GetAsync(RunCommands.GetSessionPath(call.GetValue(id)), call.CancellationToken))) call.Printer.PrintLine(line);
+            foreach (var line in NextActionFormatter.FormatNextActions(await BriefResponseReader.GetRunAsync(call, call.GetValue(id))))
+                call.Printer.PrintLine(line);
             return ExitCodes.Ok;
         });
     }

@@ -25,7 +25,8 @@ internal static class StepDetailsPrinter
         ];
         var command = new JsonTableColumn("COMMAND", FormatCommandSummary) { IsFreeText = true, IsOptional = plan.GetText("session_id").Length > 0 };
         printer.PrintTable(shown, "no steps", [.. columns.Where(c => !c.IsOptional || printer.MaxWidth is null or >= MinWidthForAllColumns), command]);
-        if (shown.Count < steps.Count) printer.PrintLine($"Showing {shown.Count} of {steps.Count} steps. Use -o json to see all.");
+        var total = plan.GetInt64OrNull("summary.step_count") ?? steps.Count;
+        if (shown.Count < total) printer.PrintLine($"Showing {shown.Count} of {total} steps. Use -o json to see all.");
     }
 
     /// <summary>

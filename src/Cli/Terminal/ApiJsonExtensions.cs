@@ -31,8 +31,14 @@ internal static class ApiJsonExtensions
     internal static string GetText(this JsonElement element, string path) => ToDisplayString(element.GetByPath(path));
 
     /// <summary>Formats the step numbers that an approval covers as ranges, such as <c>1 to 5000</c>.</summary>
-    internal static string FormatStepRanges(this JsonElement element) =>
-        RangeListFormatter.FormatNames(element.GetItems("step_numbers").Select(ToDisplayString));
+    internal static string FormatStepRanges(this JsonElement element)
+    {
+        if (element.GetInt64OrNull("covers.count") is not { } count)
+            return RangeListFormatter.FormatNames(element.GetItems("step_numbers").Select(ToDisplayString));
+        // The brief form lists only some of the numbers.
+        var (first, last) = (element.GetInt64OrNull("covers.first"), element.GetInt64OrNull("covers.last"));
+        return $"{first} to {last}" + (count == last - first + 1 ? "" : $" ({count} steps)");
+    }
 
     /// <summary>Returns the integer at a path, or null if the value is missing or is not an integer.</summary>
     internal static long? GetInt64OrNull(this JsonElement element, string path) =>

@@ -10,7 +10,11 @@ namespace Cavra.Actors.Cli.Tests.StandIn;
 
 /// <summary>An HTTP request that <see cref="StandInApi"/> received.</summary>
 internal sealed record StandInApiRequest(
-    string Method, string Path, string Body, string? Token, string? IdempotencyKey, string? ContentType, string? IfMatch);
+    string Method, string Path, string Body, string? Token, string? IdempotencyKey, string? ContentType, string? IfMatch)
+{
+    /// <summary>Whether the request ended with <c>view=brief</c>, which <see cref="Path"/> omits.</summary>
+    public bool IsBrief { get; init; }
+}
 
 /// <summary>
 /// A stand-in for the API: a real HTTP server on a free port that returns the responses a test configures and records each request. The
@@ -93,7 +97,10 @@ internal sealed class StandInApi : IAsyncDisposable
             return;
         }
         using var reader = new StreamReader(http.Request.Body, Encoding.UTF8);
-        var path = http.Request.Path + http.Request.QueryString.Value;
+        // Tests match paths without the view parameter, so that they apply to both forms of a response.
+        var query = http.Request.QueryString.Value ?? "";
+        var isBrief = query.EndsWith("view=brief", StringComparison.Ordinal);
+        var path = http.Request.Path + (isBrief ? query[..^"?view=brief".Length] : query);
         Requests.Enqueue(
             new StandInApiRequest(
                 http.Request.Method,
@@ -104,6 +111,7 @@ internal sealed class StandInApi : IAsyncDisposable
                 http.Request.ContentType,
                 http.Request.Headers.IfMatch
             )
+            { IsBrief = isBrief }
         );
         if (FindFile(path) is var (bytes, breaks))
         {

@@ -84,7 +84,7 @@ public sealed class TerminalSnapshotTests
     {
         await using var api = (await StandInApi.StartAsync())
             .AddResponse(Cases[name].Route, await ReadResponseAsync(name))
-            .AddResponse("GET /api/v1/executions?state=paused&limit=200", """{"items":[]}""");
+            .AddResponse("GET /api/v1/executions?state=paused&limit=200&steps=false", """{"items":[]}""");
         var now = new DateTimeOffset(2026, 12, 26, 10, 45, 0, TimeSpan.Zero);
         using var cli = new CliTestHarness(api) { Width = width, Time = new ManualTimeProvider(now) };
         (await cli.RunAsync([.. Cases[name].Command.Split(' '), .. options])).ShouldBe(0, cli.Error);

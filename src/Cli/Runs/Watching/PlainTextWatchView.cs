@@ -57,11 +57,11 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
     private void PrintHostResults(int stepNumber, JsonElement envelope, JsonElement payload)
     {
         var step = run.GetOrAddStep(stepNumber);
-        if (step.HostStates.Count == 1) return;
+        if (step.HostCount == 1) return;
         foreach (var host in payload.GetItems("hosts"))
         {
             var succeeded = host.GetText("state") == "succeeded";
-            if (host.GetText("state") is not ("succeeded" or "failed") || (succeeded && step.HostStates.Count > MaxHostsListed)) continue;
+            if (host.GetText("state") is not ("succeeded" or "failed") || (succeeded && step.HostCount > MaxHostsListed)) continue;
             var prefix = payload.IsTrue("is_rollback") ? "rollback " : "";
             var failureText = succeeded
                 ? ""

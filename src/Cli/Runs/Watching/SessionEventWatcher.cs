@@ -20,6 +20,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
 
     // A connection that lasted this long was accepted. The server then closes it when the token expires.
     private static readonly TimeSpan MinAcceptedConnectionTime = TimeSpan.FromSeconds(1);
+    private readonly WatchedStepLoader _steps = new(call, run);
     private int _reconnectAttempts;
     private string? _rejectedToken;
 
@@ -29,6 +30,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
         var hint = PrintHintIfStillQueuedAsync(hintCancellation.Token);
         try
         {
+            await _steps.LoadStepsAroundAsync(run.CurrentStep);
             await WatchWithReconnectAsync();
         }
         finally
@@ -94,6 +96,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
             if (envelope.GetText("event") == "stream.gap") break;
             // A gap in the IDs means that an event was lost. Reconnect to fetch it before showing any later events.
             if (envelope.GetInt64OrNull("event_id") > run.LastEventId + 1) break;
+            if (envelope.GetInt64OrNull("step_number") is { } step) await _steps.LoadStepsAroundAsync(step);
             if (!run.TryApplyEvent(envelope)) continue;
             view.PrintEvent(envelope);
             // No events follow a final event. Refresh once to get the details that only the saved session has.
@@ -143,7 +146,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
     {
         try
         {
-            var session = await call.Api.GetAsync(RunCommands.GetSessionPath(run.Id), call.CancellationToken);
+            var session = await BriefResponseReader.GetRunAsync(call, run.Id);
             var latestEventId = session.GetInt64OrNull("last_event_seq") ?? 0;
             // Ignore a response that is newer than the last event received, because the remaining events must be shown in order. An older
             // response is stale.

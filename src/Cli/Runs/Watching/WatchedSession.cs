@@ -8,12 +8,12 @@ internal sealed class WatchedStep
 {
     internal required int Number { get; init; }
 
-    internal required string Name { get; init; }
+    internal string Name { get; set; } = "";
 
-    internal required string Phase { get; init; }
+    internal string Phase { get; set; } = "";
 
     /// <summary>Whether this is a manual step, which a person performs and confirms.</summary>
-    internal bool IsManual { get; init; }
+    internal bool IsManual { get; private set; }
 
     internal string State { get; set; } = "pending";
 
@@ -28,18 +28,41 @@ internal sealed class WatchedStep
     /// <summary>The step's state on each host. A host that failed stays failed after its rollback.</summary>
     internal Dictionary<string, string> HostStates { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The number of hosts, including those that the brief form omitted and that no event has mentioned yet.</summary>
+    internal int HostCount { get => Math.Max(field, HostStates.Count); private set; }
+
     /// <summary>The length of the longest host name.</summary>
     internal int MaxHostNameLength => HostStates.Keys.Select(h => h.Length).DefaultIfEmpty().Max();
 
     /// <summary>Formats progress such as "3 of 5 hosts, 1 failed". Returns an empty string if the step has fewer than two hosts.</summary>
     internal string FormatHostProgress()
     {
-        if (HostStates.Count < 2) return "";
+        if (HostCount < 2) return "";
         var failed = HostStates.Values.Count(s => s == "failed");
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{HostStates.Values.Count(s => s is "succeeded" or "rolled_back")} of {HostStates.Count} hosts{(failed > 0 ? $", {failed} failed" : "")}"
+            $"{HostStates.Values.Count(s => s is "succeeded" or "rolled_back")} of {HostCount} hosts{(failed > 0 ? $", {failed} failed" : "")}"
         );
+    }
+
+    /// <summary>Copies the fields that never change from a step in an API response.</summary>
+    internal void LoadDefinition(JsonElement item)
+    {
+        (Name, Phase, IsManual) = (item.GetText("name"), item.GetText("phase"), item.GetByPath("ask").ValueKind == JsonValueKind.Object);
+        HostCount = (int)(item.GetInt64OrNull("host_counts.total") ?? 0);
+        foreach (var host in item.GetItems("hosts")) HostStates.TryAdd(host.GetText("host"), "pending");
+    }
+
+    /// <summary>Copies the state and result from a step in an API response.</summary>
+    internal void LoadResult(JsonElement item)
+    {
+        (State, Reason) = (item.GetText("state"), item.GetText("reason"));
+        (DurationMs, ExitCode) = (item.GetInt64OrNull("execution_ms"), (int?)item.GetInt64OrNull("exit_code"));
+        StartedAt = item.GetByPath("started_at") is { ValueKind: JsonValueKind.String } time && time.TryGetDateTimeOffset(out var started)
+            ? started
+            : null;
+        foreach (var host in item.GetItems("hosts"))
+            HostStates[host.GetText("host")] = HostResultFormatter.HasFailed(host) ? "failed" : host.GetText("state");
     }
 }
 
@@ -47,15 +70,19 @@ internal sealed class WatchedStep
 internal sealed class WatchedSession
 {
     private readonly SortedDictionary<int, WatchedStep> _steps = [];
-    private long _currentStep = 1;
+    private readonly bool _isReplaying;
     private bool _awaitsManualRollback;
+
+    // The step counts of a large run's latest snapshot. Undefined once a later event has been applied.
+    private JsonElement _totals;
 
     internal WatchedSession(JsonElement session, long since)
     {
         Id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
         LastEventId = since;
         LoadSnapshot(session);
-        if ((session.GetInt64OrNull("last_event_seq") ?? long.MaxValue) > since) ResetForReplay();
+        _isReplaying = (session.GetInt64OrNull("last_event_seq") ?? long.MaxValue) > since;
+        if (_isReplaying) ResetForReplay();
     }
 
     internal long Id { get; }
@@ -76,6 +103,13 @@ internal sealed class WatchedSession
 
     internal IEnumerable<WatchedStep> Steps => _steps.Values;
 
+    internal int StepCount => _steps.Count;
+
+    internal long CurrentStep { get; private set; } = 1;
+
+    /// <summary>Whether the last snapshot omitted some steps or hosts.</summary>
+    internal bool IsExcerpt { get; private set; }
+
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
 
     /// <summary>Replaces the current state with a session snapshot from the API.</summary>
@@ -88,30 +122,28 @@ internal sealed class WatchedSession
         WorkerId = session.GetText("worker_id");
         LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
         NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
-        _currentStep = session.GetInt64OrNull("current_step") ?? 1;
+        CurrentStep = session.GetInt64OrNull("current_step") ?? 1;
         _awaitsManualRollback = session.GetItems("steps").Any(s => s.GetText("rollback.state") == "pending");
+        IsExcerpt = BriefResponseReader.IsExcerpt(session);
+        _totals = IsExcerpt ? session.GetByPath("summary.step_states") : default;
+        for (var number = 1; IsExcerpt && number <= session.GetInt64OrNull("summary.step_count"); number++) GetOrAddStep(number);
         foreach (var item in session.GetItems("steps"))
         {
-            if (item.GetInt64OrNull("step_number") is not { } number)
-                continue;
-            _steps[(int)number] = new WatchedStep
-            {
-                Number = (int)number,
-                Name = item.GetText("name"),
-                Phase = item.GetText("phase"),
-                IsManual = item.GetByPath("ask").ValueKind == JsonValueKind.Object,
-                State = item.GetText("state"),
-                Reason = item.GetText("reason"),
-                DurationMs = item.GetInt64OrNull("execution_ms"),
-                ExitCode = (int?)item.GetInt64OrNull("exit_code"),
-                StartedAt =
-                    item.GetByPath("started_at").ValueKind == JsonValueKind.String
-                        && item.GetByPath("started_at").TryGetDateTimeOffset(out var started)
-                        ? started
-                        : null,
-            };
-            foreach (var host in item.GetItems("hosts"))
-                _steps[(int)number].HostStates[host.GetText("host")] = HostResultFormatter.HasFailed(host) ? "failed" : host.GetText("state");
+            if (item.GetInt64OrNull("step_number") is not { } number) continue;
+            var step = GetOrAddStep((int)number);
+            step.LoadDefinition(item);
+            step.LoadResult(item);
+        }
+    }
+
+    /// <summary>Adds steps that the brief form omitted. During a replay, their results come from the events instead.</summary>
+    internal void AddStepDetails(IEnumerable<JsonElement> items)
+    {
+        foreach (var item in items)
+        {
+            var step = GetOrAddStep((int)(item.GetInt64OrNull("step_number") ?? 1));
+            step.LoadDefinition(item);
+            if (!_isReplaying && step.State == "pending") step.LoadResult(item);
         }
     }
 
@@ -120,7 +152,7 @@ internal sealed class WatchedSession
     {
         if (envelope.GetInt64OrNull("event_id") is not { } id || id <= LastEventId)
             return false;
-        LastEventId = id;
+        (LastEventId, _totals) = (id, default);
         var kind = envelope.GetText("event");
         var payload = envelope.GetByPath("payload");
         ApplyToSession(kind, envelope, payload);
@@ -136,15 +168,15 @@ internal sealed class WatchedSession
 
     internal WatchedStep GetOrAddStep(int number)
     {
-        if (!_steps.TryGetValue(number, out var step)) _steps[number] = step = new WatchedStep { Number = number, Name = "", Phase = "" };
+        if (!_steps.TryGetValue(number, out var step)) _steps[number] = step = new WatchedStep { Number = number };
         return step;
     }
 
     /// <summary>Formats the session's outcome as one line, followed by the available actions if the session is paused.</summary>
     internal string FormatSummary()
     {
-        var succeededCount = _steps.Values.Count(s => s.State == "succeeded");
-        var skipped = _steps.Values.Count(s => s.State == "skipped") is > 0 and var number ? $", {number} skipped" : "";
+        var succeededCount = CountSteps("succeeded");
+        var skipped = CountSteps("skipped") is > 0 and var number ? $", {number} skipped" : "";
         var reason = Reason.Length > 0 ? $" ({Reason})" : "";
         var stoppedBySuffix = StoppedBy.Length > 0 && State is "paused" or "cancelled" ? " by " + StoppedBy : "";
         var nextActions = string.Concat(NextActionHints.Select(line => "\n" + line));
@@ -153,6 +185,10 @@ internal sealed class WatchedSession
             $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}{nextActions}"
         );
     }
+
+    private long CountSteps(string state) => _totals.ValueKind == JsonValueKind.Array
+        ? _totals.EnumerateArray().Where(total => total.GetText("state") == state).Sum(total => total.GetInt64OrNull("count") ?? 0)
+        : _steps.Values.Count(s => s.State == state);
 
     /// <summary>The commands that the user can run to continue the paused session, from the last snapshot.</summary>
     internal IReadOnlyList<string> NextActionHints { get; private set; } = [];
@@ -164,12 +200,12 @@ internal sealed class WatchedSession
     internal bool IsAwaitingAnswer => State == "paused" && (_awaitsManualRollback || (Reason.Length == 0 && NextPendingStep is { IsManual: true }));
 
     private WatchedStep? NextPendingStep =>
-        _steps.Values.FirstOrDefault(s => s.Number >= _currentStep && s.State is "pending" or "approved" or "awaiting_approval");
+        _steps.Values.FirstOrDefault(s => s.Number >= CurrentStep && s.State is "pending" or "approved" or "awaiting_approval");
 
     // Resets the state before events are replayed, so that later results do not appear early.
     private void ResetForReplay()
     {
-        (State, Reason, Detail, StoppedBy, WorkerId, NextActionHints, _currentStep, _awaitsManualRollback) = ("", "", "", "", "", [], 1, false);
+        (State, Reason, Detail, StoppedBy, WorkerId, NextActionHints, CurrentStep, _awaitsManualRollback) = ("", "", "", "", "", [], 1, false);
         foreach (var step in _steps.Values)
         {
             foreach (var host in step.HostStates.Keys) step.HostStates[host] = "pending";
@@ -195,7 +231,7 @@ internal sealed class WatchedSession
         };
         // For session-level events, the state in the payload takes precedence.
         if (kind.StartsWith("session.", StringComparison.Ordinal) && payload.GetText("to") is { Length: > 0 } targetState) newState = targetState;
-        if (payload.GetInt64OrNull("next_step") is { } next) _currentStep = next;
+        if (payload.GetInt64OrNull("next_step") is { } next) CurrentStep = next;
         if (newState is null) return;
         (State, StoppedBy, Detail, NextActionHints) = (newState, "", kind.StartsWith("session.", StringComparison.Ordinal)
             ? payload.GetText("detail")
@@ -208,7 +244,7 @@ internal sealed class WatchedSession
 
     private void ApplyToStep(WatchedStep step, string kind, JsonElement envelope, JsonElement payload)
     {
-        if (kind is "execution.step.started" or "execution.step.failed" or "execution.step.retrying") _currentStep = step.Number;
+        if (kind is "execution.step.started" or "execution.step.failed" or "execution.step.retrying") CurrentStep = step.Number;
         switch (kind)
         {
             case "execution.step.started":
@@ -219,7 +255,7 @@ internal sealed class WatchedSession
                         : null;
                 break;
             case "execution.step.completed":
-                _currentStep = step.Number + 1;
+                CurrentStep = step.Number + 1;
                 (step.State, step.DurationMs, step.ExitCode) = ("succeeded", payload.GetInt64OrNull("execution_ms"),
                     (int?)payload.GetInt64OrNull("exit_code"));
                 break;

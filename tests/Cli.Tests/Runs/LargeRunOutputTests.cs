@@ -1,0 +1,92 @@
+using Cavra.Actors.Cli.Tests.StandIn;
+
+namespace Cavra.Actors.Cli.Tests.Runs;
+
+/// <summary>Verifies that the CLI uses the brief form for text output, and the full form for JSON output and with earlier servers.</summary>
+public sealed class LargeRunOutputTests
+{
+    private const string GetRunRoute = "GET /api/v1/executions/7";
+
+    private const string BriefRun = """
+        {"session_id":7,"state":"failed","last_event_seq":2,"steps":[{"step_number":1,"name":"Drain (web-1)","state":"succeeded"}],
+         "approvals":[{"approval_id":"a-1","step_numbers":[1],"covers":{"count":5000,"first":1,"last":9999},"state":"approved",
+                       "quorum":"1 of approver","votes":[{"by":"anna","approved":true}]}],
+         "summary":{"complete":false,"step_count":10000,"step_states":[{"state":"succeeded","count":9999},{"state":"failed","count":1}],
+                    "host_counts":{"total":1000,"succeeded":999,"failed":1},
+                    "hosts":[{"host":"web-500","state":"failed","steps_done":9,"step_count":10,"step_number":5000,
+                              "failure":{"state":"failed","exit_code":3,"detail":"disk full"}}]}}
+        """;
+
+    [Fact]
+    public async Task RunShow_TextAndJson_RequestBriefAndFullForm()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(GetRunRoute, BriefRun);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "show", "7", "-o", "json")).ShouldBe(0, cli.Error);
+
+        api.Requests.Select(r => r.IsBrief).ShouldBe([true, false]);
+    }
+
+    [Theory]
+    [InlineData("Showing 1 of 10000 steps")]
+    [InlineData("10000 steps: 9999 succeeded, 1 failed")]
+    [InlineData("1000 hosts: 999 succeeded, 1 failed")]
+    [InlineData("disk full")]
+    [InlineData("step 1 to 9999 (5000 steps): approved")]
+    public async Task RunShow_LargeRun_PrintsTotals(string expected)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(GetRunRoute, BriefRun);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain(expected);
+    }
+
+    [Fact]
+    public async Task RunShow_ServerWithoutBriefForm_RequestsFullForm()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse(GetRunRoute, """{"code":"validation_failed","errors":{"view":["is not a parameter here"]}}""", 400)
+            .AddResponse(GetRunRoute, ApiResponseSamples.BuildSession("completed", lastEvent: 7));
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
+
+        api.Requests.Select(r => r.IsBrief).ShouldBe([true, false]);
+    }
+
+    [Fact]
+    public async Task RunWatch_EventOfOmittedStep_LoadsItsName()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse(GetRunRoute, BriefRun)
+            .AddResponse(GetRunRoute + "/steps?from=4901&limit=100", """{"items":[{"step_number":4950,"name":"Restart (web-495)"}]}""")
+            .AddEventScript(async connection =>
+            {
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "execution.step.started", step: 4950));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(2, "session.failed", """{"to":"failed"}"""));
+                await connection.CloseAsync(1000);
+            });
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain("step 4950 Restart (web-495): started");
+        cli.Out.ShouldContain("9999 of 10000 steps succeeded");
+    }
+
+    [Fact]
+    public async Task RunHosts_ServerWithoutRoute_ExplainsAlternative()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(GetRunRoute, ApiResponseSamples.BuildSession("completed", lastEvent: 7));
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "hosts", "7", "--state", "failed")).ShouldBe(1);
+
+        api.GetSingleRequest("GET", "/api/v1/executions/7/hosts?limit=50&state=failed");
+        cli.Error.ShouldContain("the server is too old for this command");
+    }
+}
