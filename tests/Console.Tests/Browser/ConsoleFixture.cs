@@ -68,9 +68,11 @@ public sealed class ConsoleFixture : IAsyncLifetime
     }
 
     /// <summary>Opens a new browser context for a user with the given roles who is not one of the built-in development identities.</summary>
-    internal async Task<BrowserUser> SignInWithRolesAsync(string subject, params string[] roles)
+    internal Task<BrowserUser> SignInWithRolesAsync(string subject, params string[] roles) => SignInWithTokenAsync(CreateToken(subject, roles));
+
+    /// <summary>Opens a new browser context for the user of a token, who can belong to any tenant.</summary>
+    internal async Task<BrowserUser> SignInWithTokenAsync(string token)
     {
-        var token = CreateToken(subject, roles);
         var user = await OpenSignedOutAsync();
         await user.Page.GotoAsync("/");
         await user.Page.EvaluateAsync(
@@ -81,10 +83,12 @@ public sealed class ConsoleFixture : IAsyncLifetime
     }
 
     /// <summary>Creates a token for any user of the demo tenant.</summary>
-    internal string CreateToken(string subject, params string[] roles)
+    internal string CreateToken(string subject, params string[] roles) => CreateTenantToken("demo", subject, roles);
+
+    internal string CreateTenantToken(string tenant, string subject, params string[] roles)
     {
         using var issuer = DevelopmentTokenIssuer.LoadOrCreate(Installation.Data);
-        return issuer.CreateToken(new() { Subject = subject, Tenant = "demo", Roles = [.. roles] }, TimeProvider.System);
+        return issuer.CreateToken(new() { Subject = subject, Tenant = tenant, Roles = [.. roles] }, TimeProvider.System);
     }
 
     /// <summary>Opens a new browser context with no user signed in.</summary>

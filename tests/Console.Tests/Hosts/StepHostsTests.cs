@@ -16,7 +16,7 @@ public sealed class StepHostsTests(ConsoleFixture fixture)
         var session = await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", "INC-6002");
         await using var person = await fixture.SignInAsync("viewer");
         var page = person.Page;
-        await page.RouteAsync($"**/api/v1/executions/{session}", async route =>
+        await page.RouteAsync($"**/api/v1/executions/{session}?view=brief", async route =>
         {
             var response = await route.FetchAsync();
             var view = JsonNode.Parse(await response.TextAsync())!;

@@ -13,7 +13,7 @@ export interface Vote {
   role: 'approver' | 'admin' | null
 }
 
-const of = (id: number) => ({ path: { id } })
+const of = (id: number) => ({ path: { id }, query: { view: 'brief' } })
 
 /** What people do to sessions. Each answer is the session's new state and is shown at once. */
 export function useCommands() {
@@ -21,6 +21,7 @@ export function useCommands() {
   const shown = async (changed: Promise<Session>) => {
     const answer = await changed
     queries.setQueryData(['session', answer.session_id], answer)
+    void queries.invalidateQueries({ queryKey: ['session', answer.session_id], predicate: (query) => query.queryKey.length > 2 })
     void queries.invalidateQueries({ queryKey: ['sessions'] })
     void queries.invalidateQueries({ queryKey: ['approvals'] })
     return answer

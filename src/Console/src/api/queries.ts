@@ -1,4 +1,5 @@
 import { keepPreviousData, queryOptions, useQuery } from '@tanstack/react-query'
+import { briefList, getBriefRun } from './brief'
 import { usualOf } from '../workspace/times'
 import { usePages } from './pages'
 import { asItIs, type BodyOf, byExample, get, post, put, type QueryOf } from './request'
@@ -7,7 +8,7 @@ import type { Approval, Preview, Runbook, RunbookText, Session, SessionEvent, St
 export const useSession = (id: number, at?: number) =>
   useQuery({
     queryKey: at === undefined ? ['session', id] : ['session-at', id, at],
-    queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id }, query: { at } }, signal }),
+    queryFn: ({ signal }) => getBriefRun(id, signal, at),
     placeholderData: keepPreviousData,
   })
 
@@ -36,7 +37,7 @@ export type SessionQuery = QueryOf<'/api/v1/executions'>
 export type CountQuery = QueryOf<'/api/v1/executions/counts'>
 
 export const useSessions = (query: SessionQuery) =>
-  usePages(['sessions', query], (cursor, signal) => get('/api/v1/executions', { params: { query: { ...query, steps: false, limit: 50, cursor } }, signal }))
+  usePages(['sessions', query], (cursor, signal) => get('/api/v1/executions', { params: { query: { ...query, ...briefList, limit: 50, cursor } }, signal }))
 
 export const useStateCounts = (query: CountQuery) =>
   useQuery({
@@ -51,7 +52,7 @@ export const useChain = (id: number, events: number) =>
 
 /** Open approvals without their steps: enough to count them and to say who may decide. */
 export const useApprovals = () =>
-  useQuery({ queryKey: ['approvals', 'open'], queryFn: () => get('/api/v1/approvals', { params: { query: { state: 'open', limit: 200, steps: false } } }) })
+  useQuery({ queryKey: ['approvals', 'open'], queryFn: () => get('/api/v1/approvals', { params: { query: { state: 'open', limit: 200, ...briefList } } }) })
 
 /** The same with everything that a decision rests on; of many hosts the first ones. */
 export const useApprovalCards = (state: 'open' | 'decided') =>
@@ -92,7 +93,7 @@ export const useFlags = () => useQuery({ queryKey: ['flags'], queryFn: () => get
 export const useFoundSessions = (text: string, limit: number) =>
   useQuery({
     queryKey: ['sessions', 'found', text.trim(), limit],
-    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { text: text.trim(), limit, steps: false } }, signal }),
+    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { text: text.trim(), limit, ...briefList } }, signal }),
     staleTime: 5000,
     placeholderData: keepPreviousData,
   })
@@ -139,7 +140,7 @@ export const useUsual = (runbook: string | undefined) =>
   useQuery({
     queryKey: ['usual', runbook],
     queryFn: async () => {
-      const page = await get('/api/v1/executions', { params: { query: { state: 'completed', runbook_id: runbook, steps: false, limit: 21 } } })
+      const page = await get('/api/v1/executions', { params: { query: { state: 'completed', runbook_id: runbook, ...briefList, limit: 21 } } })
       return usualOf(page.items)
     },
     enabled: !!runbook,

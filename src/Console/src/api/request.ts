@@ -69,7 +69,12 @@ async function send(request: Request): Promise<Response> {
     if (answer === null || answer.status === 502 || answer.status === 504) throw new Problem(0, { detail: 'Cannot reach the server. Nothing was lost. Try again when the server is available.' })
     if (answer.ok) return answer
     if (answer.status === 401 && (await renewed(bearer)) && attempt < mostTries) continue
-    throw new Problem(answer.status, await answer.json().then((b: unknown) => b as Record<string, unknown>, () => ({})))
+    const problem = new Problem(answer.status, await answer.json().then((b: unknown) => b as Record<string, unknown>, () => ({})))
+    const url = new URL(request.url)
+    if (request.method !== 'GET' || !problem.errors['view'] || !url.searchParams.has('view')) throw problem
+    // During a rolling upgrade, the request can reach a server that has only the full form.
+    url.searchParams.delete('view')
+    return send(new Request(url, { headers, signal }))
   }
 }
 

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { get } from '../api/request'
+import { getBriefRun } from '../api/brief'
 import type { RunbookText, Session } from '../api/shapes'
 import { Note } from '../design/Mark'
 import { inputsOf } from '../workspace/GivenInputs'
@@ -10,7 +10,7 @@ import { UserText } from '../workspace/UserText'
 export const useFormer = (id: number | undefined) =>
   useQuery({
     queryKey: ['former', id],
-    queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id: id! } }, signal }),
+    queryFn: ({ signal }) => getBriefRun(id!, signal),
     enabled: id !== undefined,
     staleTime: Infinity,
   })

@@ -252,7 +252,7 @@ function useStart(body: BodyOf<'post', '/api/v1/executions'>, preview: Preview |
     setBusy(true)
     setProblem(undefined)
     try {
-      const session = await post('/api/v1/executions', { params: { header: { 'Idempotency-Key': key.current.value } }, body })
+      const session = await post('/api/v1/executions', { params: { query: { view: 'brief' }, header: { 'Idempotency-Key': key.current.value } }, body })
       void queries.invalidateQueries({ queryKey: ['sessions'] })
       await navigate({ to: '/executions/$id', params: { id: String(session.session_id) } })
     } catch (e) {

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useRef } from 'react'
+import { briefList, getBriefRun } from '../api/brief'
 import { at } from '../api/base'
 import { live } from '../api/queries'
 import { get } from '../api/request'
@@ -20,21 +21,21 @@ export function useNotices(): void {
 
   const mine = useQuery({
     queryKey: ['followed', 'mine', me.subject],
-    queryFn: () => get('/api/v1/executions', { params: { query: { limit: 50, steps: false, requested_by: me.subject } } }),
+    queryFn: () => get('/api/v1/executions', { params: { query: { limit: 50, ...briefList, requested_by: me.subject } } }),
     enabled: choice.mine,
   }).data
   const runs = useQuery({
     queryKey: ['followed', 'runs', choice.runs.map((r) => r.id)],
     // One that is gone or cannot be read now must not keep the others from being told.
     queryFn: async () => {
-      const asked = await Promise.allSettled(choice.runs.map((r) => get('/api/v1/executions/{id}', { params: { path: { id: r.id } } })))
+      const asked = await Promise.allSettled(choice.runs.map((r) => getBriefRun(r.id)))
       return asked.flatMap((r) => (r.status === 'fulfilled' ? [r.value] : []))
     },
     enabled: choice.runs.length > 0,
   }).data
   const approvals = useQuery({
     queryKey: ['followed', 'approvals'],
-    queryFn: () => get('/api/v1/approvals', { params: { query: { state: 'open', limit: 200, steps: false } } }),
+    queryFn: () => get('/api/v1/approvals', { params: { query: { state: 'open', limit: 200, ...briefList } } }),
     enabled: choice.approvals,
   }).data
 

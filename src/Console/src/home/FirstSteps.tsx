@@ -1,3 +1,4 @@
+import { briefList } from '../api/brief'
 import { Wrong } from '../design/Mark'
 import { useQuery } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
@@ -23,9 +24,14 @@ export function FirstSteps() {
   const isQuiet = week !== undefined && runNumbers(week).runs < known
   const first = useQuery({
     queryKey: ['sessions', 'first'],
-    queryFn: () => get('/api/v1/executions', { params: { query: { limit: known } } }),
+    queryFn: () => get('/api/v1/executions', { params: { query: { limit: known, ...briefList } } }),
     enabled: isQuiet,
   }).data?.items
+  const hasApprovals = useQuery({
+    queryKey: ['approvals', 'any'],
+    queryFn: async () => (await get('/api/v1/approvals', { params: { query: { state: 'all', limit: 1, ...briefList } } })).items.length > 0,
+    enabled: isQuiet,
+  }).data
   const any = useFoundRunbooks('', 1, isQuiet).data?.items
   const samples = useNamedRunbooks(isQuiet ? [health.runbook, gated.runbook] : []).data
   if (!isQuiet || !first || !any || !samples || first.length >= known) return null
@@ -53,7 +59,7 @@ export function FirstSteps() {
           {operates && isEmpty && <span className="small muted">Add a runbook first (see step 3).</span>}
         </Step>
         <Step
-          done={first.some((s) => s.approvals.length > 0)}
+          done={!!hasApprovals}
           title="Get a change approved"
           text="Review the plan, then start the run. A step that makes changes waits until another user approves it."
         >

@@ -1,5 +1,6 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
+import { briefList } from '../api/brief'
 import { get } from '../api/request'
 import { RunRow } from './RunRow'
 
@@ -9,7 +10,7 @@ const shown = 6
 export function LatestRuns() {
   const runs = useQuery({
     queryKey: ['sessions', 'latest'],
-    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { limit: shown, steps: false } }, signal }),
+    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { limit: shown, ...briefList } }, signal }),
     placeholderData: keepPreviousData,
   }).data?.items
   if (!runs?.length) return null

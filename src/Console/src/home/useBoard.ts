@@ -1,5 +1,6 @@
 import { keepPreviousData, queryOptions, useQueries, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
+import { briefList, getBriefRun } from '../api/brief'
 import { openQuestion, whyQuery } from '../api/queries'
 import { get } from '../api/request'
 import type { ApprovalItem, Session, Why } from '../api/shapes'
@@ -20,7 +21,7 @@ const days = 3
 const states = ['paused', 'queued', 'assigning_worker', 'executing', 'rollback'] as const
 
 const list = async (query: Record<string, string | number | undefined>, signal: AbortSignal) =>
-  (await get('/api/v1/executions', { params: { query: { ...query, steps: false } }, signal })).items
+  (await get('/api/v1/executions', { params: { query: { ...query, ...briefList } }, signal })).items
 
 const useLive = () =>
   useQuery({
@@ -35,7 +36,7 @@ const useLive = () =>
 
 /** A paused run with its steps, which say what comes next. */
 export const pausedQuery = ({ session_id: id, last_event_seq: last }: Session) =>
-  queryOptions({ queryKey: ['paused-run', id, last], queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id } }, signal }), staleTime: Infinity })
+  queryOptions({ queryKey: ['paused-run', id, last], queryFn: ({ signal }) => getBriefRun(id, signal), staleTime: Infinity })
 
 export interface Board extends Flow<Session> {
   /** Paused runs that ask people something. */

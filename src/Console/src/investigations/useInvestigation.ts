@@ -1,5 +1,6 @@
 import { keepPreviousData, useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
+import { briefList } from '../api/brief'
 import { live } from '../api/queries'
 import { type BodyOf, byExample, get, post } from '../api/request'
 import type { Preview } from '../api/shapes'
@@ -16,7 +17,7 @@ export const useInvestigation = (id: number) =>
 export const useCommandsBelow = (id: number) =>
   useQuery({
     queryKey: ['sessions', 'below', id],
-    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { parent_id: id, limit: 200, steps: false } }, signal }),
+    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { parent_id: id, limit: 200, ...briefList } }, signal }),
     refetchInterval: (query) => (query.state.data?.items.some(live) ? 1500 : 5000),
     select: (page) => page.items,
   })

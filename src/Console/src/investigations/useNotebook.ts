@@ -29,7 +29,7 @@ export function useNotebookChange(id: number) {
 /** A run with its hosts and output, which lists do not include. It is reloaded until it ends. */
 export const useRun = (id: number) =>
   useQuery({
-    queryKey: ['session', id],
+    queryKey: ['session', id, 'full'],
     queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id } }, signal }),
     staleTime: (query) => (query.state.data && !live(query.state.data) ? Infinity : 0),
     refetchInterval: (query) => (query.state.data && live(query.state.data) ? 1000 : false),

@@ -1,13 +1,17 @@
-import { Link } from '@tanstack/react-router'
+import { useMutation } from '@tanstack/react-query'
+import { Link, useNavigate } from '@tanstack/react-router'
+import { isExcerpt } from '../api/brief'
 import { live, useRunbook } from '../api/queries'
 import { useCommands } from '../api/commands'
+import { get } from '../api/request'
 import type { Session, Why } from '../api/shapes'
 import { useMe } from '../api/session'
 import { Menu } from '../design/Menu'
 import { confirm } from '../shell/confirm'
 import { useOffered } from '../shell/doing'
+import { toast } from '../shell/toasts'
 import { OpenHolder } from './Holder'
-import { findRerunHosts, type StepTarget } from './hosts'
+import { findRerunHosts, hostOverviewOf, totalOf, type StepTarget } from './hosts'
 import { actionsOf } from './runActions'
 
 /** What an operator most likely does next to the run in its present state; the rest is in a menu. */
@@ -45,15 +49,36 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
 
 /** After a rollout that did not do all: the same run on those hosts alone, where the runbook takes hosts. */
 function AgainOnSome({ session }: { session: Session }) {
-  const isPartial = findRerunHosts(session, []).remaining.length > 0
+  const { counts } = hostOverviewOf(session)
+  const isPartial = isExcerpt(session) ? totalOf(counts) > 1 && (session.state !== 'completed' || counts.succeeded < totalOf(counts)) : findRerunHosts(session, []).remaining.length > 0
   const runbook = useRunbook(isPartial ? session.runbook_id : undefined).data?.runbook
   if (!isPartial || runbook?.inputs?.filter((i) => i.type === 'hosts').length !== 1) return null
   const sections = Object.values(runbook).filter(Array.isArray).flat() as StepTarget[]
+  if (isExcerpt(session)) return <RerunLargeRun id={session.session_id} sections={sections} />
   const { all, failed, remaining } = findRerunHosts(session, sections)
   if (all.length < 2 || remaining.length === 0) return null
   return (
     <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id, hosts: remaining.join(', ') }} className="button small">
       {failed.length === remaining.length ? 'Rerun on failed hosts' : 'Rerun on remaining hosts'}
     </Link>
+  )
+}
+
+/** Finding the remaining hosts takes every step's results, so the full run is fetched only when the user clicks. */
+function RerunLargeRun({ id, sections }: { id: number; sections: readonly StepTarget[] }) {
+  const navigate = useNavigate()
+  const rerun = useMutation({
+    mutationFn: async () => {
+      const run = await get('/api/v1/executions/{id}', { params: { path: { id } } })
+      const { remaining } = findRerunHosts(run, sections)
+      if (remaining.length === 0) throw new Error('The run completed on all of its hosts.')
+      await navigate({ to: '/executions/new', search: { again: id, runbook: run.runbook_id, hosts: remaining.join(', ') } })
+    },
+    onError: (error) => toast('wait', 'info', error.message),
+  })
+  return (
+    <button type="button" className="button small" disabled={rerun.isPending} onClick={() => rerun.mutate()}>
+      Rerun on remaining hosts
+    </button>
   )
 }

@@ -32,12 +32,12 @@ export function ApprovalBanner({ session, approval }: { session: Session; approv
       <div className="row wrap">
         <Icon name="waiting" size={18} />
         <h2>
-          {steps.length === 1 ? (
+          {steps.length === 1 && !approval.covers ? (
             <>
               Step {steps[0]!.step_number} requires approval: <UserText>{steps[0]!.name}</UserText>
             </>
           ) : (
-            `Steps ${stepNumbers(approval.step_numbers)} require approval`
+            `${coveredText(approval)} require approval`
           )}
         </h2>
         {approval.expires_at && (
@@ -74,6 +74,11 @@ export function ApprovalBanner({ session, approval }: { session: Session; approv
       </div>
     </section>
   )
+}
+
+function coveredText({ covers, step_numbers: numbers }: Approval): string {
+  if (!covers) return `Steps ${stepNumbers(numbers)}`
+  return covers.count === covers.last - covers.first + 1 ? `Steps ${covers.first} to ${covers.last}` : `${covers.count} steps from ${covers.first} to ${covers.last}`
 }
 
 interface GroundsProps {

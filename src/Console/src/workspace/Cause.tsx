@@ -1,3 +1,4 @@
+import { countSteps } from '../api/brief'
 import { live, openQuestion } from '../api/queries'
 import type { Session, Why } from '../api/shapes'
 import { count } from '../design/text'
@@ -66,7 +67,7 @@ export function Cause({ session, stream, past, wait, onError }: Props) {
   return past ? <span className="outcome" /> : <Pace session={session} />
 }
 
-const done = ({ steps }: Session): string => {
-  const [ran, skipped] = [steps.filter((s) => s.state === 'succeeded').length, steps.filter((s) => s.state === 'skipped').length]
+const done = (session: Session): string => {
+  const [ran, skipped] = [countSteps(session, 'succeeded'), countSteps(session, 'skipped')]
   return `${count(ran, 'step')} succeeded${skipped > 0 ? `, ${skipped} skipped` : ''}`
 }

@@ -1,12 +1,13 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
+import { briefList } from '../api/brief'
 import { get } from '../api/request'
 import type { Session } from '../api/shapes'
 import { Icon } from '../design/Icon'
 
 /** The newest run of the same runbook besides this one; undefined until that is known, null when there is none. */
 function useOther(session: Session, state: string | undefined, wanted: boolean): Session | null | undefined {
-  const query = { runbook_id: session.runbook_id, environment: session.environment, state, limit: 2, steps: false }
+  const query = { runbook_id: session.runbook_id, environment: session.environment, state, limit: 2, ...briefList }
   return useQuery({
     queryKey: ['sessions', 'other', session.session_id, query],
     queryFn: async ({ signal }) => {

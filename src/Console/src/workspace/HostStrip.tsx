@@ -1,36 +1,45 @@
 import { useMemo } from 'react'
+import { isExcerpt } from '../api/brief'
 import { live } from '../api/queries'
+import { get } from '../api/request'
 import type { Session } from '../api/shapes'
 import { Icon } from '../design/Icon'
+import { Popup } from '../design/Popup'
 import { lookOf, stepLooks } from '../design/states'
-import { hostGroups, hostsOfRun, inOrder, mostListed, wordOf, type RunHost } from './hosts'
+import { HostPages } from './HostPages'
+import { countsText, hostGroups, hostOverviewOf, inOrder, mostListed, toRunHost, totalOf, wordOf, type GroupCounts, type RunHost } from './hosts'
+import { runKey } from './runKey'
 import './strip.css'
 
 interface Props {
   session: Session
+  /** The event at which the run is shown; undefined for the present. */
+  at: number | undefined
   /** The host whose output alone is shown. */
   chosen: string | undefined
   onChoose: (host: string, step: number) => void
 }
 
 /** How far a run is on each of its hosts, in one line. Of many, those that failed or run are named and the rest is counted. */
-export function HostStrip({ session, chosen, onChoose }: Props) {
-  const hosts = useMemo(() => hostsOfRun(session), [session])
-  if (hosts.length < 2) return null
+export function HostStrip({ session, at, chosen, onChoose }: Props) {
+  const { counts, hosts } = useMemo(() => hostOverviewOf(session), [session])
+  if (totalOf(counts) < 2) return null
   const over = !live(session)
-  const counts = inOrder.map((group) => ({ group, number: hosts.filter((h) => h.group === group).length })).filter((g) => g.number > 0)
-  const isLong = hosts.length > mostListed
+  const isLong = isExcerpt(session) || hosts.length > mostListed
   const named = isLong ? hosts.filter((h) => h.group === 'failed' || h.group === 'running').slice(0, mostListed) : hosts
   return (
     <section className="host-strip" aria-label="Hosts in this run">
       {isLong && (
         <span className="pips" aria-hidden>
-          {counts.map((c) => (
-            <span key={c.group} className={`pip pip-${hostGroups[c.group].look}`} style={{ flexGrow: c.number }} />
-          ))}
+          {inOrder.map((group) => counts[group] > 0 && <span key={group} className={`pip pip-${hostGroups[group].look}`} style={{ flexGrow: counts[group] }} />)}
         </span>
       )}
-      <span className="small muted">{counts.map((c) => `${c.number.toLocaleString('en')} ${wordOf(c.group, over)}`).join(', ')}</span>
+      <span className="small muted">{countsText(counts, over)}</span>
+      {isExcerpt(session) && (
+        <Popup look="quiet" isLazy content={() => <AllHosts session={session} at={at} counts={counts} chosen={chosen} onChoose={onChoose} />}>
+          All hosts
+        </Popup>
+      )}
       <ul>
         {named.map((h) => (
           <li key={h.host}>
@@ -39,6 +48,18 @@ export function HostStrip({ session, chosen, onChoose }: Props) {
         ))}
       </ul>
     </section>
+  )
+}
+
+function AllHosts({ session, at, counts, chosen, onChoose }: Props & { counts: GroupCounts }) {
+  const id = session.session_id
+  const over = !live(session)
+  return (
+    <div className="all-hosts stack tight">
+      <HostPages queryKey={[...runKey(id, at), 'hosts']} fetchPage={(query, signal) => get('/api/v1/executions/{id}/hosts', { params: { path: { id }, query: { ...query, at } }, signal })} counts={counts} over={over}>
+        {(host) => <Cell host={toRunHost(host)} over={over} chosen={host.host === chosen} onChoose={onChoose} />}
+      </HostPages>
+    </div>
   )
 }
 

@@ -1,4 +1,5 @@
 import { useMemo } from 'react'
+import { countSteps } from '../api/brief'
 import type { Session, Step } from '../api/shapes'
 import { voteRight } from '../approvals/right'
 import { plain, sentence } from '../design/states'
@@ -11,7 +12,7 @@ import { UserText } from './UserText'
 export function Outcome({ session, stream }: { session: Session; stream: SessionStream }) {
   const step = failedStep(session)
   const order = orderOf(session, stream.events)
-  const undone = session.steps.filter((s) => s.state === 'rolled_back').length
+  const undone = countSteps(session, 'rolled_back')
   const cancelled = session.state === 'cancelled'
   return (
     <>

@@ -1,5 +1,6 @@
 import { getRouteApi } from '@tanstack/react-router'
 import { useDeferredValue, useEffect, useMemo, useRef, useState } from 'react'
+import { countSteps } from '../api/brief'
 import { live } from '../api/queries'
 import type { Session } from '../api/shapes'
 import { Icon } from '../design/Icon'
@@ -94,7 +95,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
       {running && (
         <p className="output-now small">
           <span className="clip">
-            Step {running.step_number} of {session.steps.length}: <UserText>{running.name}</UserText>
+            Step {running.step_number} of {countSteps(session)}: <UserText>{running.name}</UserText>
           </span>
           {running.started_at && <Elapsed from={running.started_at} />}
         </p>

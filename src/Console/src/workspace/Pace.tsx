@@ -1,3 +1,4 @@
+import { countSteps } from '../api/brief'
 import { live, useUsual } from '../api/queries'
 import type { Session } from '../api/shapes'
 import { duration } from '../design/text'
@@ -29,7 +30,7 @@ export function Pace({ session }: { session: Session }) {
       <span className="row wrap">
         {step && (
           <span>
-            Step {step.step_number} of {session.steps.length}: <UserText>{step.name}</UserText>
+            Step {step.step_number} of {countSteps(session)}: <UserText>{step.name}</UserText>
           </span>
         )}
         {isKnown && (

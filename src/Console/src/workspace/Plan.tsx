@@ -1,3 +1,5 @@
+import { useQuery } from '@tanstack/react-query'
+import { get } from '../api/request'
 import type { Session, SessionEvent } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
 import { nobodyAsked } from '../approvals/right'
@@ -9,21 +11,21 @@ import { approvalLooks, lookOf, plain, sentence } from '../design/states'
 import { short } from '../design/text'
 import { Where } from '../design/Where'
 import { decisionOf, passedOver } from './decision'
-import { Hundreds } from './Hundreds'
 import { Rules } from './Rules'
 import { Sandbox } from './Sandbox'
+import { StepPages } from './StepPages'
 import { UserText } from './UserText'
 
 /** What policy said of each step, and who agreed to it: the sheet that was shown before the start, with what became of it. */
-export function Plan({ session, events }: { session: Session; events: readonly SessionEvent[] }) {
+export function Plan({ session, at, events }: { session: Session; at: number | undefined; events: readonly SessionEvent[] }) {
   return (
     <div className="plan">
       <p className="muted small">Approval mode: {plain(session.validation_mode)}</p>
-      <Hundreds steps={session.steps} near={[session.current_step]}>{(step) => {
+      <StepPages session={session} at={at}>{(steps, approvals) => steps.map((step) => {
         const decided = decisionOf(events, step.step_number)
         const alone = nobodyAsked(session) && passedOver(events, step.step_number)
-        const place = { connector: step.connector, hosts: (step.hosts ?? []).map((h) => h.host), rollout: step.rollout }
-        const approval = session.approvals.findLast((a) => a.step_numbers.includes(step.step_number))
+        const place = { connector: step.connector, hosts: (step.hosts ?? []).map((h) => h.host), host_count: step.host_counts?.total, rollout: step.rollout }
+        const approval = approvals.findLast((a) => a.step_numbers.includes(step.step_number))
         return (
           <article key={step.step_number}>
             <div className="row wrap">
@@ -40,7 +42,7 @@ export function Plan({ session, events }: { session: Session; events: readonly S
                 <>
                   <dt>Runs on</dt>
                   <dd>
-                    <Where place={place} />
+                    <Where place={place} all={() => <HostNames session={session.session_id} step={step.step_number} />} />
                   </dd>
                 </>
               )}
@@ -78,9 +80,28 @@ export function Plan({ session, events }: { session: Session; events: readonly S
             </dl>
           </article>
         )
-      }}</Hundreds>
+      })}</StepPages>
     </div>
   )
+}
+
+/** The names of all hosts of a step, fetched page by page. */
+function HostNames({ session, step }: { session: number; step: number }) {
+  const { data, error } = useQuery({
+    queryKey: ['step-host-names', session, step],
+    queryFn: async ({ signal }) => {
+      const names: string[] = []
+      let cursor: string | undefined
+      do {
+        const page = await get('/api/v1/executions/{id}/steps/{step}/hosts', { params: { path: { id: session, step }, query: { limit: 200, cursor } }, signal })
+        names.push(...page.items.map((h) => h.host))
+        cursor = page.next_cursor ?? undefined
+      } while (cursor)
+      return names.join(', ')
+    },
+    staleTime: Infinity,
+  })
+  return data ?? error?.message ?? 'Loading…'
 }
 
 export function Verdict({ verdict }: { verdict: string }) {

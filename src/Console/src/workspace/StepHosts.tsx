@@ -1,14 +1,20 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { useMemo, useRef, useState } from 'react'
+import { get } from '../api/request'
 import type { Step, StepHost } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { Mark } from '../design/Mark'
 import { plain } from '../design/states'
 import { count, duration } from '../design/text'
-import { countHosts, groupOf, hostGroups, hostLook, hostsText, mostListed, sorted, wordOf, type HostGroup } from './hosts'
+import { HostPages } from './HostPages'
+import { countHosts, countStepHosts, countsText, groupOf, hostGroups, hostLook, mostListed, sorted, totalOf, wordOf, type HostGroup } from './hosts'
+import { runKey } from './runKey'
 import { UserText } from './UserText'
 
 interface Props {
+  session: number
+  /** The event at which the run is shown; undefined for the present. */
+  at: number | undefined
   step: Step
   /** The host whose output alone is shown. */
   chosen: string | undefined
@@ -18,16 +24,27 @@ interface Props {
 const isOver = (step: Step) => ['succeeded', 'failed', 'rolled_back', 'skipped'].includes(step.state)
 
 /** What has become of a step on each of its hosts. */
-export function StepHosts({ step, chosen, onChoose }: Props) {
+export function StepHosts({ session, at, step, chosen, onChoose }: Props) {
   const hosts = step.hosts ?? []
   if (hosts.length === 0) return null
   const over = isOver(step)
+  const counts = countStepHosts(step)
+  const path = { id: session, step: step.step_number }
   return (
     <section className="hosts stack tight" aria-label={`Hosts in step ${step.step_number}`}>
       <p className="small muted">
-        {count(hosts.length, 'host')}: {hostsText(hosts, over)}
+        {count(totalOf(counts), 'host')}: {countsText(counts, over)}
       </p>
-      {hosts.length > mostListed ? (
+      {step.host_counts ? (
+        <HostPages
+          queryKey={[...runKey(session, at), 'step-hosts', step.step_number]}
+          fetchPage={(query, signal) => get('/api/v1/executions/{id}/steps/{step}/hosts', { params: { path, query: { ...query, at } }, signal })}
+          counts={counts}
+          over={over}
+        >
+          {(host) => <HostRow host={host} over={over} chosen={host.host === chosen} onChoose={onChoose} />}
+        </HostPages>
+      ) : hosts.length > mostListed ? (
         <ManyHosts hosts={hosts} over={over} chosen={chosen} onChoose={onChoose} />
       ) : (
         <ul className="host-list">

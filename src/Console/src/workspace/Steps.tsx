@@ -13,12 +13,12 @@ import { count, duration } from '../design/text'
 import { Elapsed } from '../design/Time'
 import { otherTargets, rolloutText, Where } from '../design/Where'
 import { decisionOf, passedOver } from './decision'
-import { countHosts } from './hosts'
-import { Hundreds } from './Hundreds'
+import { countStepHosts, totalOf } from './hosts'
 import { KeptFiles } from './KeptFiles'
 import { Rules } from './Rules'
 import { Sandbox } from './Sandbox'
 import { StepHosts } from './StepHosts'
+import { StepPages } from './StepPages'
 import { UserText } from './UserText'
 
 const phases: Record<string, string> = { precheck: 'Pre-checks', main: 'Steps', postcheck: 'Post-checks' }
@@ -30,6 +30,8 @@ interface Choice {
   events: readonly SessionEvent[]
   /** The time of the moment that is shown; undefined for the present. */
   then: string | undefined
+  /** The event at which the run is shown; undefined for the present. */
+  at: number | undefined
   chosen: number | undefined
   /** The host of the chosen step whose output alone is shown. */
   host: string | undefined
@@ -39,7 +41,15 @@ interface Choice {
 
 /** The session's steps by phase. One is chosen at a time: it shows its command, and the output of it alone. */
 export function Steps({ session, ...rest }: { session: Session } & Choice) {
-  const groups = Object.entries(phases).map(([phase, title]) => ({ phase, title, steps: session.steps.filter((s) => s.phase === phase) }))
+  return (
+    <StepPages session={session} at={rest.at} selected={rest.chosen}>
+      {(steps, approvals) => <StepList session={session} steps={steps} approvals={approvals} {...rest} />}
+    </StepPages>
+  )
+}
+
+function StepList({ session, steps, approvals, ...rest }: { session: Session; steps: readonly Step[]; approvals: readonly Approval[] } & Choice) {
+  const groups = Object.entries(phases).map(([phase, title]) => ({ phase, title, steps: steps.filter((s) => s.phase === phase) }))
   const noReturn = pointOfNoReturn(session.steps)
   // Looked for among all events only where it can be.
   const isAlone = nobodyAsked(session) !== undefined
@@ -51,16 +61,25 @@ export function Steps({ session, ...rest }: { session: Session } & Choice) {
           <li key={group.phase}>
             <h2>{group.title}</h2>
             <ol>
-              <Hundreds steps={group.steps} near={[live(session) ? session.current_step : null, rest.chosen]}>
-                {(step) => <Fragment key={step.step_number}>
+              {group.steps.map((step) => (
+                <Fragment key={step.step_number}>
                   {step.step_number === noReturn && (
                     <li className="no-return">
                       <Icon name="noReturn" size={13} /> Point of no return
                     </li>
                   )}
-                  <StepRow session={session.session_id} step={step} approval={session.approvals.findLast((a) => a.step_numbers.includes(step.step_number))} current={live(session) && session.current_step === step.step_number} over={!live(session)} isAsking={rest.then === undefined && openQuestion(session)?.step_number === step.step_number} alone={isAlone ? passedOver(rest.events, step.step_number) : undefined} {...rest} />
-                </Fragment>}
-              </Hundreds>
+                  <StepRow
+                    session={session.session_id}
+                    step={step}
+                    approval={approvals.findLast((a) => a.step_numbers.includes(step.step_number))}
+                    current={live(session) && session.current_step === step.step_number}
+                    over={!live(session)}
+                    isAsking={rest.then === undefined && openQuestion(session)?.step_number === step.step_number}
+                    alone={isAlone ? passedOver(rest.events, step.step_number) : undefined}
+                    {...rest}
+                  />
+                </Fragment>
+              ))}
             </ol>
           </li>
         ))}
@@ -84,9 +103,9 @@ interface RowProps extends Choice {
   alone: string | undefined
 }
 
-function StepRow({ session, step, approval, current, over, isAsking, alone, events, then, chosen: number, host, onChoose, onHost }: RowProps) {
+function StepRow({ session, step, approval, current, over, isAsking, alone, events, then, at, chosen: number, host, onChoose, onHost }: RowProps) {
   const isPending = step.state === 'pending'
-  const isPartlyDone = isPending && !!step.hosts?.some((h) => h.state === 'succeeded')
+  const isPartlyDone = isPending && countStepHosts(step).succeeded > 0
   const look = isAsking ? stepNeedsAnswer : isPartlyDone ? partlyDone : over && isPending ? notRun : stepLook(step)
   const chosen = number === step.step_number
   return (
@@ -110,17 +129,17 @@ function StepRow({ session, step, approval, current, over, isAsking, alone, even
         </span>
         <Gates step={step} approval={approval} alone={alone} />
       </button>
-      {chosen && <StepDetail session={session} step={step} approval={approval} alone={alone} events={events} host={host} onHost={onHost} />}
+      {chosen && <StepDetail session={session} step={step} approval={approval} alone={alone} events={events} at={at} host={host} onHost={onHost} />}
     </li>
   )
 }
 
 /** How far a step is on its hosts. */
 function HostsDone({ step }: { step: Step }) {
-  const hosts = step.hosts ?? []
-  if (hosts.length === 0) return null
-  const { succeeded } = countHosts(hosts)
-  return <span className="faint">{step.state === 'running' || step.state === 'failed' ? `${succeeded.toLocaleString('en')} of ${count(hosts.length, 'host')}` : count(hosts.length, 'host')}</span>
+  const counts = countStepHosts(step)
+  const total = totalOf(counts)
+  if (total === 0) return null
+  return <span className="faint">{step.state === 'running' || step.state === 'failed' ? `${counts.succeeded.toLocaleString('en')} of ${count(total, 'host')}` : count(total, 'host')}</span>
 }
 
 function Gates({ step, approval, alone }: { step: Step; approval: Approval | undefined; alone: string | undefined }) {
@@ -147,7 +166,7 @@ function Gates({ step, approval, alone }: { step: Step; approval: Approval | und
   )
 }
 
-function StepDetail({ session, step, approval, alone, events, host, onHost }: Pick<RowProps, 'session' | 'step' | 'approval' | 'alone' | 'events' | 'host' | 'onHost'>) {
+function StepDetail({ session, step, approval, alone, events, at, host, onHost }: Pick<RowProps, 'session' | 'step' | 'approval' | 'alone' | 'events' | 'at' | 'host' | 'onHost'>) {
   const decided = decisionOf(events, step.step_number)
   const targets = otherTargets(step.targets, (step.hosts ?? []).map((h) => h.host))
   return (
@@ -158,7 +177,7 @@ function StepDetail({ session, step, approval, alone, events, host, onHost }: Pi
           <UserText>{step.detail}</UserText>
         </p>
       )}
-      <StepHosts step={step} chosen={host} onChoose={onHost} />
+      <StepHosts session={session} at={at} step={step} chosen={host} onChoose={onHost} />
       <dl className="facts">
         <KeptFiles session={session} step={step} host={host} />
         {step.when && step.state !== 'skipped' && (

@@ -1,10 +1,11 @@
 import { useMemo } from 'react'
 import { live } from '../api/queries'
-import type { Session, SessionEvent } from '../api/shapes'
+import type { Session, SessionEvent, Step } from '../api/shapes'
 import { duration } from '../design/text'
 import { timeOfDay, useNow } from '../design/Time'
 import type { Comment } from './useComments'
 import { timeSpans, type TimeSpan, type Track } from './spans'
+import { StepPages } from './StepPages'
 import { UserText } from './UserText'
 
 const legend: Record<Track, string> = { queue: 'Queued', wait: 'Waiting for approval', run: 'Running', failed: 'Failed', rollback: 'Rolling back', pause: 'Paused' }
@@ -12,6 +13,8 @@ const ticks = 5
 
 interface Props {
   session: Session
+  /** The event at which the run is shown; undefined for the present. */
+  at: number | undefined
   events: readonly SessionEvent[]
   version: number
   /** Where a past moment ends; undefined for the present. */
@@ -20,14 +23,22 @@ interface Props {
 }
 
 /** A Gantt chart of the session, waits included: at a glance, whether machines or people took the time. */
-export function Timeline({ session, events, version, then, comments }: Props) {
+export function Timeline(props: Props) {
+  return (
+    <StepPages session={props.session} at={props.at}>
+      {(steps) => <Chart {...props} steps={steps} />}
+    </StepPages>
+  )
+}
+
+function Chart({ session, steps, events, version, then, comments }: Props & { steps: readonly Step[] }) {
   const now = useNow()
   const spans = useMemo(() => timeSpans(events), [events, version])
   const from = Date.parse(session.created_at)
   const to = Math.max(from + 1000, then ? Date.parse(then) : live(session) ? now : Date.parse(session.completed_at ?? session.created_at))
   const rows: { name: string; spans: TimeSpan[] }[] = [
     { name: 'Run', spans: spans.filter((s) => s.step === null) },
-    ...session.steps.map((s) => ({ name: `${s.step_number}. ${s.name}`, spans: spans.filter((one) => one.step === s.step_number) })),
+    ...steps.map((s) => ({ name: `${s.step_number}. ${s.name}`, spans: spans.filter((one) => one.step === s.step_number) })),
   ]
   const used = [...new Set(spans.map((s) => s.track))]
   return (

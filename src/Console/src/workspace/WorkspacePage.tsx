@@ -1,9 +1,11 @@
 import { getRouteApi } from '@tanstack/react-router'
 import { useEffect, useMemo, useRef, useState } from 'react'
+import { isExcerpt } from '../api/brief'
 import { live, openApproval, openQuestion, useFlags, useSession } from '../api/queries'
 import type { Session } from '../api/shapes'
 import { Tabs } from '../design/Tabs'
 import { lookOf, sessionLooks } from '../design/states'
+import { count } from '../design/text'
 import { useKeys } from '../shell/keys'
 import { PageProblem } from '../shell/PageProblem'
 import { ApprovalBanner } from './ApprovalBanner'
@@ -39,21 +41,30 @@ const tabs = [
   { id: 'evidence', label: 'Evidence', key: 'v' },
 ] as const
 
+/** The Events and Timeline tabs load a large run's whole history without asking if it has at most this many events. */
+const maxAutoLoadedEvents = 5000
+
 type TabId = (typeof tabs)[number]['id']
 
 export function WorkspacePage() {
   const id = Number(route.useParams().id)
-  const { at } = route.useSearch()
+  const { at, event, step, tab } = route.useSearch()
   const now = useSession(id)
   const past = useSession(id, at)
-  const stream = useStream(id)
-  const present = useMemo(() => now.data && stream && withHosts(now.data, stream.events), [now.data, stream, stream?.version])
+  const run = now.data?.session_id === id ? now.data : undefined
+  // The run whose whole history was requested. It stays loaded when the user goes back to another tab.
+  const [loadedRun, setLoadedRun] = useState<number>()
+  const showsHistory = (tab === 'events' || tab === 'timeline') && !!run && run.last_event_seq <= maxAutoLoadedEvents
+  if (loadedRun !== id && (at !== undefined || event !== undefined || showsHistory)) setLoadedRun(id)
+  const stream = useStream(run, loadedRun === id, step ?? (run && failedStep(run)?.step_number))
+  const present = useMemo(() => (run && stream && !isExcerpt(run) ? withHosts(run, stream.events) : run), [run, stream, stream?.version])
+  const loadAll = () => setLoadedRun(id)
   if (now.error && !now.data) return <PageProblem error={now.error} reset={() => void now.refetch()} />
   // While the next session loads, the last one's data are still there.
-  if (!present || present.session_id !== id || !stream) return <p className="page muted">Loading run {id}…</p>
-  if (at === undefined) return <Workspace key={id} session={present} now={present} stream={stream} problem={undefined} busy={false} />
+  if (!present || !stream) return <p className="page muted">Loading run {id}…</p>
+  if (at === undefined) return <Workspace key={id} session={present} now={present} stream={stream} problem={undefined} busy={false} onLoadAll={loadAll} />
   const then = past.data?.session_id === id ? past.data : present
-  return <Workspace key={id} session={then} now={present} stream={stream} problem={past.error?.message} busy={past.isPlaceholderData} />
+  return <Workspace key={id} session={then} now={present} stream={stream} problem={past.error?.message} busy={past.isPlaceholderData} onLoadAll={loadAll} />
 }
 
 interface Props {
@@ -65,9 +76,11 @@ interface Props {
   problem: string | undefined
   /** Whether another moment is being fetched. */
   busy: boolean
+  /** Loads the whole history of a large run. */
+  onLoadAll: () => void
 }
 
-function Workspace({ session, now, stream, problem, busy }: Props) {
+function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
   const { tab: wanted, at: asked, step, host, event, line, question: linkedQuestion } = route.useSearch()
   const navigate = route.useNavigate()
   const flags = useFlags().data?.items
@@ -132,6 +145,7 @@ function Workspace({ session, now, stream, problem, busy }: Props) {
       {at === undefined && <Waiting wait={wait} />}
       <HostStrip
         session={session}
+        at={at}
         chosen={host}
         onChoose={(name, number) => void navigate({ search: (s) => ({ ...s, step: number, host: s.host === name ? undefined : name, line: undefined, tab: undefined }), replace: true })}
       />
@@ -139,6 +153,7 @@ function Workspace({ session, now, stream, problem, busy }: Props) {
         <StepsPane follow={follow && at === undefined} current={live(now) ? now.current_step : null}>
           <Steps
             session={session}
+            at={at}
             then={then}
             events={events}
             chosen={open}
@@ -149,17 +164,25 @@ function Workspace({ session, now, stream, problem, busy }: Props) {
         </StepsPane>
         <section className="detail-pane" aria-label="Details" ref={details}>
           {!plain && <Tabs tabs={tabs} value={tab} onChange={show} label="Details" />}
+          {stream.after > 0 && tab !== 'evidence' && (tab !== 'output' || now.steps.some((s) => s.started_at)) && (
+            <p className="partial-history small muted">
+              Only the latest events and those of the selected step are loaded.{' '}
+              <button type="button" className="link" onClick={onLoadAll}>
+                Load all {count(now.last_event_seq, 'event')}
+              </button>
+            </p>
+          )}
           <div className="tab-panel" id="tab-panel" tabIndex={tab === 'timeline' || tab === 'plan' ? 0 : undefined} role={plain ? undefined : 'tabpanel'} aria-labelledby={plain ? undefined : `tab-${tab}`}>
             {(plain || tab === 'output') && <Output session={session} stream={stream} at={at} follow={follow} onFollow={setFollow} />}
             {!plain && tab === 'timeline' && (
               <>
-                <Timeline session={session} events={events} version={stream.version} then={then} comments={said} />
+                <Timeline session={session} at={at} events={events} version={stream.version} then={then} comments={said} />
                 <Comments session={now.session_id} comments={said} past={then !== undefined} writing={writing} />
               </>
             )}
-            {!plain && tab === 'plan' && <Plan session={session} events={events} />}
+            {!plain && tab === 'plan' && <Plan session={session} at={at} events={events} />}
             {!plain && tab === 'events' && <Events events={stream.events} session={now} />}
-            {!plain && tab === 'evidence' && <Evidence session={now} last={stream.last} />}
+            {!plain && tab === 'evidence' && <Evidence session={now} last={stream.last - stream.after} />}
           </div>
         </section>
       </div>

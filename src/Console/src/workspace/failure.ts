@@ -1,6 +1,7 @@
 import type { Session, SessionEvent, Step, StepHost } from '../api/shapes'
 import { hasFailed, plain } from '../design/states'
 import { spans } from './ansi'
+import { countStepHosts, totalOf } from './hosts'
 import type { Log } from './log'
 
 const unfinished = ['pending', 'awaiting_approval', 'approved']
@@ -26,10 +27,9 @@ export const isStopped = ({ event, payload }: SessionEvent): boolean => event ==
 export const failedHosts = (step: Pick<Step, 'hosts'>): StepHost[] => (step.hosts ?? []).filter(hasFailed)
 
 /** How a step failed, in as few words as it takes: `exit 1`, `timeout`. */
-export function failureText(step: Pick<Step, 'reason' | 'exit_code'> & Partial<Pick<Step, 'hosts'>>): string {
-  const hosts = step.hosts ?? []
-  const failed = failedHosts({ hosts }).length
-  if (hosts.length > 1 && failed > 0) return `on ${failed} of ${hosts.length} hosts`
+export function failureText(step: Pick<Step, 'reason' | 'exit_code'> & Partial<Pick<Step, 'hosts' | 'host_counts'>>): string {
+  const counts = countStepHosts(step)
+  if (totalOf(counts) > 1 && counts.failed > 0) return `on ${counts.failed} of ${totalOf(counts)} hosts`
   return step.reason === 'exit_code' && step.exit_code != null ? `exit ${step.exit_code}` : plain(step.reason ?? 'failed')
 }
 

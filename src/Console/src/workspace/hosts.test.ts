@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Session, SessionEvent, StepHost } from '../api/shapes'
-import { findRerunHosts, hostNames, hostsOfRun, hostsText, sorted, withHosts } from './hosts'
+import { countHosts, countsText, findRerunHosts, hostNames, hostsOfRun, sorted, withHosts } from './hosts'
 
 const host = (name: string, state: StepHost['state'], more: Partial<StepHost> = {}): StepHost => ({ host: name, state, outcome: null, reason: null, exit_code: null, execution_ms: null, detail: null, outputs: [], kept_files: [], ...more })
 const session = (hosts: StepHost[]) => ({ session_id: 1, last_event_seq: 10, steps: [{ step_number: 1, hosts }, { step_number: 2 }] }) as unknown as Session
@@ -34,8 +34,8 @@ describe('withHosts', () => {
 
 describe('many hosts', () => {
   it('are told in numbers', () => {
-    expect(hostsText(many, false)).toBe('37 succeeded, 2 failed, 961 pending')
-    expect(hostsText(many, true)).toBe('37 succeeded, 2 failed, 961 not run')
+    expect(countsText(countHosts(many), false)).toBe('37 succeeded, 2 failed, 961 pending')
+    expect(countsText(countHosts(many), true)).toBe('37 succeeded, 2 failed, 961 not run')
   })
   it('are found by name and state, those that failed first', () => {
     expect(sorted(many, '', null).slice(0, 3).map((h) => h.host)).toEqual(['web-38', 'web-39', 'web-40'])

@@ -1,4 +1,5 @@
-import type { Session, SessionEvent, StepHost } from '../api/shapes'
+import type { Session, SessionEvent, Step, StepHost } from '../api/shapes'
+import type { HostCounts, RunHost as ListedHost } from '../api/wire'
 import { hasFailed, hostResultLook, type StateLook } from '../design/states'
 
 /** More than these are not listed one by one: their numbers come first, and the list shows what is in sight. */
@@ -51,12 +52,20 @@ export function countHosts(hosts: readonly StepHost[]): Record<HostGroup, number
   return counts
 }
 
+export type GroupCounts = Record<HostGroup, number>
+
+const toGroupCounts = ({ failed, running, rolled_back, pending, succeeded }: HostCounts): GroupCounts => ({ failed, running, rolled_back, open: pending, succeeded })
+
+/** Counts a step's hosts, including those that the response omits. */
+export const countStepHosts = (step: Partial<Pick<Step, 'hosts' | 'host_counts'>>): GroupCounts => (step.host_counts ? toGroupCounts(step.host_counts) : countHosts(step.hosts ?? []))
+
+export const totalOf = (counts: GroupCounts): number => Object.values(counts).reduce((sum, n) => sum + n, 0)
+
 /** As hosts go through them. */
 export const inOrder: readonly HostGroup[] = ['succeeded', 'failed', 'rolled_back', 'running', 'open']
 
 /** `37 succeeded, 2 failed, 961 pending`; once the step is over, what it did not come to is "not run". */
-export function hostsText(hosts: readonly StepHost[], over: boolean): string {
-  const counts = countHosts(hosts)
+export function countsText(counts: GroupCounts, over: boolean): string {
   return inOrder
     .filter((g) => counts[g] > 0)
     .map((g) => `${counts[g].toLocaleString('en')} ${wordOf(g, over)}`)
@@ -113,6 +122,32 @@ export function hostsOfRun(session: Pick<Session, 'steps'>): RunHost[] {
   return [...found.values()]
 }
 
+export const toRunHost = (host: ListedHost): RunHost => ({
+  host: host.host,
+  group: host.state === 'pending' ? 'open' : (host.state as HostGroup),
+  done: host.steps_done,
+  steps: host.step_count,
+  at: host.step_number,
+  failure: host.failure ?? undefined,
+})
+
+export interface HostOverview {
+  counts: GroupCounts
+  /** All hosts or, for a large run, the first that failed, are running or are pending. */
+  hosts: RunHost[]
+}
+
+export function hostOverviewOf(session: Pick<Session, 'steps' | 'summary'>): HostOverview {
+  if (session.summary?.complete === false) return { counts: toGroupCounts(session.summary.host_counts), hosts: session.summary.hosts.map(toRunHost) }
+  const hosts = hostsOfRun(session)
+  const counts = countHosts([])
+  for (const host of hosts) counts[host.group]++
+  return { counts, hosts }
+}
+
+/** Names the first hosts of a group and counts the rest. */
+export const groupNames = ({ counts, hosts }: HostOverview, group: HostGroup): string => hostNames(hosts.filter((h) => h.group === group), counts[group])
+
 /** The part of a runbook's step that says where it acts. */
 export interface StepTarget {
   name?: string
@@ -144,8 +179,8 @@ export function findRerunHosts(session: Pick<Session, 'steps'>, runbookSteps: re
 const mostNamed = 4
 
 /** `web-1, web-2 and 7 more`. */
-export function hostNames(hosts: readonly { host: string }[]): string {
-  const names = hosts.slice(0, hosts.length > mostNamed ? mostNamed - 1 : mostNamed).map((h) => h.host)
-  const rest = hosts.length - names.length
+export function hostNames(hosts: readonly { host: string }[], total = hosts.length): string {
+  const names = hosts.slice(0, total > mostNamed ? mostNamed - 1 : mostNamed).map((h) => h.host)
+  const rest = total - names.length
   return rest > 0 ? `${names.join(', ')} and ${rest.toLocaleString('en')} more` : names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${names.at(-1)}` : (names[0] ?? '')
 }

@@ -4,7 +4,7 @@ import type { Directive, Session } from '../api/shapes'
 import type { Confirmation } from '../design/Dialog'
 import { sentence } from '../design/states'
 import { mayUndo } from './failure'
-import { hostNames, hostsOfRun, type RunHost } from './hosts'
+import { groupNames, hostOverviewOf, totalOf, type HostOverview } from './hosts'
 
 type Commands = ReturnType<typeof useCommands>
 
@@ -28,8 +28,8 @@ export function actionsOf(session: Session, run: Commands): RunActions {
   const accepted = isPaused ? directivesOf(session) : []
   // A rejected step has failed without having run.
   const ran = isPaused ? accepted.some((d) => d.directive === 'rollback') : session.steps.some((s) => mayUndo(s) || (s.rollback && s.started_at && s.state === 'running'))
-  const hosts = hostsOfRun(session)
-  const isRollout = hosts.length > 1
+  const hosts = hostOverviewOf(session)
+  const isRollout = totalOf(hosts.counts) > 1
   const undo = ran && session.state !== 'rollback' ? [rollBack(id, run, undefined, isRollout && session.state === 'executing')] : []
   const cancel: RunAction = {
     word: 'Cancel run',
@@ -63,7 +63,7 @@ export function actionsOf(session: Session, run: Commands): RunActions {
 /** What the run accepts beside its end. A host of the last release does not say it, and refuses what does not fit. */
 const directivesOf = (session: Session): Directive[] => (session.directives ?? [{ directive: 'resume', effect: 'continue the run', steps: [] }]).filter((d) => d.directive !== 'cancel')
 
-function directed(session: Session, run: Commands, told: Directive, hosts: readonly RunHost[]): RunAction {
+function directed(session: Session, run: Commands, told: Directive, hosts: HostOverview): RunAction {
   if (told.directive === 'rollback') return rollBack(session.session_id, run, session.reason === 'rollback_failed' ? told.steps[0] : undefined, false)
   if (told.directive === 'retry') return retry(session, run, told)
   return told.steps.length > 0 && session.reason ? skip(session.session_id, run, told) : resume(session.session_id, run, told, hosts)
@@ -80,15 +80,13 @@ const pause = ({ session_id: id, state }: Session, run: Commands): RunAction => 
 })
 
 /** Says beforehand which hosts it lets finish, and which it keeps from beginning. */
-function pauseRollout(id: number, run: Commands, hosts: readonly RunHost[]): RunAction {
-  const running = hosts.filter((h) => h.group === 'running')
-  const rest = hosts.filter((h) => h.group === 'open')
-  const ends = running.length > 0 ? `${hostNames(running)} will finish first. ` : ''
+function pauseRollout(id: number, run: Commands, hosts: HostOverview): RunAction {
+  const ends = hosts.counts.running > 0 ? `${groupNames(hosts, 'running')} will finish first. ` : ''
   return {
     word: 'Pause after this host',
     ask: {
       title: 'Pause after the current hosts?',
-      effect: `${ends}${rest.length > 0 ? `${hostNames(rest)} will not start` : 'Nothing else starts'} until someone resumes the run.`,
+      effect: `${ends}${hosts.counts.open > 0 ? `${groupNames(hosts, 'open')} will not start` : 'Nothing else starts'} until someone resumes the run.`,
       verb: 'Pause after this host',
       run: (reason) => run.pause(id, reason, 'host'),
     },
@@ -107,12 +105,11 @@ const stopNow = (id: number, run: Commands): RunAction => ({
 })
 
 /** After a pause in the middle of a rollout, the hosts that are left. */
-function resume(id: number, run: Commands, told: Directive, hosts: readonly RunHost[]): RunAction {
-  const left = hosts.filter((h) => h.group === 'open')
-  const isPartly = left.length > 0 && left.length < hosts.length
+function resume(id: number, run: Commands, told: Directive, hosts: HostOverview): RunAction {
+  const isPartly = hosts.counts.open > 0 && hosts.counts.open < totalOf(hosts.counts)
   const go = (reason: string) => run.direct(id, 'resume', reason)
   return isPartly
-    ? { word: 'Resume', ask: { title: 'Resume on the remaining hosts?', effect: `The run continues on ${hostNames(left)}. Steps are not repeated on hosts that have finished.`, verb: 'Resume', run: go } }
+    ? { word: 'Resume', ask: { title: 'Resume on the remaining hosts?', effect: `The run continues on ${groupNames(hosts, 'open')}. Steps are not repeated on hosts that have finished.`, verb: 'Resume', run: go } }
     : { word: 'Resume', ask: { title: 'Resume the run?', effect: `${sentence(told.effect)}. Later steps may still require approval.`, verb: 'Resume', run: go } }
 }
 
@@ -132,10 +129,11 @@ const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollou
 })
 
 const mostNamed = 3
-const stepsWord = (steps: readonly number[]): string => (steps.length > mostNamed ? `${steps.length} steps` : stepsText(steps))
-const stepsText = (steps: readonly number[]): string => `${steps.length > 1 ? 'steps' : 'step'} ${steps.join(', ')}`
+const stepsWord = (told: Directive): string => (told.steps.length > mostNamed ? `${told.step_count ?? told.steps.length} steps` : stepsText(told))
+const stepsText = ({ steps, step_count: total }: Directive): string => (total ? `${total} steps` : `${steps.length > 1 ? 'steps' : 'step'} ${steps.join(', ')}`)
 
-function retry(session: Session, run: Commands, { effect, steps }: Directive): RunAction {
+function retry(session: Session, run: Commands, told: Directive): RunAction {
+  const { effect, steps } = told
   const step = steps.length === 1 ? session.steps.find((s) => s.step_number === steps[0]) : undefined
   const go = (reason: string) => run.direct(session.session_id, 'retry', reason)
   if (step?.reason === 'rejected')
@@ -144,15 +142,15 @@ function retry(session: Session, run: Commands, { effect, steps }: Directive): R
       ask: { title: `Request approval for step ${step.step_number} again?`, effect: 'A new approval request will be sent for this step. In your reason, explain what has changed.', verb: 'Request approval', run: go },
     }
   const caution = step?.state === 'failed' && step.outcome === 'unknown' ? 'The previous attempt may still be running. Make sure the step is safe to run twice.' : 'Steps that require approval must be approved again.'
-  return { word: `Retry ${stepsWord(steps)}`, ask: { title: `Retry ${stepsText(steps)}?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry steps' : 'Retry step', run: go } }
+  return { word: `Retry ${stepsWord(told)}`, ask: { title: `Retry ${stepsText(told)}?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry steps' : 'Retry step', run: go } }
 }
 
-const skip = (id: number, run: Commands, { effect, steps }: Directive): RunAction => ({
-  word: `Skip ${stepsWord(steps)}`,
+const skip = (id: number, run: Commands, told: Directive): RunAction => ({
+  word: `Skip ${stepsWord(told)}`,
   ask: {
-    title: `Skip ${stepsText(steps)} and resume?`,
-    effect: `${sentence(effect)}. Later steps may still require approval.`,
-    verb: steps.length > 1 ? 'Skip steps' : 'Skip step',
+    title: `Skip ${stepsText(told)} and resume?`,
+    effect: `${sentence(told.effect)}. Later steps may still require approval.`,
+    verb: told.steps.length > 1 ? 'Skip steps' : 'Skip step',
     run: (reason) => run.direct(id, 'resume', reason),
   },
 })

@@ -1,26 +1,35 @@
-import { useQueryClient } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState, useSyncExternalStore } from 'react'
+import { isExcerpt } from '../api/brief'
 import { renewed, token } from '../api/session'
-import type { SessionEvent } from '../api/shapes'
+import type { Session, SessionEvent } from '../api/shapes'
 import { browserHost, SessionFeed, type FeedState } from './feed'
+import { getStepEvents, recentStartOf } from './history'
 import { tellsHosts } from './hosts'
 import { Log } from './log'
 import { oneAtATime } from './refresh'
 
 /** All that the session's events have said so far: its output as lines, the rest as a list. Pages are told once a frame, however many events came. */
 export class SessionStream {
-  readonly log = new Log()
-  readonly events: SessionEvent[] = []
+  readonly session: number
+  /** The event after which the stream starts; 0 if it has the whole history. */
+  readonly after: number
+  log = new Log()
+  events: SessionEvent[] = []
   state: FeedState = 'connecting'
   /** The number of the last event. */
   last = 0
   version = 0
   private readonly feed: SessionFeed
   private readonly watchers = new Set<() => void>()
+  /** Every event received, including output. Kept only without the whole history, so that earlier events can be put in front. */
+  private readonly received: SessionEvent[] = []
   private due = false
   private sent: string | null = null
 
-  constructor(session: number, onChange: (event: SessionEvent) => void) {
+  constructor(session: number, after: number, onChange: (event: SessionEvent) => void) {
+    this.session = session
+    this.after = this.last = after
     this.feed = new SessionFeed(
       browserHost(session, () => (this.sent = token())),
       (events) => {
@@ -31,6 +40,7 @@ export class SessionStream {
         if (state === 'refused') void renewed(this.sent).then((again) => again && this.feed.resume())
         this.changed()
       },
+      after,
     )
   }
 
@@ -45,14 +55,25 @@ export class SessionStream {
     this.feed.stop()
   }
 
+  /** Puts events from before the start of the stream in front of the received ones, replacing any that were put there before. */
+  setEarlierEvents(earlier: readonly SessionEvent[]): void {
+    this.log = new Log()
+    this.events = []
+    for (const event of [...earlier, ...this.received]) this.record(event)
+    this.changed()
+  }
+
   private take(event: SessionEvent, onChange: (event: SessionEvent) => void) {
     this.last = event.event_id
-    this.log.add(event)
-    if (event.event !== 'execution.step.output') {
-      this.events.push(event)
-      onChange(event)
-    }
+    if (this.after > 0) this.received.push(event)
+    this.record(event)
+    if (event.event !== 'execution.step.output') onChange(event)
     this.changed()
+  }
+
+  private record(event: SessionEvent) {
+    this.log.add(event)
+    if (event.event !== 'execution.step.output') this.events.push(event)
   }
 
   private changed() {
@@ -70,12 +91,22 @@ export class SessionStream {
 }
 
 const refreshEvery = 80
+const refreshLargeRunEvery = 1000
 
-/** Follows a session for as long as the page is shown. What the API knows better (the session's state, the inbox) is asked for again after each event that may change it. */
-export function useStream(session: number): SessionStream | null {
+/**
+ * Follows a run while the page is shown, and refetches the run and the approvals after each event that may change them.
+ * @param run The run, once it has been fetched.
+ * @param wantsAll Whether to load the whole history of a large run. Otherwise, the stream has its latest events and those of `step`.
+ */
+export function useStream(run: Session | undefined, wantsAll: boolean, step: number | undefined): SessionStream | null {
+  const session = run?.session_id
+  const isLarge = !!run && isExcerpt(run)
+  const isPartial = isLarge && !wantsAll
   const queries = useQueryClient()
   const [stream, setStream] = useState<SessionStream | null>(null)
   useEffect(() => {
+    if (session === undefined) return
+    const known = queries.getQueryData<Session>(['session', session])
     let over = false
     let approvals = false
     const refresh = oneAtATime(
@@ -86,10 +117,11 @@ export function useStream(session: number): SessionStream | null {
         approvals = false
         return Promise.all(asked)
       },
-      () => new Promise((resolve) => setTimeout(resolve, refreshEvery)),
+      () => new Promise((resolve) => setTimeout(resolve, isLarge ? refreshLargeRunEvery : refreshEvery)),
     )
-    const made = new SessionStream(session, (event) => {
-      if (tellsHosts(event)) return
+    const made = new SessionStream(session, isPartial && known ? recentStartOf(known) : 0, (event) => {
+      // The host counts of a large run come from the server, so host events refetch it too.
+      if (isLarge ? event.event_id <= (known?.last_event_seq ?? 0) : tellsHosts(event)) return
       approvals ||= event.event.startsWith('approval.')
       refresh()
     })
@@ -100,9 +132,23 @@ export function useStream(session: number): SessionStream | null {
       over = true
       made.stop()
     }
-  }, [session, queries])
+  }, [session, isLarge, isPartial, queries])
+  useEarlierStepEvents(stream, step)
   useSyncExternalStore(stream?.watch ?? noWatch, () => stream?.version ?? 0)
-  return stream
+  return stream?.session === session ? stream : null
+}
+
+/** Adds the events that the selected step had before the start of a partial stream. */
+function useEarlierStepEvents(stream: SessionStream | null, step: number | undefined): void {
+  const earlier = useQuery({
+    queryKey: ['step-events', stream?.session, step, stream?.after],
+    queryFn: ({ signal }) => getStepEvents(stream!.session, step!, stream!.after, signal),
+    enabled: !!stream?.after && step !== undefined,
+    staleTime: Infinity,
+  }).data
+  useEffect(() => {
+    if (stream?.after) stream.setEarlierEvents(earlier ?? [])
+  }, [stream, earlier])
 }
 
 const noWatch = () => () => undefined

@@ -19,7 +19,7 @@ const route = getRouteApi('/executions/compare')
 
 const useRun = (id: number | undefined) =>
   useQuery({
-    queryKey: ['session', id],
+    queryKey: ['session', id, 'full'],
     queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id: id! } }, signal }),
     enabled: id !== undefined,
   })

@@ -1,0 +1,64 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Json;
+using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.Testing;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Runs;
+
+/// <summary>Verifies that the console downloads only a small part of a large run.</summary>
+[Collection(ConsoleCollection.Name)]
+public sealed class LargeRunTests(ConsoleFixture fixture)
+{
+    // The full form of this run has more than 3 MB.
+    private const int HostCount = 300;
+    private const int MaxBytes = 200_000;
+
+    [Fact]
+    public async Task RunPageAndLists_ThousandsOfSteps_DownloadLittleAndPageOnDemand()
+    {
+        // Use a separate tenant, so that other tests do not see the hosts.
+        var token = fixture.CreateTenantToken("large", "lars", "admin", "operator", "viewer");
+        var id = await StartLargeRunAsync(token);
+        await using var user = await fixture.SignInWithTokenAsync(token);
+        var page = user.Page;
+        var sizes = new ConcurrentQueue<(string Source, int Bytes)>();
+        page.Response += (_, response) =>
+        {
+            if (response.Url.Contains("/api/v1/", StringComparison.Ordinal) && !response.Url.Contains("/changes", StringComparison.Ordinal))
+                sizes.Enqueue((response.Url, int.Parse(response.Headers.GetValueOrDefault("content-length", $"{MaxBytes}"), CultureInfo.InvariantCulture)));
+        };
+        page.WebSocket += (_, socket) => socket.FrameReceived += (_, frame) => sizes.Enqueue((socket.Url, frame.Text?.Length ?? 0));
+
+        await page.GotoAsync("/");
+        await user.WaitUntilLoadedAsync();
+        await page.GetByRole(AriaRole.Navigation, new() { Name = "Main" }).GetByRole(AriaRole.Link, new() { Name = "Runs" }).ClickAsync();
+        await page.Locator($"tr a[href='/executions/{id}']").First.ClickAsync();
+        await page.GetByText("Steps 1 to 20 of 3000").WaitForAsync();
+        await page.GetByRole(AriaRole.Region, new() { Name = "Hosts in this run" }).GetByText("300 pending").WaitForAsync();
+
+        sizes.Sum(s => s.Bytes).ShouldBeInRange(1, MaxBytes, string.Join('\n', sizes));
+        await page.GetByRole(AriaRole.Button, new() { Name = "Next steps" }).ClickAsync();
+        await page.Locator(".step[data-step='40']").WaitForAsync();
+        await page.GetByLabel("Find a step by name or host").FillAsync("web-0300");
+        await page.GetByText("10 matching steps").WaitForAsync();
+        await page.Locator(".step[data-step='3000'] > button").ClickAsync();
+        await page.Locator(".step-detail").GetByText("touch /tmp/part-10").WaitForAsync();
+    }
+
+    private async Task<long> StartLargeRunAsync(string token)
+    {
+        using var http = new HttpClient { BaseAddress = fixture.Address };
+        // The run can start only if the tenant has an approver who has signed in.
+        http.DefaultRequestHeaders.Authorization = new("Bearer", fixture.CreateTenantToken("large", "anna", "approver"));
+        await http.GetStringAsync(new Uri("/api/v1/approvals", UriKind.Relative));
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        await LargeRolloutSeeder.ImportHostsAsync(http, HostCount);
+        await LargeRolloutSeeder.SaveRolloutAsync(http, stepsPerHost: 10);
+        using var response = await http.PostAsJsonAsync(
+            new Uri("/api/v1/executions?view=brief", UriKind.Relative),
+            new { ticket_id = "CHG-LARGE", runbook_id = LargeRolloutSeeder.RunbookId, environment_profile = "dev-flex" });
+        response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
+        return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("session_id").GetInt64();
+    }
+}
