@@ -18,6 +18,7 @@ IScenario[] slowScenarios =
     new PlaybookScenario(),
     new LargeRunScenario(),
     new EvidenceExportScenario(),
+    new ResponseSizeScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));
