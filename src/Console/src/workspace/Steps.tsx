@@ -1,4 +1,5 @@
-import { Fragment } from 'react'
+import { Fragment, useEffect, useRef } from 'react'
+import { isExcerpt } from '../api/brief'
 import { live, openQuestion } from '../api/queries'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
@@ -53,8 +54,15 @@ function StepList({ session, steps, approvals, ...rest }: { session: Session; st
   const noReturn = pointOfNoReturn(session.steps)
   // Looked for among all events only where it can be.
   const isAlone = nobodyAsked(session) !== undefined
+  const list = useRef<HTMLOListElement>(null)
+  const firstOnPage = isExcerpt(session) ? steps[0]?.step_number : undefined
+  const lastPage = useRef<number>(undefined)
+  useEffect(() => {
+    if (firstOnPage !== lastPage.current && list.current) scrollToStep(list.current, rest.chosen ?? session.current_step)
+    lastPage.current = firstOnPage
+  })
   return (
-    <ol className="steps">
+    <ol className="steps" ref={list}>
       {groups
         .filter((g) => g.steps.length > 0)
         .map((group) => (
@@ -85,6 +93,13 @@ function StepList({ session, steps, approvals, ...rest }: { session: Session; st
         ))}
     </ol>
   )
+}
+
+/** Scrolls a newly loaded page to the given step, or to its top if the step is on another page. */
+function scrollToStep(list: HTMLElement, step: number | null): void {
+  const row = list.querySelector(`[data-step="${step}"]`)
+  const pane = list.closest('.steps-pane')
+  if (pane) pane.scrollTop = row ? row.getBoundingClientRect().top - list.getBoundingClientRect().top : 0
 }
 
 /** From here on not everything can be taken back. A step that does not run takes nothing away. */
