@@ -129,10 +129,14 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     /// <summary>
     /// Returns the ID to use in the request URL, or an empty string if none is found. The server verifies that it matches the document.
     /// </summary>
-    private string GetIdForUpload() =>
-        IsJson ? ReadIdFromJson() : IsMarkdown
-            ? GetDeclaredId() ?? ""
-            : YamlIdRegex().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match ? match.Groups["id"].Value : "";
+    private string GetIdForUpload()
+    {
+        if (IsJson) return ReadIdFromJson();
+        // The pattern finds the ID even if the YAML has syntax errors. Flow-style YAML, such as JSON, needs the parser.
+        return !IsMarkdown && YamlIdRegex().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match
+            ? match.Groups["id"].Value
+            : GetDeclaredId() ?? "";
+    }
 
     /// <summary>
     /// Builds the error for a file without a readable ID. The server validates the document so that the error can point to the faulty line.

@@ -254,6 +254,19 @@ public sealed class RunbookCommandTests
         api.GetSingleRequest("POST", "/api/v1/runbooks/validate").Body.ShouldBe(Yaml);
     }
 
+    [Theory]
+    [InlineData("""{"runbook_id":"rb-x","title":"X"}""")]
+    [InlineData("{runbook_id: rb-x, title: X}")]
+    [InlineData("  runbook_id: rb-x\n  title: X\n")]
+    public async Task RunbookApply_FlowStyleOrIndentedYaml_FindsId(string yaml)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/runbooks/rb-x", """{"runbook_id":"rb-x","version":1}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", yaml);
+
+        (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(0, cli.Error);
+    }
+
     private const string DependencyYaml = "runbook_id: rb-used\ntitle: U\ninputs: [{name: host, pattern: '[a-z]+'}]\nsteps: [{name: S, command: [ls, '{{inputs.host}}']}]\n";
     private const string DependentYaml = "runbook_id: rb-user\ntitle: T\nsteps:\n  - {name: Use, use: rb-used, with: {host: HOST}}\n";
 

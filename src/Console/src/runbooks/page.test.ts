@@ -30,3 +30,7 @@ test('a place in the text leads to its step', () => {
   expect(stepOf(lines, 12)).toBe(1)
   expect(stepOf(lines, 20)).toBe(3)
 })
+
+test.each(['{"title":"X","runbook_id":"rb-x"}', '{runbook_id: rb-x}', '"runbook_id": rb-x'])('finds the ID in %s', (text) => {
+  expect(idIn(text)).toBe('rb-x')
+})

@@ -15,9 +15,12 @@ export function bodyOf(text: string): { body: string; before: number } {
   return { body: text.slice(found.length), before: found.split('\n').length - 1 }
 }
 
+const blockId = /^["']?runbook_id["']?\s*:\s*["']?([\w.-]+)/m
+const flowId = /[{,]\s*["']?runbook_id["']?\s*:\s*["']?([\w.-]+)/
+
 /** The id that a runbook's text gives itself, in either form. */
 export function idIn(text: string): string | undefined {
-  if (!isPage(text)) return /^runbook_id:\s*["']?([\w.-]+)/m.exec(text)?.[1]
+  if (!isPage(text)) return (/^\s*\{/.test(text) ? flowId : blockId).exec(text)?.[1]
   const own = /^runbook:(.*(?:\n[ \t].*)*)/m.exec(front.exec(text)![0])?.[1] ?? ''
   return /(?:^|[{,\s])id:\s*["']?([\w.-]+)/.exec(own)?.[1]
 }
