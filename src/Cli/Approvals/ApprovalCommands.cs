@@ -117,7 +117,8 @@ internal static class ApprovalCommands
         session.GetItems("approvals").LastOrDefault(a => IsPending(a) && MayCoverStep(a, step))
             is { ValueKind: JsonValueKind.Object } approval
             ? string.Create(
-                CultureInfo.InvariantCulture, $"; votes so far: {approval.GetItems("votes").Count()}, requires {approval.GetText("quorum")}")
+                CultureInfo.InvariantCulture,
+                $" (approvals received: {approval.GetItems("votes").Count()}; required: {approval.GetText("quorum")})")
             : "";
 
     private static bool MayCoverStep(JsonElement approval, int step) => approval.GetItems("step_numbers").Any(n => n.GetInt32() == step)

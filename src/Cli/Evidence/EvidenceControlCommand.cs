@@ -36,7 +36,7 @@ internal static class EvidenceControlCommand
         var environment = prototype.SupportsEnvironmentFilter ? EvidenceArchiveCommand.CreateEnvironmentOption() : null;
         var (proof, output) = (CreateProofOption(), new OutputOptions());
         var trust = new OfflineEvidenceVerifier(context);
-        var command = new Command(prototype.Name, prototype.Question) { file, proof };
+        var command = new Command(prototype.Name, prototype.Description) { file, proof };
         output.AddToCommand(command);
         if (environment is not null) command.Add(environment);
         foreach (var option in trust.Options) command.Add(option);

@@ -71,7 +71,7 @@ public sealed class RunManagementCommandTests
         (await cli.RunAsync("approve", "7")).ShouldBe(0, cli.Error);
 
         api.GetSingleRequest("POST", "/api/v1/executions/7/approve").Body.ShouldBe("""{"step_number":2,"approved":true}""");
-        cli.Out.ShouldContain("votes so far: 0, requires 1 of approver");
+        cli.Out.ShouldContain("(approvals received: 0; required: 1 of approver)");
     }
 
     [Fact]

@@ -59,7 +59,7 @@ export function Handoff() {
       <Note icon="info">
         <strong>{response.message}</strong>
         <p>{sentence(summary.boundary)}.</p>
-        <p className="muted">Scheduling, workers, connectors, retries, evidence storage, billing, support and customer success are handled by a separate hosted (SaaS) service.</p>
+        <p className="muted">Scheduling, workers, connectors, retries, evidence storage, billing, support and customer success are handled by a separate hosted (SaaS) service. No other Cavra feature needs that service.</p>
       </Note>
       <div className="two">
         <Json title="Request" value={asked} />

@@ -89,7 +89,7 @@ function Connector({ connector }: { connector: NotificationConnectorView }) {
       </div>
       {failed > 0 && <Chip tone="bad" icon="failed">{failed} failed</Chip>}
       {pending > 0 && <Chip tone="wait" icon="queued">{pending} pending</Chip>}
-      <span className="small faint">{connector.last_delivered_at ? <>Last delivered <Ago at={connector.last_delivered_at} /></> : 'No recent deliveries'}</span>
+      <span className="small faint">{connector.last_delivered_at ? <>Last delivered <Ago at={connector.last_delivered_at} /></> : failed > 0 ? 'No recent successful deliveries' : 'No recent deliveries'}</span>
       {!untestable && (
         <button type="button" className="button small" onClick={confirmTest}>
           Send test

@@ -23,8 +23,8 @@ public static class SaasRequestParser
         new(Payload,
             new DictionaryShape("The request fields, nested in an object. Use this object instead of top-level fields if the request body also "
                 + "contains 'schema_version' and 'operation'", new AnyValueShape(""), int.MaxValue)),
-        new(Request, new DictionaryShape("The request object from a previously generated contract document", new AnyValueShape(""), int.MaxValue)),
-        new(Response, new DictionaryShape("The response object from a previously generated contract document", new AnyValueShape(""), int.MaxValue)),
+        new(Request, new DictionaryShape("The 'request' object from an earlier response of this API", new AnyValueShape(""), int.MaxValue)),
+        new(Response, new DictionaryShape("The 'response' object from an earlier response of this API", new AnyValueShape(""), int.MaxValue)),
     ]);
 
     /// <summary>Informational fields that the contract adds around the request fields. They are accepted and ignored.</summary>

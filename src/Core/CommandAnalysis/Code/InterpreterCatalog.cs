@@ -11,10 +11,11 @@ internal static class InterpreterCatalog
 {
     private const string PositionalHint = "pass it as an argument after the code, as in [{1}, ..., \"{0}\"], and read it from the argument list";
     private const string QuotedHint = "put the value inside a string literal in the code, such as '{0}'";
-    private const string ShellHint = "use it as a separate word in the script, outside comments, here-documents and arithmetic";
+    private const string ShellHint =
+        "write {0} in the script as a standalone argument, not inside a comment, here-document or arithmetic expression";
 
     private static readonly InterpreterSyntax PosixShell = new(Shell,
-        "write [{1}, -c, 'echo \"$1\"', {1}, \"{0}\"], or use {0} as a separate word in the script",
+        "pass the value as a script argument, as in [{1}, -c, 'echo \"$1\"', {1}, \"{0}\"], or write {0} in the script as a standalone argument",
         Code: "c", CodeIsFlag: true, Values: "oO", ValueOptions: ["--rcfile", "--init-file"],
         EndsAtOperand: true, ReadsStdin: true);
 

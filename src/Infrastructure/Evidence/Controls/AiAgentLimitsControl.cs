@@ -9,6 +9,8 @@ internal sealed class AiAgentLimitsControl : AuditControl
 
     public override string Question => "Did AI agents stay within the limits of their service accounts?";
 
+    public override string Description => "Check that AI agents stayed within the limits of their service accounts";
+
     public override string SubjectDescription => "runs started by AI agents";
 
     private protected override void EvaluateSession(SessionAuditTrail session)

@@ -18,6 +18,8 @@ internal sealed class EmergencyReviewControl : AuditControl
 
     public override string Question => "Was every emergency change reviewed on time by a second person?";
 
+    public override string Description => "Check that a second person reviewed every emergency change on time";
+
     /// <inheritdoc/>
     public override string SubjectDescription => "emergencies";
 

@@ -9,6 +9,8 @@ internal sealed class NoSelfApprovalControl : AuditControl
 
     public override string Question => "Were all runs free of self-approval?";
 
+    public override string Description => "Check that no one approved their own run";
+
     public override string SubjectDescription => "runs with approval decisions";
 
     private protected override void EvaluateSession(SessionAuditTrail session)

@@ -11,6 +11,8 @@ internal sealed class PolicyChangeReviewControl : AuditControl
 
     public override string Question => "Did a second person accept every policy change?";
 
+    public override string Description => "Check that a second person accepted every policy change";
+
     /// <inheritdoc/>
     public override string SubjectDescription => "policy changes";
 

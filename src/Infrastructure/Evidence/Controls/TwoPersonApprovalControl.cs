@@ -9,6 +9,8 @@ internal sealed class TwoPersonApprovalControl : AuditControl
 
     public override string Question => "Did a second person approve every change?";
 
+    public override string Description => "Check that a second person approved every change";
+
     private protected override void EvaluateSession(SessionAuditTrail session)
     {
         List<FindingProof> proofs = [];
