@@ -29,8 +29,10 @@ public sealed class PolicyPageTests(ConsoleFixture fixture)
 
         // Add only a comment, so that the rules stay the same for other tests.
         await page.GetByRole(AriaRole.Button, new() { Name = "Discard" }).ClickAsync();
+        await editor.ClickAsync();
         await editor.PressAsync("Control+End");
-        await page.Keyboard.InsertTextAsync("# reviewed for the auditors\n");
+        // Inserting several lines must not change other lines.
+        await page.Keyboard.InsertTextAsync("\n# reviewed for the auditors\n");
         await page.GetByText("This change would not have affected any of these runs.").WaitForAsync();
         await propose.ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);

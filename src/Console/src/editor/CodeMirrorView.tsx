@@ -22,10 +22,12 @@ function restOfLine(doc: Text, { line, column }: Position) {
   return { from: start < text.length ? from + start : from, to }
 }
 
-// When the user types over a selection, Chrome copies the selected text's style to an inline style, which violates the Content Security Policy.
+// Bypass Chrome's own editing in two cases. Typing over a selection creates an inline style, which violates the Content Security Policy.
+// Inserting several lines at once, as dictation does, can join two unrelated lines of a long document.
 const replaceSelectionOnInput = EditorView.domEventHandlers({
   beforeinput(event, view) {
-    if (event.inputType !== 'insertText' || event.data === null || view.state.selection.main.empty) return false
+    if (event.inputType !== 'insertText' || event.data === null) return false
+    if (view.state.selection.main.empty && !event.data.includes('\n')) return false
     view.dispatch(view.state.replaceSelection(event.data), { userEvent: 'input.type', scrollIntoView: true })
     return true
   },
