@@ -5,7 +5,7 @@ import { stepNumbers } from '../approvals/steps'
 import { Notes, Voter } from '../approvals/Votes'
 import { Command } from '../design/Command'
 import { Environment, Mark } from '../design/Mark'
-import { approvalLooks, lookOf, notRun, plain, sessionLooks, stepLook } from '../design/states'
+import { approvalLooks, hostResultLook, lookOf, notRun, plain, sessionLooks, stepLook } from '../design/states'
 import { duration, short } from '../design/text'
 import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
@@ -115,7 +115,7 @@ function Steps({ steps }: { steps: readonly Step[] }) {
 export function hostsByState({ hosts }: Pick<Step, 'hosts'>): [word: string, names: string[]][] {
   const found = new Map<string, string[]>()
   for (const h of hosts ?? []) {
-    const word = neverBegun.includes(h.state) ? notRun.word : stepLook(h).word
+    const word = neverBegun.includes(h.state) ? notRun.word : hostResultLook(h).word
     found.set(word, [...(found.get(word) ?? []), h.host])
   }
   return [...found]

@@ -12,3 +12,11 @@ it('names the hosts of a step by what became of it there', () => {
     ['Not run', ['web-4']],
   ])
 })
+
+it('shows on which host a step failed after it was rolled back', () => {
+  const hosts = [host('web-1', 'rolled_back'), { ...host('web-2', 'rolled_back'), outcome: 'failed' as const }]
+  expect(hostsByState({ hosts })).toEqual([
+    ['Rolled back', ['web-1']],
+    ['Failed, rolled back', ['web-2']],
+  ])
+})
