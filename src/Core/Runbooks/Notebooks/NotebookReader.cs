@@ -74,7 +74,12 @@ internal static partial class NotebookReader
             if (block.Kind == MarkdownBlockKind.Rollback)
             {
                 if (commands is [.., var previous] && block.Command is { Length: > 0 })
-                    commands[^1] = previous with { Rollback = block.Command };
+                {
+                    // The cell shows its rollback, so it also replaces a rollback block that follows it directly.
+                    var isAdjacent = start > previous.LastLine && lines[previous.LastLine..(start - 1)].All(string.IsNullOrWhiteSpace);
+                    commands[^1] = previous with { Rollback = block.Command, LastLine = isAdjacent ? end : previous.LastLine };
+                }
+
                 continue;
             }
 

@@ -131,6 +131,14 @@ public sealed class NotebookBuilderTests
     }
 
     [Fact]
+    public void Build_RollbackBlockAfterCommand_IsShownOnlyWithCommand()
+    {
+        var cells = Build("```sh\nmv a b\n```\n\n```sh\n# rollback\nmv b a\n```\n\nDone.").Cells;
+
+        cells.Select(c => c.Block?.Rollback ?? c.Text).ShouldBe(["mv b a", "Done."]);
+    }
+
+    [Fact]
     public void Build_TooManyBlocks_ReportsProblem() => Build(string.Concat(Enumerable.Repeat("# a\n", 1001))).Problem.ShouldNotBeNull();
 
     [Fact]
