@@ -32,6 +32,8 @@ export interface SignIn {
   issuerAway: boolean
   /** After signing out here: the address that signs out at the issuer too. */
   issuerSignOut: string | null
+  /** The development identity that the user switched from to review an approval. */
+  switchedFrom: string | null
 }
 
 let state: SignIn = {
@@ -43,6 +45,7 @@ let state: SignIn = {
   ended: false,
   issuerAway: false,
   issuerSignOut: null,
+  switchedFrom: null,
 }
 let expiry: ReturnType<typeof setTimeout> | undefined
 const watchers = new Set<() => void>()
@@ -148,11 +151,12 @@ function endSession(answer: Answer | null) {
 }
 
 /** Signs in with a token, or as somebody of the development issuer. */
-export async function signIn(as: { token: string } | { subject: string }): Promise<string | null> {
+export async function signIn(as: { token: string } | { subject: string }, switchedFrom: string | null = null): Promise<string | null> {
   try {
     const answer = await fetch(at('/auth/session'), { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(as) })
     const body: unknown = await answer.json()
     if (!answer.ok) return (body as { detail?: string }).detail ?? 'Sign-in failed. Try again.'
+    set({ switchedFrom })
     applyAnswer(body as Answer)
     return null
   } catch {

@@ -1,12 +1,23 @@
-import { signOut, useMe } from '../api/session'
+import { signIn, signOut, useMe, useSignIn } from '../api/session'
 import { Icon } from '../design/Icon'
 import { UserText } from '../workspace/UserText'
 import { ThemeChoice } from './ThemeChoice'
+import { toast } from './toasts'
 
 export function Account({ onKeys }: { onKeys: () => void }) {
   const me = useMe()
+  const { switchedFrom } = useSignIn()
+  const switchBack = async (subject: string) => {
+    const problem = await signIn({ subject })
+    if (problem) toast('bad', 'failed', problem)
+  }
   return (
     <div className="account">
+      {switchedFrom && (
+        <button type="button" className="button small" title={`Switch back to ${switchedFrom}`} onClick={() => void switchBack(switchedFrom)}>
+          <span className="clip">Back to {switchedFrom}</span>
+        </button>
+      )}
       <div className="row">
         <ThemeChoice />
         <button type="button" className="button quiet small" title="Keyboard shortcuts (?)" aria-label="Keyboard shortcuts" onClick={onKeys}>
