@@ -37,6 +37,27 @@ public sealed class AdministrationPageTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Credential_StoredInVault_SavesReference()
+    {
+        await using var admin = await fixture.SignInAsync("admin");
+        admin.IsExpectedError = error => error.Contains("/api/v1/credentials/db-password", StringComparison.Ordinal);
+        var page = admin.Page;
+        await page.GotoAsync("/credentials");
+        await ClickAsync(page, "Add credential");
+        await page.GetByLabel("ID", new() { Exact = true }).FillAsync("db-password");
+        await page.GetByLabel("Stored in").SelectOptionAsync("vault_kv");
+        await page.GetByLabel("Vault mount").FillAsync("secret");
+        await page.GetByLabel("Secret path").FillAsync("app/db");
+        await ClickAsync(page, "Add");
+        await page.GetByText("This field is required").WaitForAsync();
+
+        await page.GetByLabel("Field", new() { Exact = true }).FillAsync("password");
+        await ClickAsync(page, "Add");
+
+        await page.GetByText("Stored in Vault: secret/app/db#password").WaitForAsync();
+    }
+
+    [Fact]
     public async Task ImportInventoryAndPlaceLegalHold_AsAdmin_Succeed()
     {
         await using var admin = await fixture.SignInAsync("admin");
@@ -72,6 +93,8 @@ public sealed class AdministrationPageTests(ConsoleFixture fixture)
         await ClickAsync(person.Page, "Approve");
 
         await person.WaitForStateAsync("Completed");
+        await ClickAsync(person.Page, "Back to operator");
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Run again" }).WaitForAsync();
     }
 
     private static Task ClickAsync(IPage page, string button) => page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();

@@ -2,6 +2,7 @@ import { useEffect, useId, useRef, useState } from 'react'
 import { Problem } from '../api/request'
 import { Dialog } from './Dialog'
 import { WrongNote } from './Mark'
+import { completeProblem } from './problems'
 
 interface FieldProps {
   label: string
@@ -49,7 +50,7 @@ export function Field({ label, value, onChange, hint, problem, choices, lines, m
         <input className={mono ? 'input mono' : 'input'} autoComplete="off" spellCheck={!mono} type={type} {...shared} />
       )}
       <span id={`${id}-hint`} className={problem ? 'wrong' : 'hint'}>
-        {problem ?? hint}
+        {problem === undefined ? hint : completeProblem(problem)}
       </span>
     </div>
   )
