@@ -69,6 +69,22 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
     }
 
     [Fact]
+    public async Task Catalog_FolderFilter_IncludesSubfoldersOnly()
+    {
+        var tenant = CreateTenant();
+        await _git.CommitAndPushAsync(
+            ("runbooks/web/a.yaml", BuildRunbookYaml("rb-a", "a")), ("runbooks/web/edge/b.yaml", BuildRunbookYaml("rb-b", "b")),
+            ("runbooks/webhooks/c.yaml", BuildRunbookYaml("rb-c", "c")));
+        await AddAndSyncSourceAsync(tenant);
+
+        var page = await tenant.Viewer.GetAsync("/api/v1/runbook-catalog?folder=ops/runbooks/web");
+
+        page["items"].EnumerateArray().Select(item => item.GetProperty("runbook").GetProperty("runbook_id").GetString())
+            .ShouldBe(["rb-a", "rb-b"], ignoreOrder: true);
+        page["folders"].GetRawText().ShouldContain("""{"value":"ops/runbooks/web/edge","count":1}""");
+    }
+
+    [Fact]
     public async Task PushWebhook_SyncsCommitThatSessionPlanRecords()
     {
         var tenant = CreateTenant();

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cavra.Actors.ConsoleTests.Browser;
 using Cavra.Actors.ConsoleTests.Pages;
 using Cavra.Actors.Testing;
@@ -7,8 +8,8 @@ using Microsoft.Playwright;
 namespace Cavra.Actors.ConsoleTests.Jobs;
 
 /// <summary>
-/// Walks through a new team's first day in the browser, with a real OpenID provider, worker and SSH host. No step uses a pasted token or
-/// restarts the server.
+/// Walks through a new team's first day in the browser, with a real OpenID provider, worker and SSH host. The run starts from the CLI.
+/// No step uses a pasted token or restarts the server.
 /// </summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class FirstDayTests(ConsoleFixture fixture)
@@ -23,6 +24,7 @@ public sealed class FirstDayTests(ConsoleFixture fixture)
         """;
 
     private static readonly string[] WorkerFiles = ["worker.key", "worker.crt", "ca.crt"];
+    private static readonly string[] UnsetVariables = ["XDG_CONFIG_HOME", "CAVRA_API", "CAVRA_TOKEN", "CAVRA_DATA", "CAVRA_CONTEXT"];
 
     [SshHostsFact]
     public async Task NewTeam_SetsUpAndRunsFirstRunbook_InTheConsole()
@@ -44,7 +46,8 @@ public sealed class FirstDayTests(ConsoleFixture fixture)
         await alice.Page.GetByLabel("Runbook source").SetEditorTextAsync(Runbook);
         await ClickAsync(alice.Page, "Save new version");
         await alice.Page.GetByRole(AriaRole.Heading, new() { Name = "Greet from the host" }).WaitForAsync();
-        var run = await alice.StartSessionAsync("rb-first", "OPS-1");
+        var run = await StartRunFromCliAsync(installation, "alice");
+        await alice.Page.GotoAsync($"/executions/{run}");
         await alice.WaitForStateAsync("Waiting for approval");
         await alice.Page.Locator("h1 a[href='https://tickets.example/browse/OPS-1']").WaitForAsync();
         (await alice.Page.GetByText("Switch to").CountAsync()).ShouldBe(0, "only a development instance offers other identities");
@@ -67,6 +70,47 @@ public sealed class FirstDayTests(ConsoleFixture fixture)
     }
 
     private static Task ClickAsync(IPage page, string button) => page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
+
+    /// <summary>Logs in with the CLI, starts the runbook, and returns the run's ID.</summary>
+    private static async Task<long> StartRunFromCliAsync(RunningInstallation installation, string user)
+    {
+        var home = Directory.CreateTempSubdirectory("cavra-home-");
+        using var timeout = new CancellationTokenSource(BrowserUser.WaitTimeout);
+        try
+        {
+            using var login = StartCli(home.FullName, "login", installation.Dev.Api, "--browser");
+            await using var killLogin = timeout.Token.Register(login.Kill);
+            while (await login.StandardError.ReadLineAsync(timeout.Token) is { } line)
+            {
+                if (line.StartsWith("  http://", StringComparison.Ordinal)) await RealOpenIdProvider.SignInAsync(line.Trim(), user);
+            }
+
+            await login.WaitForExitAsync(timeout.Token);
+            login.ExitCode.ShouldBe(0);
+            using var start = StartCli(home.FullName, "run", "start", "rb-first", "--ticket", "OPS-1", "-o", "json");
+            var output = await start.StandardOutput.ReadToEndAsync(timeout.Token);
+            output.ShouldNotBeEmpty(await start.StandardError.ReadToEndAsync(timeout.Token));
+            return JsonElement.Parse(output).GetProperty("session_id").GetInt64();
+        }
+        finally
+        {
+            home.Delete(recursive: true);
+        }
+    }
+
+    private static Process StartCli(string home, params string[] arguments)
+    {
+        var program = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+        var startInfo = new ProcessStartInfo("dotnet", [program, .. arguments])
+        {
+            WorkingDirectory = home,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["HOME"] = home, ["BROWSER"] = "true" },
+        };
+        foreach (var name in UnsetVariables) startInfo.Environment.Remove(name);
+        return Process.Start(startInfo)!;
+    }
 
     private static async Task EnrollWorkerAsync(IPage page, RunningInstallation installation)
     {
