@@ -75,7 +75,7 @@ internal static class RunListCommand
         JsonTableColumn[] first = [new("ID", "session_id"), new("TICKET", "ticket_id"), new("RUNBOOK", "runbook_id")];
         var state = new JsonTableColumn("STATE", run => awaitingAnswer.Contains(run.GetInt64OrNull("session_id"))
             ? StateNameFormatter.NeedsAnswer
-            : StateNameFormatter.FormatSessionState(run.GetText("state")));
+            : StateNameFormatter.FormatRunState(run));
         var reason = new JsonTableColumn("REASON", run => run.GetText("reason") is { Length: > 0 } text ? text : run.GetCommandSummary("detail"));
         var created = new JsonTableColumn("CREATED", run => run.GetLocalTimeText("created_at"));
         // Scripts depend on the columns of redirected output. A terminal shows the most useful ones first.

@@ -20,7 +20,7 @@ internal static class RunShowCommand
     /// <summary>The table columns that show a step's result.</summary>
     internal static readonly JsonTableColumn[] ResultColumns =
     [
-        new("STATE", step => FormatStateWithReason(step, StateNameFormatter.FormatStepState)), new("EXIT", "exit_code"), new("TIME", FormatDuration),
+        new("STATE", StateNameFormatter.FormatStepStateWithReason), new("EXIT", "exit_code"), new("TIME", FormatDuration),
     ];
 
     internal static Command Create(CliContext context)
@@ -97,7 +97,7 @@ internal static class RunShowCommand
             ("console", url));
 
     private static string FormatSessionState(JsonElement session) => RunAnswerCommand.FindStepAwaitingAnswer(session) is null
-        ? FormatStateWithReason(session, StateNameFormatter.FormatSessionState) + FormatStoppedBy(session)
+        ? StateNameFormatter.FormatRunStateWithReason(session) + FormatStoppedBy(session)
         : StateNameFormatter.NeedsAnswer;
 
     private static string FormatDuration(JsonElement result) =>
@@ -162,10 +162,6 @@ internal static class RunShowCommand
     /// <summary>Returns whether the session is paused or waiting for approval, and so cannot continue without a person.</summary>
     internal static bool IsWaitingForPerson(JsonElement session) => session.GetText("state") is "waiting_for_approval" or "paused";
 
-    /// <summary>Formats the state of a session or step, followed by the reason if there is one.</summary>
-    private static string FormatStateWithReason(JsonElement element, Func<string, string> format) =>
-        format(element.GetText("state")) + (element.GetText("reason") is { Length: > 0 } reason ? $" ({reason.Replace('_', ' ')})" : "");
-
     private static string FormatRollbackFailure(JsonElement rollback) => rollback.GetText("outcome") == "unknown"
         ? "was interrupted and may have run only partially"
         : rollback.GetText("exit_code") is { Length: > 0 } code ? $"failed with exit code {code}" : "failed";
@@ -189,8 +185,7 @@ internal static class RunShowCommand
             hosts[true],
             "no hosts",
             new JsonTableColumn("HOST", "host"),
-            new JsonTableColumn(
-                "STATE", h => HostResultFormatter.FormatState(h) + (h.GetText("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
+            new JsonTableColumn("STATE", h => HostResultFormatter.FormatState(h) + StateNameFormatter.FormatReason(h)),
             new JsonTableColumn("EXIT", "exit_code"),
             new JsonTableColumn("TIME", FormatDuration),
             new JsonTableColumn("DETAIL", "detail") { IsWrapped = true });

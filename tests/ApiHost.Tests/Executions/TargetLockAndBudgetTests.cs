@@ -28,6 +28,10 @@ public sealed class TargetLockAndBudgetTests(ApiFixture fixture)
         var targetLock = explanation["locks"].EnumerateArray().ShouldHaveSingleItem();
         (targetLock.GetProperty("target").GetString(), targetLock.GetProperty("held_by_session").GetInt64()).ShouldBe(("host:db-1", first));
         explanation["waiting_for"].GetString().ShouldBe($"target host:db-1, locked by run {first}");
+        var detail = $"waiting for locked targets: host:db-1 is locked by run {first}";
+        (await tenant.Viewer.GetAsync($"{BasePath}/{second}"))["detail"].GetString().ShouldBe(detail);
+        var listed = await tenant.Viewer.GetAsync(BasePath + "?steps=false");
+        listed["items"].EnumerateArray().Select(run => run.GetProperty("detail").GetString()).ShouldBe([detail, null]);
 
         await worker.SendStepResultAsync(command);
         await tenant.Operator.WaitForStateAsync(first, "completed");

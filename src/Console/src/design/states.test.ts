@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { undoProblem } from './states'
+import { runLook, undoProblem } from './states'
 
 test.each([
   [null, undefined],
@@ -9,4 +9,12 @@ test.each([
   [{ state: 'failed', outcome: 'unknown' }, 'rollback interrupted'],
 ])('a rollback %o that did not undo its step is named', (rollback, said) => {
   expect(undoProblem(rollback)).toBe(said)
+})
+
+test.each([
+  ['executing', 'Running (blocked)'],
+  ['queued', 'Queued (blocked)'],
+  ['cancelled', 'Cancelled'],
+])('a lock wait in the state %s is shown as %s', (state, word) => {
+  expect(runLook({ state, detail: 'waiting for locked targets: host:web-1 is locked by run 3' }).word).toBe(word)
 })

@@ -82,9 +82,26 @@ export const stepNeedsAnswer: StateLook = { ...needsAnswer, word: 'Needs answer'
 /** A rollout step that was stopped after some of its hosts. */
 export const partlyDone: StateLook = { word: 'Partly done', icon: 'paused', tone: 'hold' }
 
+/** Whether a run is waiting for a lock that another run holds. The prefix is `LockWaitDetail.Prefix` on the server. */
+export const isWaitingForLock = (run: { state: string; detail?: string | null | undefined }): boolean =>
+  (run.state === 'executing' || run.state === 'queued') && !!run.detail?.startsWith('waiting for locked targets: ')
+
+export const blockedLook = (state: string): StateLook => ({ word: `${lookOf(sessionLooks, state).word} (blocked)`, icon: 'paused', tone: 'hold' })
+
+interface RunStatus {
+  state: string
+  reason?: string | null | undefined
+  detail?: string | null | undefined
+  failure?: unknown
+  steps?: readonly { reason?: string | null | undefined }[] | null
+}
+
 /** The look of a run. A run that was rolled back although no step failed has the state `failed`, but is shown as rolled back. */
-export const runLook = (run: { state: string; reason?: string | null | undefined; failure?: unknown; steps?: readonly { reason?: string | null | undefined }[] | null }): StateLook =>
-  run.state === 'failed' && run.reason === 'rolled_back' && !run.failure && !run.steps?.some((step) => step.reason) ? stepLooks['rolled_back']! : lookOf(sessionLooks, run.state)
+export function runLook(run: RunStatus): StateLook {
+  if (isWaitingForLock(run)) return blockedLook(run.state)
+  const isDeliberateRollback = run.state === 'failed' && run.reason === 'rolled_back' && !run.failure && !run.steps?.some((step) => step.reason)
+  return isDeliberateRollback ? stepLooks['rolled_back']! : lookOf(sessionLooks, run.state)
+}
 
 /** A step that its run never came to. */
 export const notRun: StateLook = { word: 'Not run', icon: 'pending', tone: 'calm' }

@@ -5,6 +5,7 @@ import { usePaused } from '../api/queries'
 import { useMe } from '../api/session'
 import type { Session, Source, Why } from '../api/shapes'
 import { Chip } from '../design/Mark'
+import { isWaitingForLock } from '../design/states'
 import { Ago } from '../design/Time'
 import { confirm } from '../shell/confirm'
 import { actionsOf } from '../workspace/runActions'
@@ -124,7 +125,7 @@ function WaitingLine({ run, why }: { run: Session; why: Why | undefined }) {
         )
       }
     >
-      <span className="line-cause tone-hold">{lock ? <Holder lock={lock} /> : reasonOf(why)}</span>
+      <span className="line-cause tone-hold">{lock ? <Holder lock={lock} /> : isWaitingForLock(run) ? 'Waiting for a lock' : reasonOf(why)}</span>
     </RunLine>
   )
 }

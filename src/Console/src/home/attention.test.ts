@@ -39,6 +39,11 @@ it('tells runs that need somebody from those that go on, production first', () =
   expect(ids(running)).toEqual([2, 7, 6, 1])
 })
 
+it('lists a run that is waiting for a lock as blocked immediately', () => {
+  const run = { ...live({ created_at: ago(1), at: 'approved' }), detail: 'waiting for locked targets: host:web-1 is locked by run 3' }
+  expect(flowOf([run], new Map(), now).stuck).toEqual([run])
+})
+
 const failed = (session_id: number, words: string, environment: 'dev' | 'prod' = 'dev') => ({
   session_id,
   runbook_id: 'rb',

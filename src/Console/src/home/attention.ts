@@ -1,6 +1,6 @@
 import type { Session, Why } from '../api/shapes'
 import type { RunProgress } from '../api/wire'
-import { plain, sentence } from '../design/states'
+import { isWaitingForLock, plain, sentence } from '../design/states'
 import { failureText, plainLine } from '../workspace/failure'
 
 const minute = 60_000
@@ -13,10 +13,11 @@ const environments = ['prod', 'staging', 'dev']
 /** Production first. */
 export const byEnvironment = (a: { environment: string }, b: { environment: string }): number => environments.indexOf(a.environment) - environments.indexOf(b.environment)
 
-type Live = Pick<Session, 'session_id' | 'state' | 'environment' | 'created_at'> & { progress?: Pick<RunProgress, 'parts'> | null }
+type Live = Pick<Session, 'session_id' | 'state' | 'environment' | 'created_at'> & { detail?: string | null; progress?: Pick<RunProgress, 'parts'> | null }
 
 /** Whether nothing of the run is at work although it has its turn: it may wait for what another run holds, which only the API knows. */
 export const mayWait = (run: Live, now: number): boolean => {
+  if (isWaitingForLock(run)) return true
   const isOld = now - Date.parse(run.created_at) > patience
   if (run.state === 'queued' || run.state === 'assigning_worker') return isOld
   return run.state === 'executing' && isOld && !!run.progress?.parts.every((p) => p.state !== 'running')
@@ -37,7 +38,7 @@ export interface Flow<T> {
  */
 export function flowOf<T extends Live>(runs: readonly T[], whys: ReadonlyMap<number, Why>, now: number): Flow<T> {
   const isStuck = (run: T) =>
-    run.state === 'paused' || (mayWait(run, now) && (run.state !== 'executing' || isBlocked(whys.get(run.session_id))))
+    run.state === 'paused' || isWaitingForLock(run) || (mayWait(run, now) && (run.state !== 'executing' || isBlocked(whys.get(run.session_id))))
   const newest = runs.toSorted((a, b) => b.session_id - a.session_id)
   return { stuck: newest.filter(isStuck).toReversed().sort(byEnvironment), running: newest.filter((r) => !isStuck(r)).sort(byEnvironment) }
 }

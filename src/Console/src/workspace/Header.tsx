@@ -3,7 +3,7 @@ import { live, openQuestion, useUsual, useWorkers } from '../api/queries'
 import type { Session, Why } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { Chip, Environment, Mark } from '../design/Mark'
-import { lookOf, needsAnswer, runLook, sessionLooks, workerLooks, type StateLook } from '../design/states'
+import { blockedLook, lookOf, needsAnswer, runLook, workerLooks } from '../design/states'
 import { duration } from '../design/text'
 import { Ago } from '../design/Time'
 import { Actions } from './Actions'
@@ -31,8 +31,6 @@ interface Props {
   onComment: (() => void) | undefined
 }
 
-const blocked = (state: string): StateLook => ({ word: `${lookOf(sessionLooks, state).word} (blocked)`, icon: 'paused', tone: 'hold' })
-
 // It has a line of its own on a telephone.
 const longTicket = 18
 
@@ -40,7 +38,7 @@ const longTicket = 18
 export function Header({ session, stream, then, wait, comments, onError, onComment }: Props) {
   // An open request for approval tells it in full.
   const reason = then === undefined && session.state === 'waiting_for_approval' ? null : session.origin?.reason
-  const look = wait?.locks.length ? blocked(session.state) : then === undefined && openQuestion(session) ? needsAnswer : runLook(session)
+  const look = wait?.locks.length ? blockedLook(session.state) : then === undefined && openQuestion(session) ? needsAnswer : runLook(session)
   return (
     <header className={`workspace-header tone-line-${look.tone}`}>
       <div className="run-line">

@@ -7,22 +7,26 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Adds the failure or pause detail to the sessions of a page. Uses one query for all sessions that are not cached yet.</summary>
+/// <summary>Adds the failure, pause or lock wait detail to the sessions of a page. Uses one query for all uncached sessions.</summary>
 internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
 {
     private const int MaxCacheEntries = 2048;
     private const int MaxDetailLength = 500;
 
+    // Passed as the step number to select the latest policy decision, which records a lock wait.
+    private const int LockWaitMarker = -1;
+
     // Searches only the most recent events by primary key, so long output costs nothing. An older failure is reported with just its step
     // number and name.
     private const string SelectDetailsSql = $"""
-        SELECT a.session_id, failed.payload, output.payload
+        SELECT a.session_id, failed.payload, output.payload, a.step_number
         FROM unnest($1::bigint[], $2::bigint[], $3::integer[]) AS a (session_id, last_event, step_number)
         CROSS JOIN LATERAL (
             SELECT event_id, payload FROM execution_events
             WHERE session_id = a.session_id AND tenant_id = $4 AND event_id > a.last_event - 300
                 AND (event_type = '{EventTypes.StepFailed}' AND step_number = a.step_number
-                    OR event_type IN ('{EventTypes.SessionFailed}', '{EventTypes.SessionPaused}') AND a.step_number = 0)
+                    OR event_type IN ('{EventTypes.SessionFailed}', '{EventTypes.SessionPaused}') AND a.step_number = 0
+                    OR event_type = '{EventTypes.PolicyDecided}' AND a.step_number < 0)
             ORDER BY event_id DESC LIMIT 1
         ) failed
         LEFT JOIN LATERAL (
@@ -37,15 +41,15 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
     private ImmutableDictionary<(long Session, long LastEvent), string?> _cache = ImmutableDictionary<(long Session, long LastEvent), string?>.Empty;
 
     /// <summary>
-    /// Returns the sessions with a detail message added to each failed or paused one. Clears the failed step from all other sessions,
-    /// because they continued after it.
+    /// Returns the sessions with a detail message added to each failed, paused or blocked one. Clears the failed step from sessions
+    /// that continued after it.
     /// </summary>
     internal async Task<ImmutableArray<SessionView>> AddFailureDetailsAsync(
         TenantId tenant, ImmutableArray<SessionView> views, CancellationToken cancellationToken)
     {
-        var failed = views.Where(IsFailedOrPaused).ToList();
+        var candidates = views.Where(v => IsFailedOrPaused(v) || MayWaitForLock(v));
         var cache = _cache;
-        var missing = failed.Where(v => !cache.ContainsKey(GetCacheKey(v))).ToList();
+        var missing = candidates.Where(v => !cache.ContainsKey(GetCacheKey(v))).ToList();
         if (missing.Count > 0)
         {
             var details = await QueryDetailsAsync(tenant, missing, cancellationToken);
@@ -55,13 +59,20 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
             ImmutableInterlocked.Update(ref _cache, k => (k.Count < MaxCacheEntries ? k : k.Clear()).SetItems(entries));
         }
 
-        return [.. views.Select(v => IsFailedOrPaused(v) ? WithDetail(v, cache.GetValueOrDefault(GetCacheKey(v))) : v with { Failure = null })];
+        return [.. views.Select(v => WithDetail(v, cache.GetValueOrDefault(GetCacheKey(v))))];
     }
 
     private static bool IsFailedOrPaused(SessionView view) => view.State is SessionState.Failed or SessionState.Paused;
 
-    private static SessionView WithDetail(SessionView view, string? detail) =>
-        view.Failure is { } failure ? view with { Failure = failure with { Detail = detail } } : view with { Detail = detail };
+    // A session that waits for a lock has an approved step that it cannot start.
+    private static bool MayWaitForLock(SessionView view) =>
+        view.State is SessionState.Executing or SessionState.Queued && view.Progress?.Parts.Any(p => p.State == StepState.Approved) == true;
+
+    private static SessionView WithDetail(SessionView view, string? detail)
+    {
+        if (!IsFailedOrPaused(view)) return view with { Failure = null, Detail = detail };
+        return view.Failure is { } failure ? view with { Failure = failure with { Detail = detail } } : view with { Detail = detail };
+    }
 
     private static (long Session, long LastEvent) GetCacheKey(SessionView view) => (view.SessionId.Value, view.LastEventSeq);
 
@@ -70,7 +81,7 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
             tenant,
             DatabaseExecutor.CreateCommand(
                 SelectDetailsSql, failed.Select(v => v.SessionId.Value).ToArray(), failed.Select(v => v.LastEventSeq).ToArray(),
-                failed.Select(v => v.Failure?.StepNumber ?? 0).ToArray(), tenant.Value),
+                failed.Select(v => IsFailedOrPaused(v) ? v.Failure?.StepNumber ?? 0 : LockWaitMarker).ToArray(), tenant.Value),
             ReadDetailRowsAsync,
             cancellationToken);
 
@@ -78,9 +89,18 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
     {
         var details = new Dictionary<long, string?>();
         while (await reader.ReadAsync(cancellationToken))
-            details[reader.GetInt64(0)] = ExtractFailureDetail(reader.GetString(1))
-                ?? (reader.GetStringOrNull(2) is { } output ? GetLastOutputLine(output) : null);
+            details[reader.GetInt64(0)] = reader.GetInt32(3) == LockWaitMarker
+                ? ExtractLockWaitDetail(reader.GetString(1))
+                : ExtractFailureDetail(reader.GetString(1)) ?? (reader.GetStringOrNull(2) is { } output ? GetLastOutputLine(output) : null);
         return details;
+    }
+
+    private static string? ExtractLockWaitDetail(string payload)
+    {
+        var decision = JsonElement.Parse(payload);
+        return decision.TryGetProperty("wait_until", out _) && decision.TryGetProperty("detail", out var detail)
+            ? LockWaitDetail.FromReason(detail.GetString())
+            : null;
     }
 
     /// <summary>Returns the failure's detail text without its exit code prefix, or null if nothing remains.</summary>

@@ -20,4 +20,5 @@ it('takes steps for different by their end or a duration worth a look', () => {
   expect(different([step(), step(), step()], others)).toEqual([false, true, true])
   expect(different([step()], [])).toEqual([true])
   expect(stepText(step({ state: 'failed', exit_code: 3 }))).toBe('failed, exit 3, 2.0s')
+  expect(stepText(step({ state: 'approved' }))).toBe('not run')
 })

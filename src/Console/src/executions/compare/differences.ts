@@ -54,6 +54,7 @@ const isSlower = (a: number | null | undefined, b: number | null | undefined) =>
 
 export function stepText(step: Step | undefined): string {
   if (!step) return 'not in this run'
+  if (step.state === 'approved') return 'not run'
   const took = step.execution_ms != null && duration(step.execution_ms)
   return [stepLook(step).word.toLowerCase(), step.exit_code && `exit ${step.exit_code}`, took].filter(Boolean).join(', ')
 }

@@ -66,7 +66,7 @@ internal static partial class SessionMachine
     private static SessionDecision CheckTargetWaitTimeout(SessionTurn turn)
     {
         if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.CreateNoOp("not_due");
-        QueueForWorker(turn, $"waiting for locked targets: {turn.Session.TargetsWaitFor}");
+        QueueForWorker(turn, LockWaitDetail.Prefix + turn.Session.TargetsWaitFor);
         return turn.ToAcceptedDecision();
     }
 }

@@ -49,7 +49,7 @@ internal static class SessionViewBuilder
             CompletedAt = session.CompletedAt,
             Steps = [],
             Title = plan.Title,
-            Detail = session.Detail,
+            Detail = (session.State == SessionState.Executing ? LockWaitDetail.FromReason(session.TargetsWaitFor) : null) ?? session.Detail,
             BreakGlass = session.BreakGlass,
             Origin = session.Origin,
             Inputs = session.Inputs,
