@@ -123,11 +123,12 @@ public sealed class SampleDataGenerator(
         // A pending approval follows successful pre-checks, so the run starts early enough for them to have finished by now.
         var isPending = finalState == SessionState.WaitingForApproval;
         var requester = scenario.Trigger == SessionSource.Agent ? SampleUsers.AiAgent : SampleUsers.All[random.Next(SampleUsers.All.Length)];
+        RequesterLimits? limits = scenario.Trigger == SessionSource.Agent ? new([], []) : null;
         return new()
         {
             Requester = requester,
             Ticket = string.Create(CultureInfo.InvariantCulture, $"DEMO-{1000 + number}"),
-            Start = start with { Facts = start.Facts with { Requester = scenario.Trigger, Groups = requester.Roles } },
+            Start = start with { Facts = start.Facts with { Requester = scenario.Trigger, Groups = requester.Roles, Limits = limits } },
             StartedAt = finalState is not null ? time.GetUtcNow().AddMinutes(-random.Next(isPending ? 4 : 1, 5)) : PickStartTime(random, days),
             Origin = CreateOrigin(scenario.Trigger, random),
             FailingStep = finalState == SessionState.Paused || (!isPending && random.Next(8) == 0) ? random.Next(start.Plan.Steps.Length) + 1 : null,

@@ -14,7 +14,7 @@ public sealed class SampleHistoryTests
         await using var host = await TestApiServer.StartAsync();
         var tenant = new TestTenant(host, "demo");
         await tenant.SaveHarmlessRunbookAsync();
-        foreach (var id in new[] { "rb-check-worker", "rb-slow-query" })
+        foreach (var id in new[] { "rb-check-worker", "rb-slow-query", "rb-failed-units" })
             await tenant.SaveRunbookAsync(id, "  - {name: Look, command: [/bin/true]}\n  - {name: Act, command: [/bin/echo, done], critical: true}\n");
         await tenant.Approver.GetAsync("/api/v1/executions");
         await tenant.Approver2.GetAsync("/api/v1/executions");
@@ -26,6 +26,9 @@ public sealed class SampleHistoryTests
         first.Count.ShouldBe(60);
         first.Select(r => r.State).Distinct().Count().ShouldBeGreaterThan(2);
         foreach (var run in first) (await tenant.Viewer.GetAsync($"/api/v1/executions/{run.Id}/chain"))["intact"].GetBoolean().ShouldBeTrue();
+        var byAgent = (await tenant.Viewer.GetAsync("/api/v1/executions?limit=1&requested_by=account:demo-triage"))["items"][0];
+        (await tenant.Viewer.GetAsync($"/api/v1/executions/{byAgent.GetProperty("session_id")}"))["facts"].TryGetProperty("limits", out _)
+            .ShouldBeTrue("the audit control for AI agents needs the account's limits");
         (await tenant.Admin.PostAsync(HistoryPath, new { runs = 60, seed = 7 })).Status.ShouldBe(200);
         (await ListSampleSessionsAsync(tenant)).Select(r => (r.Ticket, r.State)).ShouldBe(first.Select(r => (r.Ticket, r.State)));
 
