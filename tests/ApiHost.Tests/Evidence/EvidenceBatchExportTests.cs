@@ -80,6 +80,20 @@ public sealed class EvidenceBatchExportTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task StreamPlan_LargerThanOneChunk_ReturnsExactText()
+    {
+        var tenant = fixture.CreateTenant();
+        // The first chunk ends in the middle of a two-byte character.
+        await fixture.Host.ExecuteSqlAsync(
+            $"INSERT INTO session_plans (tenant_id, plan_digest, plan) VALUES ('{tenant.Name}', 'd', to_json(repeat(chr(233), 2200000)))");
+
+        var chunks = await Reader.StreamPlanAsync(new(tenant.Name), "d", default).Select(c => c.ToArray()).ToListAsync();
+
+        chunks.Count.ShouldBe(2);
+        Encoding.UTF8.GetString([.. chunks[0], .. chunks[1]]).ShouldBe($"\"{new string('é', 2_200_000)}\"");
+    }
+
+    [Fact]
     public void CreateBatches_MixedSizes_LimitsEachBatch()
     {
         const long Max = EvidenceBatchPlanner.MaxRunBytes;

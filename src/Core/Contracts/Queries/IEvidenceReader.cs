@@ -9,7 +9,7 @@ namespace Cavra.Actors.Queries;
 /// </summary>
 public interface IEvidenceReader
 {
-    /// <summary>Returns the session's chain head and plan, or null if the tenant has no such session.</summary>
+    /// <summary>Returns the session's chain head, or null if the tenant has no such session.</summary>
     Task<EvidenceHead?> GetEvidenceHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
     /// <summary>Returns a page of sessions, newest first, with the size of their evidence. Plans and steps are not loaded.</summary>
@@ -21,6 +21,9 @@ public interface IEvidenceReader
     /// </summary>
     Task<IReadOnlyList<RunEvidence>> LoadEvidenceBatchAsync(
         TenantId tenant, IReadOnlyList<SessionView> sessions, CancellationToken cancellationToken);
+
+    /// <summary>Streams the stored JSON text of a plan as UTF-8, in chunks of at most 4 MiB.</summary>
+    IAsyncEnumerable<ReadOnlyMemory<byte>> StreamPlanAsync(TenantId tenant, string planDigest, CancellationToken cancellationToken);
 
     /// <summary>Streams a step's stdout or stderr up to the given event, in order and in chunks of at most 4 MiB.</summary>
     IAsyncEnumerable<ReadOnlyMemory<byte>> StreamStepOutputAsync(
@@ -45,7 +48,7 @@ public interface IChainHeadReader
 /// <summary>The ID and hash of the last event in a session's hash chain.</summary>
 public readonly record struct ChainHead(SessionId Session, long EventId, ImmutableArray<byte> Hash);
 
-/// <summary>A session's chain head together with its immutable plan.</summary>
+/// <summary>A session's chain head together with the digest of its immutable plan.</summary>
 public sealed record EvidenceHead
 {
     /// <summary>Tenant, environment, sandbox profile, last event, and whether the session has ended.</summary>
@@ -54,11 +57,8 @@ public sealed record EvidenceHead
     /// <summary>Hash of the last event.</summary>
     public required ImmutableArray<byte> Hash { get; init; }
 
-    /// <summary>The plan that the session was started with, as the JSON text that was stored.</summary>
-    public required string PlanJson { get; init; }
-
     public required string PlanDigest { get; init; }
 
     /// <summary>Whether the plan may have steps that run on hosts.</summary>
-    public bool HasHosts => PlanJson.Contains("\"hosts\"", StringComparison.Ordinal);
+    public required bool HasHosts { get; init; }
 }

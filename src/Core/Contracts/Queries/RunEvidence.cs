@@ -24,6 +24,9 @@ public sealed record RunEvidence
     /// <summary>The break-glass request that the run used, including its later review.</summary>
     public required BreakGlassItem? BreakGlass { get; init; }
 
+    /// <summary>The plan that the run was started with, as the UTF-8 JSON text that was stored.</summary>
+    public required IAsyncEnumerable<ReadOnlyMemory<byte>> PlanChunks { get; init; }
+
     /// <summary>The events up to the chain head, oldest first.</summary>
     public required IAsyncEnumerable<ImmutableArray<StoredEvent>> EventPages { get; init; }
 

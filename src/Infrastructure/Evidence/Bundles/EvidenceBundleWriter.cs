@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Evidence.Anchors;
@@ -41,12 +40,12 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
         var summary = new EventScanSummary(new IncrementalChainVerifier(tenant, session));
         await bundle.AddMemberAsync(EvidenceMemberNames.Events, (member, token) => WriteEventsAsync(run, summary, member, token), cancellationToken);
         await bundle.AddMemberAsync(EvidenceMemberNames.Approvals, SerializeApprovals(run.Approvals), cancellationToken);
-        await bundle.AddMemberAsync(EvidenceMemberNames.Policy, SerializePolicyDecisions(head, view, summary), cancellationToken);
+        await bundle.AddMemberAsync(EvidenceMemberNames.Policy, (member, token) => WritePolicyAsync(run, summary, member, token), cancellationToken);
         await bundle.AddMemberAsync(
             EvidenceMemberNames.Credentials, (member, token) => WriteLeasesAsync(run.Leases, member, token), cancellationToken);
         foreach (var (step, stream) in summary.Outputs)
             await bundle.AddMemberAsync(EvidenceMemberNames.GetOutputName(step, stream),
-                (member, token) => WriteStepOutputAsync(run.ReadOutput(step, stream), member, token), cancellationToken);
+                (member, token) => WriteChunksAsync(run.ReadOutput(step, stream), member, token), cancellationToken);
         await bundle.AddMemberAsync(EvidenceMemberNames.Anchor, new AnchorMember(checkpoints.FileName, anchor.Text).ToBytes(), cancellationToken);
         var manifest = new Manifest
         {
@@ -70,18 +69,23 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
     /// Writes the session with its comments and break-glass review. These are not separate files, because verifiers from earlier
     /// releases treat an unknown file as tampering.
     /// </summary>
-    private static Task WriteSessionAsync(RunEvidence run, Stream destination, CancellationToken cancellationToken)
+    private static async Task WriteSessionAsync(RunEvidence run, Stream destination, CancellationToken cancellationToken)
     {
         // The view has decrypted shell state. Bundles are archived, so they have that state only in their events, where it is encrypted.
         var steps = run.View.Steps.Select(s => s.Fields.IsDefault ? s : s with { Fields = s.Fields.RemoveAll(f => f.Name == "terminal") });
         var session = run.View with { Steps = [.. steps] };
         if (run.Comments.Count == 0 && run.BreakGlass is null)
-            return JsonSerializer.SerializeAsync(destination, session, WireJson.Options, cancellationToken);
-        var sessionJson = JsonSerializer.SerializeToNode(session, WireJson.Options)!.AsObject();
-        if (run.BreakGlass is not null) sessionJson["break_glass_review"] = JsonSerializer.SerializeToNode(run.BreakGlass, WireJson.Options);
-        if (run.Comments.Count > 0)
-            sessionJson["comments"] = new JsonArray([.. run.Comments.Select(c => JsonSerializer.SerializeToNode(c, WireJson.Options))]);
-        return destination.WriteAsync(Encoding.UTF8.GetBytes(sessionJson.ToJsonString(WireJson.Options)), cancellationToken).AsTask();
+        {
+            await JsonSerializer.SerializeAsync(destination, session, WireJson.Options, cancellationToken);
+            return;
+        }
+
+        // Append the properties as text. For a large run, a JSON tree would need many times the memory.
+        await destination.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(session, WireJson.Options).AsMemory(..^1), cancellationToken);
+        var review = run.BreakGlass is null ? "" : $",\"break_glass_review\":{JsonSerializer.Serialize(run.BreakGlass, WireJson.Options)}";
+        var items = string.Join(',', run.Comments.Select(c => JsonSerializer.Serialize(c, WireJson.Options)));
+        var comments = run.Comments.Count == 0 ? "" : $",\"comments\":[{items}]";
+        await destination.WriteAsync(Encoding.UTF8.GetBytes($"{review}{comments}}}"), cancellationToken);
     }
 
     private static async Task WriteEventsAsync(RunEvidence run, EventScanSummary summary, Stream destination, CancellationToken cancellationToken)
@@ -118,7 +122,7 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
         await destination.WriteAsync(Encoding.UTF8.GetBytes(separator == "[\n" ? "[]\n" : "\n]\n"), cancellationToken);
     }
 
-    private static async Task WriteStepOutputAsync(
+    private static async Task WriteChunksAsync(
         IAsyncEnumerable<ReadOnlyMemory<byte>> chunks, Stream destination, CancellationToken cancellationToken)
     {
         await foreach (var chunk in chunks.WithCancellation(cancellationToken)) await destination.WriteAsync(chunk, cancellationToken);
@@ -134,10 +138,12 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
         });
 
     /// <summary>
-    /// Serializes the policy decisions: the plan with each step's decision and digest, and the decision made just before each command.
+    /// Writes the policy decisions: the plan with each step's decision and digest, and the decision made just before each command.
     /// </summary>
-    private static ReadOnlyMemory<byte> SerializePolicyDecisions(EvidenceHead head, SessionView view, EventScanSummary summary) =>
-        BuildIndentedJson(json =>
+    private static async Task WritePolicyAsync(RunEvidence run, EventScanSummary summary, Stream destination, CancellationToken cancellationToken)
+    {
+        var (head, view, planOffset) = (run.Head, run.View, 0);
+        var document = BuildIndentedJson(json =>
         {
             json.WriteStartObject();
             json.WriteString("environment_profile", view.EnvironmentProfile.ToWireName());
@@ -146,7 +152,9 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
             json.WriteString("runbook_digest", view.RunbookDigest);
             json.WriteString("plan_digest", head.PlanDigest);
             json.WritePropertyName("plan");
-            json.WriteRawValue(head.PlanJson);
+            // A plan can have tens of megabytes, so it is streamed in place of this one-byte value.
+            json.WriteNumberValue(0);
+            planOffset = (int)(json.BytesCommitted + json.BytesPending) - 1;
             json.WriteStartArray("decisions");
             foreach (var decisionEvent in summary.Decisions)
             {
@@ -162,6 +170,10 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
             json.WriteEndArray();
             json.WriteEndObject();
         });
+        await destination.WriteAsync(document[..planOffset], cancellationToken);
+        await WriteChunksAsync(run.PlanChunks, destination, cancellationToken);
+        await destination.WriteAsync(document[(planOffset + 1)..], cancellationToken);
+    }
 
     private static ReadOnlyMemory<byte> BuildIndentedJson(Action<Utf8JsonWriter> write)
     {

@@ -8,7 +8,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>Loads the evidence of one run of any size. Events, output and leases are read in pages while the bundle is written.</summary>
+/// <summary>Loads the evidence of one run of any size. The plan, events, output and leases are read while the bundle is written.</summary>
 public sealed class StreamingEvidenceLoader(
     IEvidenceReader evidence,
     ISessionReader sessions,
@@ -34,6 +34,7 @@ public sealed class StreamingEvidenceLoader(
             Comments = (await comments.ListCommentsAsync(tenant, session, RunComment.MaxPerSession, null, cancellationToken)).Items,
             // Load the break-glass review separately: it happens after the session ends, when no more events can be recorded.
             BreakGlass = view.BreakGlass is { } id ? await breakGlassReader.FindByIdAsync(tenant, id, cancellationToken) : null,
+            PlanChunks = evidence.StreamPlanAsync(tenant, head.PlanDigest, cancellationToken),
             EventPages = ReadEventPagesAsync(head.Session, cancellationToken),
             Leases = ReadLeasesAsync(head.Session, cancellationToken),
             ReadOutput = (step, stream) => evidence.StreamStepOutputAsync(tenant, session, step, stream, lastEventId, cancellationToken),

@@ -32,7 +32,8 @@ internal sealed class EvidenceBatchReader(DatabaseExecutor database, SessionHist
         WHERE tenant_id = $3 AND last_event_seq = listed.last_event AND retention_stage IS NULL ORDER BY listed.place
         """;
 
-    private const string SelectPlansSql = "SELECT plan_digest, plan FROM session_plans WHERE tenant_id = $1 AND plan_digest = ANY ($2)";
+    private const string SelectPlansSql =
+        "SELECT plan_digest, convert_to(plan::text, 'UTF8') FROM session_plans WHERE tenant_id = $1 AND plan_digest = ANY ($2)";
 
     private readonly ApprovalReader _approvals = new(database);
     private readonly SessionCommentStore _comments = new(database);
@@ -52,9 +53,7 @@ internal sealed class EvidenceBatchReader(DatabaseExecutor database, SessionHist
         var heads = await database.QueryAsTenantAsync(
             tenant, DatabaseExecutor.CreateCommand(SelectHeadsSql, ids, lastEvents, tenant.Value), DatabaseExecutor.CreateListReader(ReadHead),
             cancellationToken);
-        var plans = (await database.QueryAsTenantAsync(
-            tenant, DatabaseExecutor.CreateCommand(SelectPlansSql, tenant.Value, heads.Select(h => h.Row.PlanDigest).Distinct().ToArray()),
-            DatabaseExecutor.CreateListReader(row => (row.GetString(0), row.GetString(1))), cancellationToken)).ToDictionary(StringComparer.Ordinal);
+        var plans = await LoadPlansAsync(tenant, [.. heads.Select(h => h.Row.PlanDigest).Distinct()], cancellationToken);
 
         var runs = new List<RunEvidence>(heads.Count);
         foreach (var (head, hash, row) in heads)
@@ -66,7 +65,8 @@ internal sealed class EvidenceBatchReader(DatabaseExecutor database, SessionHist
                 continue;
             runs.Add(new()
             {
-                Head = new() { Session = head, Hash = hash, PlanDigest = row.PlanDigest, PlanJson = plan },
+                Head = new() { Session = head, Hash = hash, PlanDigest = row.PlanDigest, HasHosts = plan.AsSpan().IndexOf("\"hosts\""u8) >= 0 },
+                PlanChunks = new ReadOnlyMemory<byte>[] { plan }.ToAsyncEnumerable(),
                 View = view.HasStartedSteps() ? view with { Outputs = StoredStepOutputReader.BuildOutputTails(journal.Output) } : view,
                 Approvals = [.. approvals[id]],
                 Comments = [.. comments[id]],
@@ -79,6 +79,14 @@ internal sealed class EvidenceBatchReader(DatabaseExecutor database, SessionHist
 
         var grants = await _breakGlass.FindByIdsAsync(tenant, [.. runs.Select(r => r.View.BreakGlass).OfType<string>()], cancellationToken);
         return [.. runs.Select(r => r.View.BreakGlass is { } grant ? r with { BreakGlass = grants.GetValueOrDefault(grant) } : r)];
+    }
+
+    private async Task<Dictionary<string, byte[]>> LoadPlansAsync(TenantId tenant, string[] digests, CancellationToken cancellationToken)
+    {
+        var rows = await database.QueryAsTenantAsync(
+            tenant, DatabaseExecutor.CreateCommand(SelectPlansSql, tenant.Value, digests),
+            DatabaseExecutor.CreateListReader(row => (row.GetString(0), row.GetFieldValue<byte[]>(1))), cancellationToken);
+        return rows.ToDictionary(StringComparer.Ordinal);
     }
 
     private static (SessionHead Head, ImmutableArray<byte> Hash, SessionStaticRow Row) ReadHead(NpgsqlDataReader reader)

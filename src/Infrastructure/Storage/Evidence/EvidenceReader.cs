@@ -15,12 +15,15 @@ internal sealed class EvidenceReader(
     DatabaseExecutor database, SessionHistoryLoader histories, StoredPlanCache plans, Func<SessionHistory, SessionView?> replay)
     : IEvidenceReader
 {
-    private const int OutputChunkBytes = 4 << 20;
+    private const int ChunkBytes = 4 << 20;
 
     private const string SelectHeadSql = """
-        SELECT s.environment, s.sandbox_profile, s.last_event_seq, s.live, s.head_hash, s.plan_digest, p.plan
+        SELECT s.environment, s.sandbox_profile, s.last_event_seq, s.live, s.head_hash, s.plan_digest, strpos(p.plan::text, '"hosts"') > 0
         FROM execution_sessions s JOIN session_plans p USING (tenant_id, plan_digest) WHERE s.session_id = $1 AND s.tenant_id = $2
         """;
+
+    private const string SelectPlanChunkSql =
+        "SELECT substring(convert_to(plan::text, 'UTF8') FROM $3 + 1 FOR $4) FROM session_plans WHERE tenant_id = $1 AND plan_digest = $2";
 
     private readonly StoredStepOutputReader _outputs = new(database);
     private readonly SessionListReader _list = new(database, plans);
@@ -45,7 +48,7 @@ internal sealed class EvidenceReader(
                         ),
                         Hash = ImmutableCollectionsMarshal.AsImmutableArray(await reader.GetFieldValueAsync<byte[]>(4, token)),
                         PlanDigest = reader.GetString(5),
-                        PlanJson = reader.GetString(6),
+                        HasHosts = reader.GetBoolean(6),
                     }
                     : null,
             cancellationToken
@@ -61,12 +64,27 @@ internal sealed class EvidenceReader(
         TenantId tenant, IReadOnlyList<SessionView> sessions, CancellationToken cancellationToken) =>
         _batches.LoadBatchAsync(tenant, sessions, cancellationToken);
 
+    // Each chunk is a separate query, so that a slow client does not hold a database connection.
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamPlanAsync(
+        TenantId tenant, string planDigest, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (var offset = 0; ; offset += ChunkBytes)
+        {
+            var rows = await database.QueryAsTenantAsync(
+                tenant, DatabaseExecutor.CreateCommand(SelectPlanChunkSql, tenant.Value, planDigest, offset, ChunkBytes),
+                DatabaseExecutor.CreateListReader(row => row.GetFieldValue<byte[]>(0)), cancellationToken);
+            if (rows is not [var chunk]) throw new InvalidOperationException($"A stored run refers to plan {planDigest}, which is missing.");
+            yield return chunk;
+            if (chunk.Length < ChunkBytes) yield break;
+        }
+    }
+
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamStepOutputAsync(
         TenantId tenant, SessionId session, int step, string stream, long lastEventId, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         for (var offset = 0L; ;)
         {
-            var slice = await _outputs.ReadOutputSliceAsync(tenant, session, step, stream, offset, OutputChunkBytes, cancellationToken, lastEventId);
+            var slice = await _outputs.ReadOutputSliceAsync(tenant, session, step, stream, offset, ChunkBytes, cancellationToken, lastEventId);
             if (slice.Bytes.Length == 0) yield break;
             yield return slice.Bytes;
             offset += slice.Bytes.Length;
