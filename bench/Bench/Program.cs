@@ -19,6 +19,7 @@ IScenario[] slowScenarios =
     new LargeRunScenario(),
     new EvidenceExportScenario(),
     new ResponseSizeScenario(),
+    new RepeatedCommandScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));

@@ -22,10 +22,7 @@ internal sealed class CliLatencyScenario : IScenario
 
     public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
-        var home = Environment.GetEnvironmentVariable("CAVRA_HOME")
-            ?? throw new InvalidOperationException("CAVRA_HOME is not set: use ./cavra bench");
-        var folder = Path.Combine(home, "artifacts", "client");
-        await MeasureProcessMillisecondsAsync(Path.Combine(home, "deploy", "packages", "client"), [folder], [], cancellationToken);
+        var packaged = await GetPackagedCliAsync(cancellationToken);
         await using var installation = await BenchInstallation.StartAsync(noop: true);
         await BenchInstallation.PutRunbookAsync(installation, "rb-bench-noop", BenchInstallation.NoopRunbook);
         Dictionary<string, string> settings = new()
@@ -41,7 +38,7 @@ internal sealed class CliLatencyScenario : IScenario
             for (var n = -5; n < Iterations; n++)
             {
                 var (packagedMs, managedMs) = (
-                    await MeasureProcessMillisecondsAsync(Path.Combine(folder, "cavra"), arguments, settings, cancellationToken),
+                    await MeasureProcessMillisecondsAsync(packaged, arguments, settings, cancellationToken),
                     await MeasureProcessMillisecondsAsync("dotnet", [managed, .. arguments], settings, cancellationToken));
                 if (n < 0) continue;
                 packagedTimes.Add([packagedMs]);
@@ -52,6 +49,17 @@ internal sealed class CliLatencyScenario : IScenario
             context.AddMeasurement(Name, $"{command}, median", median, "ms", $"<= {target}", median <= target);
             context.AddMeasurement(Name, $"{command}: under .NET over that", managedTimes.GetPercentile(50) / median, "x");
         }
+    }
+
+    /// <summary>Builds the packaged CLI and returns its path. If <c>CAVRA_BENCH_CLI</c> is set, returns that path instead.</summary>
+    internal static async Task<string> GetPackagedCliAsync(CancellationToken cancellationToken)
+    {
+        if (Environment.GetEnvironmentVariable("CAVRA_BENCH_CLI") is { Length: > 0 } prebuilt) return prebuilt;
+        var home = Environment.GetEnvironmentVariable("CAVRA_HOME")
+            ?? throw new InvalidOperationException("CAVRA_HOME is not set: use ./cavra bench");
+        var folder = Path.Combine(home, "artifacts", "client");
+        await MeasureProcessMillisecondsAsync(Path.Combine(home, "deploy", "packages", "client"), [folder], [], cancellationToken);
+        return Path.Combine(folder, "cavra");
     }
 
     private static async Task<double> MeasureProcessMillisecondsAsync(

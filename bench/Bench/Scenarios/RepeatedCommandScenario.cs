@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using Cavra.Actors.Bench.Report;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Ssh;
+
+namespace Cavra.Actors.Bench.Scenarios;
+
+/// <summary>
+/// The <c>do</c> scenario: repeats <c>cavra do</c> with the packaged CLI on one SSH host, alternating with a fresh <c>ssh host command</c>.
+/// Both are timed from the start of the client process. Set <c>CAVRA_BENCH_CLI</c> to the path of a packaged CLI to skip building one.
+/// </summary>
+internal sealed class RepeatedCommandScenario : IScenario
+{
+    private const int WarmUpIterations = 10;
+    private const int Iterations = 30;
+    private const double MaxRatio = 0.4;
+    private const string HostName = "web-1";
+    private const string CredentialName = "cred-bench-ssh";
+
+    public string Name => "do";
+
+    public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
+    {
+        var program = await CliLatencyScenario.GetPackagedCliAsync(cancellationToken);
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(HostName));
+        await using var installation = await BenchInstallation.StartAsync(noop: false, samples: false);
+        await BenchInstallation.WaitForWorkersAsync(installation, 1);
+        await OpenInvestigationAsync(program, installation, hosts, cancellationToken);
+
+        var cavra = CreateCliStartInfo(program, installation, "operator", "do", "--hosts", HostName, "--", "uname");
+        var ssh = new ProcessStartInfo("ssh", ["-F", hosts.SshConfigPath, HostName, "uname"]);
+        var (cavraTimes, sshTimes) = (new CommandTimes(), new CommandTimes());
+        for (var n = -WarmUpIterations; n < Iterations; n++)
+        {
+            await MeasureAsync(cavra, n < 0 ? new() : cavraTimes, cancellationToken);
+            await MeasureAsync(ssh, n < 0 ? new() : sshTimes, cancellationToken);
+        }
+
+        var ratio = cavraTimes.Exit.GetPercentile(50) / sshTimes.Exit.GetPercentile(50);
+        foreach (var (label, times) in new[] { ("repeated cavra do", cavraTimes), ("fresh ssh", sshTimes) })
+        {
+            context.AddMeasurement(Name, $"{label}, median to first output", times.FirstByte.GetPercentile(50), "ms");
+            context.AddMeasurement(Name, $"{label}, median to exit", times.Exit.GetPercentile(50), "ms");
+        }
+
+        var logins = File.ReadLines(Path.Combine(hosts[HostName].Root, "var/log/auth.log"))
+            .Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
+        context.AddMeasurement(Name, $"logins for {WarmUpIterations + Iterations} commands", logins - WarmUpIterations - Iterations, "");
+        context.AddMeasurement(Name, "repeated cavra do, time over fresh ssh", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
+    }
+
+    private static async Task OpenInvestigationAsync(
+        string program, RunningInstallation installation, SshHostFixture hosts, CancellationToken cancellationToken)
+    {
+        using var admin = installation.CreateClient("admin");
+        using var key = new ByteArrayContent(await File.ReadAllBytesAsync(hosts.KeyFile, cancellationToken));
+        key.Headers.ContentType = new("application/octet-stream");
+        using var stored = await admin.PutAsync(new Uri($"/api/v1/credentials/{CredentialName}?scope=dev", UriKind.Relative), key, cancellationToken);
+        stored.EnsureSuccessStatusCode();
+        var host = hosts[HostName];
+        await RunProgramAsync(
+            CreateCliStartInfo(
+                program, installation, "admin", "host", "add", HostName, "--address", host.Address, "--user", host.User, "--env", "dev",
+                "--key", CredentialName, "--host-key", host.HostKey),
+            cancellationToken);
+        await RunProgramAsync(
+            CreateCliStartInfo(program, installation, "operator", "investigate", "INC-1", "--env", "dev", "--reason", "bench"), cancellationToken);
+    }
+
+    private static ProcessStartInfo CreateCliStartInfo(string program, RunningInstallation installation, string role, params string[] arguments) =>
+        new(program, arguments) { Environment = { ["CAVRA_API"] = installation.Dev.Api, ["CAVRA_TOKEN"] = installation.Dev.Tokens[role] } };
+
+    private static async Task MeasureAsync(ProcessStartInfo startInfo, CommandTimes times, CancellationToken cancellationToken)
+    {
+        var (output, firstByte, exit) = await RunProgramAsync(startInfo, cancellationToken);
+        if (output != "Linux\n") throw new InvalidOperationException($"{startInfo.FileName} printed '{output}' instead of 'Linux'");
+        times.FirstByte.Add([firstByte.TotalMilliseconds]);
+        times.Exit.Add([exit.TotalMilliseconds]);
+    }
+
+    private static async Task<(string Output, TimeSpan FirstByte, TimeSpan Exit)> RunProgramAsync(
+        ProcessStartInfo startInfo, CancellationToken cancellationToken)
+    {
+        (startInfo.RedirectStandardInput, startInfo.RedirectStandardOutput, startInfo.RedirectStandardError) = (true, true, true);
+        var clock = Stopwatch.StartNew();
+        using var process = Process.Start(startInfo)!;
+        process.StandardInput.Close();
+        var error = process.StandardError.ReadToEndAsync(cancellationToken);
+        var start = new char[1];
+        var length = await process.StandardOutput.ReadAsync(start, cancellationToken);
+        var firstByte = clock.Elapsed;
+        var output = new string(start, 0, length) + await process.StandardOutput.ReadToEndAsync(cancellationToken);
+        await process.WaitForExitAsync(cancellationToken);
+        var exit = clock.Elapsed;
+        return process.ExitCode == 0
+            ? (output, firstByte, exit)
+            : throw new InvalidOperationException($"{startInfo.FileName} {startInfo.ArgumentList[0]}: {await error}{output}");
+    }
+
+    private sealed class CommandTimes
+    {
+        public LatencySamples FirstByte { get; } = new();
+
+        public LatencySamples Exit { get; } = new();
+    }
+}
