@@ -182,7 +182,7 @@ internal sealed class DoCommand
         var isInputDropped = false;
         try
         {
-            var watchTask = new SessionEventWatcher(call, watched, view, stopWhenPaused: true).WatchAsync();
+            var watchTask = new SessionEventWatcher(call, watched, view, stopWhenPaused: true) { ShouldReloadCompletedRun = false }.WatchAsync();
             if (idleStdin is not null) await Task.WhenAny(watchTask, idleStdin.FirstRead);
             isInputDropped = idleStdin?.FirstRead is { IsCompletedSuccessfully: true } arrival && await arrival > 0;
             if (isInputDropped) await CancelForLateInputAsync(call, watched);

@@ -30,7 +30,7 @@ internal sealed class StepOutputPump : IAsyncDisposable
     private readonly ITimer _flushTimer;
     private readonly List<RedactingOutputDecoder> _streams = [];
     private (string Type, string? Host) _pendingSource = ("", null);
-    private long _lastSentAt;
+    private long? _lastSentAt;
     private long _headBytesUsed;
 
     /// <summary>Creates a pump for one step execution.</summary>
@@ -48,7 +48,6 @@ internal sealed class StepOutputPump : IAsyncDisposable
         var streamCount = 2 * Math.Max(1, commandCount);
         _tailBytes = (int)Math.Min(MaxTailBytes, limitBytes / TailBudgetDivisor / streamCount);
         _headBytes = limitBytes - ((long)streamCount * _tailBytes);
-        _lastSentAt = time.GetTimestamp();
         _flushTimer = time.CreateTimer(_ => _ = FlushOnTimerAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -173,8 +172,8 @@ internal sealed class StepOutputPump : IAsyncDisposable
 
         var wasEmpty = _pending.Length == 0;
         _pending.Append(text);
-        // Send the first output after an idle period immediately, and batch only bursts.
-        if (_pending.Length >= ChunkBytes || _time.GetElapsedTime(_lastSentAt) >= MaxBufferDelay)
+        // Send the step's first output, and the first output after an idle period, immediately. Batch only bursts.
+        if (_pending.Length >= ChunkBytes || _lastSentAt is not { } lastSentAt || _time.GetElapsedTime(lastSentAt) >= MaxBufferDelay)
             await FlushPendingAsync();
         else if (wasEmpty)
             _flushTimer.Change(MaxBufferDelay, Timeout.InfiniteTimeSpan);

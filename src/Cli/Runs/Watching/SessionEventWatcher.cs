@@ -24,6 +24,9 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
     private int _reconnectAttempts;
     private string? _rejectedToken;
 
+    /// <summary>Whether to reload a run that completed. A caller that prints no summary for such a run can save the request.</summary>
+    internal bool ShouldReloadCompletedRun { get; init; } = true;
+
     internal async Task WatchAsync()
     {
         using var hintCancellation = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
@@ -102,7 +105,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
             // No events follow a final event. Refresh once to get the details that only the saved session has.
             if (run.HasEnded)
             {
-                await TryRefreshSessionAsync();
+                if (ShouldReloadCompletedRun || run.State != "completed") await TryRefreshSessionAsync();
                 return null;
             }
             // Ignore a past pause that later events have already superseded.
