@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
@@ -104,6 +105,7 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
             State = body.OneOf<WorkerState>("state", "The worker's current state"),
             CurrentLoad = body.ReadInt32("current_load", "The number of runs that the worker is handling", 0, MaxConcurrency * 10, required: true) ?? 0,
             Sessions = ReadHeldSessions(body),
+            SharedLogins = ReadSharedLogins(body),
         },
         ReadWorkerId(body));
 
@@ -190,6 +192,21 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
 
         return held.ToImmutable();
     }
+
+    private static ImmutableArray<SharedLoginReport> ReadSharedLogins(JsonBody body)
+    {
+        var logins = body.ReadObjectList(
+            "shared_logins", "The idle SSH logins that the worker wants to keep open for later commands of an investigation", ReadSharedLogin);
+        if (logins.Length > SharedLoginReport.MaxPerWorker) body.Fail("shared_logins", $"must have at most {SharedLoginReport.MaxPerWorker} items");
+        return logins;
+    }
+
+    private static SharedLoginReport ReadSharedLogin(JsonBody body) => new(
+        body.ReadInt32("login_id", "A number that identifies the login on this worker", 1, int.MaxValue, required: true) ?? 0,
+        body.ReadName("host", "The host's name in the inventory", InventoryHost.MaxNameLength, required: true) ?? "",
+        body.ReadName("host_digest", "A hash of the SSH settings of the host and its jump hosts", MaxNameLength, required: true) ?? "",
+        [.. body.ReadNameList("sharing_tokens", "The 'sharing_token' values from the leases of the keys that the login used",
+            SharedLoginReport.MaxTokens, SharedLoginReport.MaxTokenLength, required: true) ?? []]);
 
     private IAgentPort GetWorkerPort(WorkerConnectionIdentity identity) => clients.CreateForWorker(identity).WorkerGrain;
 }

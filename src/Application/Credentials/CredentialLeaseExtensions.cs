@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Kubernetes;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -7,7 +8,8 @@ namespace Cavra.Actors.Application.Credentials;
 public static class CredentialLeaseExtensions
 {
     public static IServiceCollection AddCredentialLeases(this IServiceCollection services) =>
-        services.AddSingleton<LeaseMetrics>().AddSingleton<CredentialLeaseService>().AddSingleton<SavedObjectService>();
+        services.AddSingleton<LeaseMetrics>().AddSingleton<LoginSharingPolicy>().AddSingleton<CredentialLeaseService>()
+            .AddSingleton<SavedObjectService>();
 
     /// <summary>Registers the cleanup of abandoned leases and the services that report lease gaps and Vault health.</summary>
     public static IServiceCollection AddLeaseCleanup(this IServiceCollection services) => services

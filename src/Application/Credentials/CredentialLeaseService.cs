@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
@@ -22,6 +23,7 @@ public sealed partial class CredentialLeaseService(
     ICredentialStore store,
     ICredentialLedger ledger,
     SealedValueService values,
+    LoginSharingPolicy loginSharing,
     IAuditLog audit,
     LeaseMetrics metrics,
     TimeProvider time,
@@ -40,6 +42,8 @@ public sealed partial class CredentialLeaseService(
     {
         var session = grains.GetGrain<IExecutionSession>(attempt.SessionId.Value);
         var permit = await session.AuthorizeCredentialsAsync(worker, attempt);
+        // Runs while the lease and its audit entry are written.
+        var canShareLogins = loginSharing.CanShareLoginsAsync(permit);
         var (rows, refusal) = permit.Refusal is { } refused ? ([], refused) : await BuildLeaseRowsAsync(worker, attempt, permit);
         if (refusal is null && !rows.IsEmpty && !await ledger.TryGrantLeasesAsync(rows))
             refusal = Refusal.Create(ApiError.LeaseReplayed, "the credentials for this attempt were already issued and cannot be issued again");
@@ -51,7 +55,7 @@ public sealed partial class CredentialLeaseService(
             return (null, refusal);
         }
 
-        return await DecryptAndGrantLeasesAsync(session, worker, permit, rows);
+        return await DecryptAndGrantLeasesAsync(session, worker, permit, rows, await canShareLogins);
     }
 
     /// <summary>Adds the key for the step's shell state. Without an installation key, steps can still share values that are not secret.</summary>
@@ -156,7 +160,8 @@ public sealed partial class CredentialLeaseService(
         IExecutionSession session,
         WorkerId worker,
         CredentialPermit permit,
-        ImmutableArray<CredentialLease> rows
+        ImmutableArray<CredentialLease> rows,
+        bool canShareLogins
     )
     {
         var granted = new GrantedLeaseCollection();
@@ -166,7 +171,8 @@ public sealed partial class CredentialLeaseService(
             foreach (var row in rows)
             {
                 var started = time.GetTimestamp();
-                granted.Add(await DecryptLeaseAsync(row, permit.Environment));
+                var token = canShareLogins ? LoginSharingToken.ForLease(row, permit.Environment, permit.ParentId!.Value, permit.Requester!) : null;
+                granted.Add(await DecryptLeaseAsync(row, permit.Environment) with { SharingToken = token?.ToString() });
                 if (row.Source == CredentialSource.Local)
                     metrics.RecordFetchDuration("local", time.GetElapsedTime(started));
             }

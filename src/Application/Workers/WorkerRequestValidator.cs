@@ -59,6 +59,9 @@ public static class WorkerRequestValidator
         _ when request.Sessions.IsDefault || request.Sessions.Length > MaxConcurrency
             || !request.Sessions.All(s => s is { SessionId.Value: > 0 } && IsValidName(s.AssignmentId.Value, MaxNameLength)) =>
             $"sessions must contain at most {MaxConcurrency} items, each with session_id and assignment_id",
+        _ when !request.SharedLogins.IsDefault
+            && (request.SharedLogins.Length > SharedLoginReport.MaxPerWorker || !request.SharedLogins.All(IsValidSharedLogin)) =>
+            $"shared_logins must contain at most {SharedLoginReport.MaxPerWorker} items, each with login_id, host, host_digest and sharing_tokens",
         _ => null,
     };
 
@@ -110,6 +113,11 @@ public static class WorkerRequestValidator
             && new[] { update.VaultCluster, update.VaultLeaseId, update.VaultAccessor, update.VaultRequestId, update.Detail }
                 .All(text => text is null || IsValidText(text, MaxIdLength));
     }
+
+    private static bool IsValidSharedLogin(SharedLoginReport? login) =>
+        login is { LoginId: > 0, SharingTokens: { IsDefault: false, Length: <= SharedLoginReport.MaxTokens } }
+        && IsValidName(login.Host, InventoryHost.MaxNameLength) && IsValidName(login.HostDigest, MaxNameLength)
+        && login.SharingTokens.All(token => IsValidName(token, SharedLoginReport.MaxTokenLength));
 
     private static bool AreValidNames(ImmutableArray<string> names) =>
         !names.IsDefault && names.Length <= MaxItems && names.All(n => IsValidName(n, MaxNameLength));

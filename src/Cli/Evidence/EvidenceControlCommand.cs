@@ -136,6 +136,7 @@ internal static class EvidenceControlCommand
         ["answer"] = finding.Result switch { ControlResult.Held => "yes", ControlResult.Exception => "no", _ => "unknown" },
         ["why"] = finding.Reason,
         ["session_id"] = finding.SessionId,
+        ["shared_by"] = new JsonArray([.. finding.SharingSessionIds.Select(id => JsonValue.Create(id))]),
         ["place"] = finding.Location.Length > 0 ? finding.Location : null,
         ["ticket_id"] = finding.TicketId,
         ["runbook_id"] = finding.RunbookId,

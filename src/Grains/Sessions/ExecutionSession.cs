@@ -147,6 +147,8 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             Environment = session.Plan.Environment,
             Uses = step.Credentials,
             ShellStateScope = SessionShellStateGuard.GetKeyScope(session, step),
+            ParentId = step.Hosts.IsDefaultOrEmpty ? null : session.ParentId,
+            Requester = session.RequestedBy,
         };
     }
 

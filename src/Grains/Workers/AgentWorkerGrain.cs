@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Workers;
@@ -21,7 +22,7 @@ namespace Cavra.Actors.Grains.Workers;
 [Reentrant]
 internal sealed partial class AgentWorkerGrain(
     IWorkerStore store, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
-    LocalWorkerChannelRegistry? localChannels = null, PolicyDataProvider? policy = null)
+    LocalWorkerChannelRegistry? localChannels = null, PolicyDataProvider? policy = null, SharedLoginAuthorizer? sharedLogins = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
     private WorkerStatus _status = WorkerStatus.None;
@@ -96,8 +97,14 @@ internal sealed partial class AgentWorkerGrain(
             if (!_status.Slots.ContainsKey(held.AssignmentId)) revoked = revoked.Add(held.AssignmentId);
         }
 
-        return Task.FromResult(new HeartbeatReply(_status.State, revoked, WorkerMachine.CanStartCommands(_status, heartbeat.Sessions)));
+        var reply = new HeartbeatReply(_status.State, revoked, WorkerMachine.CanStartCommands(_status, heartbeat.Sessions));
+        return heartbeat.SharedLogins.IsDefaultOrEmpty ? Task.FromResult(reply) : ConfirmSharedLoginsAsync(heartbeat, reply);
     }
+
+    private async Task<HeartbeatReply> ConfirmSharedLoginsAsync(AgentHeartbeat heartbeat, HeartbeatReply reply) =>
+        sharedLogins is null || _status.Registration is not { } registration
+            ? reply
+            : reply with { ConfirmedLogins = await sharedLogins.ConfirmLoginsAsync(heartbeat.SharedLogins, registration.Tenants) };
 
     public Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport)
     {

@@ -11,7 +11,7 @@ internal static class HostInventoryServiceExtensions
 {
     /// <summary>Adds the directories and editors of hosts and Kubernetes clusters.</summary>
     public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
-        services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>()
+        services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>().AddSingleton<SharedLoginAuthorizer>()
             .AddRegistryDirectory(s => s.KubeClusters).AddSingleton<KubeClusterEditor>();
 
     /// <summary>Adds the background service that imports the configured inventory sources.</summary>

@@ -199,6 +199,7 @@ internal sealed partial class StepRunner(
                 SecretEnvironment = leased.Variables,
                 Redactor = redactor,
                 ShellStateKey = leased.ShellStateKey,
+                LoginSharing = leased.LoginSharing,
             };
             var end = await executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
             processesExited = end.AllProcessesExited;

@@ -2,6 +2,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Assignments;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
@@ -16,6 +17,7 @@ internal sealed partial class WorkerServerConnection(
     AssignmentManager assignments,
     FrameOutbox outbox,
     WorkerStartLease lease,
+    SharedLoginPool sharedLogins,
     TimeProvider time,
     ILogger<WorkerServerConnection> log) : IDisposable
 {
@@ -125,9 +127,19 @@ internal sealed partial class WorkerServerConnection(
                 LogHeartbeatFailed(log, error.Code, error.Message);
             }
 
-            // Shorten the interval by up to one sixth (never lengthen it), so that workers started together do not stay synchronized.
-            await Task.Delay(_timing.HeartbeatInterval * (1 - (Random.Shared.NextDouble() / 6)), time, cancellationToken);
+            await WaitForNextHeartbeatAsync(cancellationToken);
         }
+    }
+
+    /// <summary>Waits for the heartbeat interval, or for less if the server must confirm shared SSH logins.</summary>
+    private async Task WaitForNextHeartbeatAsync(CancellationToken cancellationToken)
+    {
+        using var waitCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        // Shorten the interval by up to one sixth (never lengthen it), so that workers started together do not stay synchronized.
+        var interval = _timing.HeartbeatInterval * (1 - (Random.Shared.NextDouble() / 6));
+        await Task.WhenAny(Task.Delay(interval, time, waitCts.Token), sharedLogins.WaitUntilConfirmationIsDueAsync(waitCts.Token));
+        await waitCts.CancelAsync();
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     /// <summary>Sends a heartbeat and applies the reply. Returns false if the orchestrator does not recognize this worker.</summary>
@@ -142,7 +154,9 @@ internal sealed partial class WorkerServerConnection(
             var sentAt = time.GetTimestamp();
             var (state, sessions) = assignments.CaptureHeartbeatStatus();
             var heartbeat = new AgentHeartbeat { WorkerId = options.Name, State = state, CurrentLoad = sessions.Length, Sessions = sessions };
-            var reply = await server.SendHeartbeatAsync(heartbeat, cancellationToken);
+            var logins = sharedLogins.CreateReports();
+            var reply = await server.SendHeartbeatAsync(heartbeat with { SharedLogins = logins }, cancellationToken);
+            _ = sharedLogins.ApplyConfirmationsAsync(logins, reply.ConfirmedLogins);
             if (reply.State is null)
                 return false;
             if (!reply.Revoked.IsDefaultOrEmpty)

@@ -2,6 +2,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -9,6 +10,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
@@ -27,6 +29,9 @@ internal sealed class LeasedCredentialSource(
     /// </summary>
     internal static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>The SSH logins that outlive the step that leased their keys.</summary>
+    internal SharedLoginPool SharedLogins { get; } = new(time);
+
     /// <inheritdoc/>
     public async Task<StepCredentials> LeaseCredentialsAsync(
         CommandFrame command,
@@ -39,6 +44,7 @@ internal sealed class LeasedCredentialSource(
             return StepCredentials.None;
         using var span = StepTracing.StartCredentialFetchSpan(uses.Select(use => use.Id));
         var run = ToCredentialRun(command);
+        var requestedAt = time.GetTimestamp();
         GrantedLeaseCollection granted;
         try
         {
@@ -53,9 +59,25 @@ internal sealed class LeasedCredentialSource(
         // The key for shell state has no entry in the lease ledger.
         var key = granted.TakeValue(ShellState.KeyId);
         uses = uses.RemoveAll(use => use.Id == ShellState.KeyId);
-        return uses.IsEmpty
-            ? new StepCredentials(_ => WipeKeyAsync(key, Task.CompletedTask)) { ShellStateKey = key?.Memory ?? default }
-            : await StartLeasesAsync(run, granted, uses, key, redactor, cancellationToken);
+        if (uses.IsEmpty)
+            return new StepCredentials(_ => WipeKeyAsync(key, Task.CompletedTask)) { ShellStateKey = key?.Memory ?? default };
+        var credentials = await StartLeasesAsync(run, granted, uses, key, redactor, cancellationToken);
+        var sharing = CreateSharingGrant(command, granted, requestedAt);
+        // The server cannot see that access to a key was revoked in Vault, so a failed read must close the logins made with that key.
+        if (sharing is not null && credentials.Refusal is not null)
+            await SharedLogins.CloseLoginsForTokensAsync([.. sharing.Tokens.Values]);
+        else
+            credentials.LoginSharing = sharing;
+        return credentials;
+    }
+
+    private LoginSharingGrant? CreateSharingGrant(CommandFrame command, GrantedLeaseCollection granted, long requestedAt)
+    {
+        var leases = granted.Items.Where(lease => lease.SharingToken is { Length: > 0 and <= SharedLoginReport.MaxTokenLength }).ToList();
+        return leases.Count == 0 ? null : new(
+            SharedLogins, command.SessionId,
+            ImmutableDictionary<string, string>.Empty.SetItems(leases.Select(lease => KeyValuePair.Create(lease.CredentialId, lease.SharingToken!))),
+            requestedAt, TimeSpan.FromSeconds(leases.Min(lease => lease.TtlSeconds)));
     }
 
     private async Task<StepCredentials> StartLeasesAsync(

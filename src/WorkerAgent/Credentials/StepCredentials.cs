@@ -1,3 +1,4 @@
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Credentials;
@@ -25,6 +26,9 @@ internal sealed class StepCredentials
 
     /// <summary>The IDs of the leased credentials.</summary>
     internal ImmutableArray<string> Ids { get; init; } = [];
+
+    /// <summary>Allows the step to share SSH logins with other commands. Null unless the step belongs to an investigation.</summary>
+    internal LoginSharingGrant? LoginSharing { get; set; }
 
     /// <summary>The reason why the step must not start, or null if it may.</summary>
     internal string? Refusal { get; init; }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -22,6 +23,9 @@ internal interface ICommandProcess
 
     /// <summary>The host on the route that <see cref="FailureReason"/> refers to, if known.</summary>
     string? FailedHost => null;
+
+    /// <summary>The SSH login of an earlier run that the command uses, if any.</summary>
+    ReusedLogin? ReusedLogin => null;
 
     /// <summary>Completes when the command exits. The pipes may still hold unread output.</summary>
     Task<SandboxExitStatus> Completion { get; }

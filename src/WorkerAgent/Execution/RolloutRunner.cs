@@ -142,6 +142,7 @@ internal sealed class RolloutRunner(
             ExecutionMs = result.ExecutionMs,
             Outputs = result.Outputs,
             KeptFiles = result.Artifacts,
+            ReusedLogin = result.ReusedLogin,
             Detail = FormatFailureDetail(result) is { Length: > 500 } detail ? detail[..500] : FormatFailureDetail(result),
         });
         // Stop the rollout on a changed host key: the host may be an impostor, and the other hosts may be affected too.

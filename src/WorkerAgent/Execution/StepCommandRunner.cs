@@ -171,7 +171,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
     {
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        return await _connections.StartCommandAsync(request, connection, linkedCts.Token);
+        var sharing = step.LoginSharing?.CreateRequest(step.Hosts, connection.Hops[^1].Host);
+        return await _connections.StartCommandAsync(request, connection, sharing, linkedCts.Token);
     }
 
     private SandboxRequest BuildSandboxRequest(StepExecution step, ConnectorLaunch launch, ResolvedNetworkTargets network)
@@ -309,6 +310,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         return result with
         {
             ExecutionMs = (long)elapsed.TotalMilliseconds,
+            ReusedLogin = process.ReusedLogin,
             StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),
             StderrTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters),
         };

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
@@ -69,6 +70,9 @@ internal sealed record StepExecution
     /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
     internal LoginCertificateProvider? Certificates { get; init; }
 
+    /// <summary>Allows the step to share SSH logins with other commands. Null unless the step belongs to an investigation.</summary>
+    internal LoginSharingGrant? LoginSharing { get; init; }
+
     /// <summary>The step's Kubernetes cluster and its credential. Null if the step has no cluster.</summary>
     internal KubeAccess? Kube { get; init; }
 
@@ -120,6 +124,9 @@ internal sealed record StepExecutionResult
 
     /// <summary>A human-readable explanation of the result. It never contains a secret.</summary>
     internal string? Detail { get; init; }
+
+    /// <summary>The SSH login of an earlier run that the command used, if any.</summary>
+    internal ReusedLogin? ReusedLogin { get; init; }
 
     internal bool Truncated { get; init; }
 

@@ -6,6 +6,7 @@ using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
@@ -70,6 +71,8 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
     /// <summary>The sandbox profiles that this machine supports.</summary>
     public ImmutableArray<string> Profiles { get; private init; } = [];
 
+    private SharedLoginPool SharedLogins { get; init; } = null!;
+
     /// <summary>Starts a worker. It connects in the background and retries indefinitely.</summary>
     /// <param name="policy">The worker's local policy check, usually <see cref="WorkerStepPolicyEvaluator"/>.</param>
     /// <param name="digests">Recomputes step digests. If null, the plan compiler's algorithm is used.</param>
@@ -128,6 +131,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
         // Close the channel first, so that steps killed by this shutdown are not reported as canceled by a user.
         await _shutdownCts.CancelAsync();
         await Completion.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        await SharedLogins.DisposeAsync();
         await _assignments.StopAllCommandsAsync();
         await _verificationTask.ContinueWith(
             static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -177,18 +181,12 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
             .Create(server, journal, outbox, lease, credentials, ct => connection!.SendHeartbeatIfDueAsync(ct));
         assignments.RecoverFromJournal(processesStopped);
         connection = new WorkerServerConnection(
-            options,
-            setup.Machine.SupportedProfiles,
-            server,
-            assignments,
-            outbox,
-            lease,
-            time,
-            loggerFactory.CreateLogger<WorkerServerConnection>()
-        );
+            options, setup.Machine.SupportedProfiles, server, assignments, outbox, lease, credentials.SharedLogins, time,
+            loggerFactory.CreateLogger<WorkerServerConnection>());
         var agent = new WorkerRuntime(server, journal, setup.Cgroups, outbox, assignments, connection, vault, time)
         {
             Profiles = setup.Machine.SupportedProfiles,
+            SharedLogins = credentials.SharedLogins,
         };
         agent._verificationTask = RunSandboxVerificationLoopAsync(
             setup.Proofs, setup.Machine, options, time, loggerFactory.CreateLogger<WorkerRuntime>(), agent._shutdownCts.Token);

@@ -88,11 +88,13 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             + "start new commands after it sends a heartbeat that the server answers with `may_start: true`.",
         ["heartbeat"] =
             "In the response, `revoked` lists the runs that are no longer assigned to the worker, which the worker must stop. `may_start` "
-            + "indicates whether the worker may start new commands.",
+            + "indicates whether the worker may start new commands. If the request lists `shared_logins`, then `confirmed_logins` contains the "
+            + "IDs of those that may stay open, and the worker must close the others.",
         ["complete-step"] = "In the response, `duplicate` is true if the server had already received this result.",
         ["credentials"] =
             "The response contains one lease for each credential. `ttl_s` is the lease's lifetime in seconds, and `value` is the "
-            + "Base64-encoded secret.",
+            + "Base64-encoded secret. For a command in an investigation, a lease can also have a `sharing_token`, which allows the worker to "
+            + "[reuse SSH logins](../adr/0039-shared-ssh-logins.md). A worker that logs in for every run can ignore it.",
         ["notes"] = "The response is the same even if a lease has already ended, so you can safely retry the request.",
         ["certificates"] = "The response contains the certificates in OpenSSH format.",
         ["kept-files"] = "In the response, `stored` is the number of bytes stored so far, and `whole` is true when the upload is complete.",

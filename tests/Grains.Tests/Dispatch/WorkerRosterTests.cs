@@ -21,6 +21,21 @@ public class WorkerRosterTests
     }
 
     [Fact]
+    public void SelectWorker_AffinityKey_KeepsWorkerUntilItIsFull()
+    {
+        AddWorker("w1", load: 0);
+        AddWorker("w2", load: 0);
+        TrackedWorker SelectFor(string key) => _roster.SelectWorker(new PendingDispatch(CreateDispatchRequest() with { AffinityKey = key }), T0)!;
+
+        var first = SelectFor("7/otto");
+
+        SelectFor("7/otto").ShouldBeSameAs(first);
+        Enumerable.Range(1, 20).Select(n => SelectFor($"{n}/otto")).Distinct().Count().ShouldBe(2);
+        first.UpdateLoad(first.View.MaxConcurrency);
+        SelectFor("7/otto").ShouldNotBeSameAs(first);
+    }
+
+    [Fact]
     public void UpdateWorker_StaleView_IsIgnored()
     {
         _roster.UpdateWorker(CreateWorkerView("w1") with { AsOf = T0.AddSeconds(1) });

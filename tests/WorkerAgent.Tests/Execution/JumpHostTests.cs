@@ -1,6 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
@@ -27,6 +28,23 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.JumpHost
         second.Outcome.ShouldBe(StepOutcome.Succeeded, second.Detail);
         (hostFixture.CountLogins("busy") - initialLogins).ShouldBe(1);
         await executor.ReleaseSessionResourcesAsync(workFolder);
+    }
+
+    [SshHostsFact]
+    public async Task SharedLogin_ThroughJumpHost_KeepsJumpLoginOnlyWhileNeeded()
+    {
+        var executor = sandbox.CreateExecutor();
+        await using var pool = new SharedLoginPool(new TriggeredTimeProvider());
+        var host = hostFixture.InnerHost with { Jump = hostFixture.BusyHost };
+        var initialPorts = SshConnectionProbe.ListClientPorts(hostFixture.BusyHost.Address);
+
+        var first = await SharedLoginStepRunner.RunAsync(executor, sandbox.CreateWorkFolder(), host, hostFixture.Key, pool.CreateGrant(1));
+        var second = await SharedLoginStepRunner.RunAsync(executor, sandbox.CreateWorkFolder(), host, hostFixture.Key, pool.CreateGrant(2));
+
+        second.Port.ShouldBe(first.Port);
+        var jumpPort = SshConnectionProbe.ListClientPorts(hostFixture.BusyHost.Address).Except(initialPorts).ShouldHaveSingleItem();
+        await pool.ApplyConfirmationsAsync(pool.CreateReports(), []);
+        await SshConnectionProbe.WaitUntilClosedAsync(hostFixture.BusyHost.Address, jumpPort);
     }
 
     [SshHostsFact]

@@ -12,7 +12,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>The steps of a session share one SSH connection, which no other session can use.</summary>
 [Trait("Tier", "Slow")]
-public sealed class SshConnectionReuseTests(SandboxFixture sandbox, SshConnectionReuseTests.ConnectionHostFixture hostFixture)
+public sealed partial class SshConnectionReuseTests(SandboxFixture sandbox, SshConnectionReuseTests.ConnectionHostFixture hostFixture)
     : IClassFixture<SandboxFixture>, IClassFixture<SshConnectionReuseTests.ConnectionHostFixture>
 {
     [SshHostsFact]

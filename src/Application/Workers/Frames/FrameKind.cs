@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
@@ -98,7 +99,8 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
         .AddTextWithoutNul("host", h => h.Host, 1, MaxIdLength, isRequired: true)
         .AddTextWithoutNul("detail", h => h.Detail, 0, MaxTextLength)
         .AddObjectList("outputs", h => h.Outputs, PerHostOutputResolver.MaxOutputs, BuildNamedValueConstraints(PerHostOutputResolver.MaxLength))
-        .AddObjectList("kept_files", h => h.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints());
+        .AddObjectList("kept_files", h => h.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints())
+        .AddObject("reused_login", h => h.ReusedLogin, new MemberConstraints<ReusedLogin>().AddNumber("session_id", l => l.SessionId.Value, 1));
 
     private static MemberConstraints<KeptFile> BuildArtifactConstraints() => new MemberConstraints<KeptFile>()
         .AddTextWithoutNul("name", f => f.Name is { } name && KeptFile.IsValidName(name) ? name : null, 1, KeptFile.MaxNameLength, isRequired: true)

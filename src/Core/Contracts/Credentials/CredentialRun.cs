@@ -33,4 +33,10 @@ public sealed record CredentialPermit
 
     /// <summary>The scope of the key that encrypts secrets in the step's shell state, or null if the step has no such state.</summary>
     [Id(4)] public string? ShellStateScope { get; init; }
+
+    /// <summary>The investigation or paused run that the run belongs to. Null if there is none or the step has no hosts.</summary>
+    [Id(5)] public SessionId? ParentId { get; init; }
+
+    /// <summary>The user who started the run.</summary>
+    [Id(6)] public string? Requester { get; init; }
 }

@@ -39,6 +39,9 @@ public sealed record DispatchRequest
     /// The worker for which the next step was approved. Any other worker requires a new approval. Null if any worker is acceptable.
     /// </summary>
     [Id(9)] public WorkerId? ApprovedFor { get; init; }
+
+    /// <summary>Runs with the same key prefer the same worker, which may still have their SSH logins open. Null for no preference.</summary>
+    [Id(20)] public string? AffinityKey { get; init; }
 }
 
 /// <summary>

@@ -85,6 +85,9 @@ public interface IInvestigationStore
     /// <summary>Returns the ticket's open investigation, or null if there is none.</summary>
     Task<StoredInvestigation?> FindOpenByTicketAsync(TenantId tenant, string ticket, CancellationToken cancellationToken);
 
+    /// <summary>Returns those of the given IDs that belong to an open investigation.</summary>
+    Task<IReadOnlyList<SessionId>> FindOpenIdsAsync(TenantId tenant, ImmutableArray<SessionId> ids, CancellationToken cancellationToken);
+
     /// <summary>Saves a new investigation. Returns false if the ticket already has an open investigation.</summary>
     Task<bool> TryAddAsync(Investigation investigation, AuditEntry audit);
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Hosts;
 
 namespace Cavra.Actors.Sessions;
 
@@ -120,6 +121,10 @@ public sealed record HostProgress
     /// <summary>The artifacts collected from this host. Omitted if there are none.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
+
+    /// <summary>The SSH login of an earlier run that this command reused. Omitted if this run logged in itself.</summary>
+    [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReusedLogin? ReusedLogin { get; init; }
 
     /// <summary>
     /// Whether the command may have made changes on this host. A disconnected worker may have started more hosts than it reported.

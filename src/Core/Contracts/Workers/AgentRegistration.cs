@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
@@ -60,6 +61,10 @@ public sealed record AgentHeartbeat
     [Id(1)] public WorkerState? State { get; init; }
     [Id(2)] public required int CurrentLoad { get; init; }
     [Id(3)] public ImmutableArray<HeldSession> Sessions { get; init; } = [];
+
+    /// <summary>The idle SSH logins that the worker wants to keep open. Omitted if there are none.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<SharedLoginReport> SharedLogins { get; init; }
 }
 
 /// <summary>A run that the worker believes is assigned to it.</summary>
@@ -80,4 +85,9 @@ public sealed record HeldSession(
 /// False if the heartbeat was received but the worker's lease was not renewed, because a run may be about to continue without the worker.
 /// </param>
 [GenerateSerializer, Alias("cavra.heartbeat-reply"), Immutable]
-public sealed record HeartbeatReply(WorkerState? State, ImmutableArray<AssignmentId> Revoked, bool MayStart = true);
+public sealed record HeartbeatReply(WorkerState? State, ImmutableArray<AssignmentId> Revoked, bool MayStart = true)
+{
+    /// <summary>The IDs of the reported SSH logins that the worker may keep open. Omitted if the worker reported none.</summary>
+    [Id(0), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<int> ConfirmedLogins { get; init; }
+}

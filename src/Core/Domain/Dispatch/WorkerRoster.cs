@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers;
@@ -59,14 +60,15 @@ internal sealed class WorkerRoster
 
     /// <summary>
     /// Returns the least loaded matching worker that has not refused a reservation, even if it appears to be full. Returns null if no
-    /// worker matches or all have refused.
+    /// worker matches or all have refused. A request with an affinity key gets the same worker each time, while that worker has capacity.
     /// </summary>
     public TrackedWorker? SelectWorker(PendingDispatch pending, DateTimeOffset now)
     {
         var matches = GetMatchingWorkers(pending, now);
 
         // Fall back to a worker that has already failed this session, because the others may stay full for a long time.
-        var best = FindLeastLoaded(matches.Preferred) ?? FindLeastLoaded(matches.Avoided);
+        var best = FindByAffinity(matches.Preferred, pending.Request.AffinityKey)
+            ?? FindLeastLoaded(matches.Preferred) ?? FindLeastLoaded(matches.Avoided);
         if (best is not null) best.LastSelection = ++_selectionCount;
         return best;
     }
@@ -82,6 +84,11 @@ internal sealed class WorkerRoster
         var matches = GetMatchingWorkers(pending, now);
         return matches.Preferred.Concat(matches.Avoided).FirstOrDefault(s => s.Id == worker);
     }
+
+    // Rendezvous hashing needs no state, so the choice survives a restart of the dispatcher and rarely changes when other workers join.
+    private static TrackedWorker? FindByAffinity(TrackedWorker[] workers, string? key) => key is null ? null : workers
+        .Where(worker => !worker.IsRefusing && worker.Load < worker.View.MaxConcurrency)
+        .MaxBy(worker => BitConverter.ToUInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{worker.Id.Value}/{key}"))));
 
     private static TrackedWorker? FindLeastLoaded(TrackedWorker[] workers)
     {

@@ -91,7 +91,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
     /// Converts an inventory host and its jump hosts to a planned host. Host selection has already verified that every jump host exists and
     /// that there are no cycles.
     /// </summary>
-    private PlannedHost? ToPlannedHost(InventoryHost host, ref string? problem)
+    internal PlannedHost? ToPlannedHost(InventoryHost host, ref string? problem)
     {
         var jump = host.JumpHost is { } name ? ToPlannedHost(inventory[name], ref problem) : null;
         if (host is { KeyCredential: null, Certificate: false })

@@ -18,6 +18,9 @@ public sealed record GrantedLease(string LeaseId, string CredentialId, int TtlSe
     /// <summary>The field to read from a Vault KV secret.</summary>
     public string? VaultField { get; init; }
 
+    /// <summary>Commands whose leases have the same token may share an SSH login. Null if logins must not be shared.</summary>
+    public string? SharingToken { get; init; }
+
     /// <summary>Returns only the lease ID, never the secret value.</summary>
     public override string ToString() => $"{nameof(GrantedLease)} {{ {LeaseId} }}";
 }

@@ -63,6 +63,8 @@ public static class LeaseResponseSerializer
         json.WriteString("vault_mount", lease.VaultMount);
         json.WriteString("vault_path", lease.VaultPath);
         json.WriteString("vault_field", lease.VaultField);
+        if (lease.SharingToken is { } token)
+            json.WriteString("sharing_token", token);
         if (lease.Value is { } value)
             json.WriteBase64String("value", value.GetSpan());
         json.WriteEndObject();
@@ -70,7 +72,7 @@ public static class LeaseResponseSerializer
 
     private static GrantedLease ReadLease(ref Utf8JsonReader reader)
     {
-        string? id = null, credential = null, source = null, mount = null, path = null, field = null;
+        string? id = null, credential = null, source = null, mount = null, path = null, field = null, token = null;
         var ttl = 0;
         SecretBuffer? value = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
@@ -86,6 +88,7 @@ public static class LeaseResponseSerializer
                 case "vault_mount": mount = reader.GetString(); break;
                 case "vault_path": path = reader.GetString(); break;
                 case "vault_field": field = reader.GetString(); break;
+                case "sharing_token": token = reader.GetString(); break;
                 case "value": value = ReadSecretValue(ref reader); break;
                 default: reader.Skip(); break;
             }
@@ -100,7 +103,13 @@ public static class LeaseResponseSerializer
         };
         return id is null || credential is null
             ? throw new JsonException("a credential lease is missing its IDs")
-            : new GrantedLease(id, credential, ttl, credentialSource, value) { VaultMount = mount, VaultPath = path, VaultField = field };
+            : new GrantedLease(id, credential, ttl, credentialSource, value)
+            {
+                VaultMount = mount,
+                VaultPath = path,
+                VaultField = field,
+                SharingToken = token,
+            };
     }
 
     private static SecretBuffer ReadSecretValue(ref Utf8JsonReader reader)

@@ -25,6 +25,9 @@ public sealed record ControlFinding
     /// <summary>The session's ID, or null if the item has no session.</summary>
     public long? SessionId { get; init; }
 
+    /// <summary>The IDs of all sessions that used a host login, if there are several. Otherwise empty.</summary>
+    public ImmutableArray<long> SharingSessionIds { get; init; } = [];
+
     /// <summary>The host or Vault path that the item concerns, or empty if there is none.</summary>
     public string Location { get; init; } = "";
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Evidence.Logins;
 using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 
@@ -7,7 +8,8 @@ namespace Cavra.Actors.Evidence.Controls;
 
 /// <summary>
 /// Checks that every login in the hosts' logs came from a session. A certificate identifies its session. Any other login matches a session
-/// that was running a step on that host, as that user, at that time. The logs come from files and from sessions that collect them.
+/// that was running a step on that host, as that user, at that time. A command that reused the login of an earlier session is
+/// added to that login. The logs come from files and from sessions that collect them.
 /// </summary>
 public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
 {
@@ -108,10 +110,19 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
             if (!steps.TryGetValue(command.Step, out var step))
                 continue;
             var until = GetCommandEndTime(session.SessionEvidence.Events, command);
+            var claims = ReusedLoginClaim.ReadForCommand(session, command, until, TimeTolerance);
+            // A command that reused a login made no login of its own, unless it then had to collect artifacts.
+            var hasArtifacts = SessionAuditTrail.GetJsonArray(step, "keep").Any();
             foreach (var host in SessionAuditTrail.GetJsonArray(step, "hosts"))
             {
+                var claim = claims.GetValueOrDefault(SessionAuditTrail.GetJsonString(host, "name"));
+                var isJumpHost = false;
                 for (var hop = host; hop.ValueKind == JsonValueKind.Object; hop = SessionAuditTrail.GetJsonProperty(hop, "jump"))
-                    MatchLoginsByTime(session, command, hop, until);
+                {
+                    if (claim is not null) MatchReusedLogin(session, command, hop, until, claim, isJumpHost);
+                    if (claim is null || hasArtifacts) MatchLoginsByTime(session, command, hop, until);
+                    isJumpHost = true;
+                }
             }
         }
     }
@@ -131,9 +142,10 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
 
     private void AddLogins(HostLog host, EvidenceVerificationResult archive)
     {
-        foreach (var login in host.Sessions.Logins.SelectMany(SplitOffLaterCommands).OrderBy(l => l.StartedAt))
+        var sharedLogins = host.Sessions.Logins.Where(login => login.Reuses.Count > 0).ToList();
+        foreach (var login in host.Sessions.Logins.SelectMany(login => SplitOffLaterCommands(login, sharedLogins)).OrderBy(l => l.StartedAt))
         {
-            if (IsInArchivePeriod(login.StartedAt, archive) || login.Commands.Exists(c => IsInArchivePeriod(c.At, archive)))
+            if (IsInArchivePeriod(login.StartedAt, archive) || login.Reuses.Count > 0 || login.Commands.Exists(c => IsInArchivePeriod(c.At, archive)))
                 AddFinding(CreateFinding(host, login));
             else if (login.MatchedSession is null && login.StartedAt > ReadAt + TimeTolerance)
                 AddUnreadEvidence($"{DescribeLogin(host, login.StartedAt, login.Message)} is dated in the future. Specify the log's time zone with --zone, or correct the host's clock.");
@@ -148,14 +160,24 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
         $"{host.Name}: login by {login.Account} at {loginTime:yyyy-MM-dd HH:mm:ss} UTC";
 
     // If the log has no logout for a session's login, do not attribute every later sudo command by that user to the login.
-    private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login)
+    private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login, List<HostLogin> sharedLogins)
     {
-        if (login is not { EndedAt: null, MatchedSession.Run: { } session })
+        if (login.EndedAt is not null || (login.MatchedSession is null && login.Reuses.Count == 0))
             return [login];
-        var latestEnd = login.StartedAt + (session.SessionEvidence.Events[^1].CreatedAt - session.RequestedAt) + TimeTolerance;
+        var duration = login.MatchedSession is { Run: var run } ? run.SessionEvidence.Events[^1].CreatedAt - run.RequestedAt : TimeSpan.Zero;
+        var latestEnd = login.Reuses.Select(reuse => reuse.Until).Append(login.StartedAt + duration).Max() + TimeTolerance;
         var later = login.Commands.FindAll(c => c.At > latestEnd);
         login.Commands.RemoveAll(c => c.At > latestEnd);
-        return [login, .. later.Select(HostLogin.CreateForCommand)];
+        return [login, .. later.Where(command => !TryAddToSharedLogin(command, sharedLogins)).Select(HostLogin.CreateForCommand)];
+    }
+
+    // A sudo command is first assigned to the user's newest login, but it may have run over an older login that was being reused.
+    private static bool TryAddToSharedLogin(LoginEvent command, List<HostLogin> sharedLogins)
+    {
+        var owner = sharedLogins.Find(login => login.Message.Account == command.Message.Account
+            && login.Reuses.Exists(reuse => command.At >= reuse.From - TimeTolerance && command.At <= reuse.Until + TimeTolerance));
+        owner?.Commands.Add(command);
+        return owner is not null;
     }
 
     private static DateTimeOffset GetCommandEndTime(IReadOnlyList<StoredEvent> events, SentCommand command) => events
@@ -176,19 +198,41 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
 
     private void MatchLoginsByTime(SessionAuditTrail session, SentCommand command, JsonElement host, DateTimeOffset until)
     {
+        var from = command.Event.CreatedAt;
+        foreach (var login in FindKeyLogins(host, from - TimeTolerance, until + TimeTolerance))
+        {
+            var distance = login.StartedAt < from ? from - login.StartedAt : login.StartedAt > until ? login.StartedAt - until : TimeSpan.Zero;
+            if (login.MatchedSession is null) _matchedByTimeCount++;
+            else if (login.MatchDistance <= distance) continue;
+            var summary = $"step {command.Step} ran on {SessionAuditTrail.GetJsonString(host, "name")} as {login.Message.Account} at that time";
+            (login.MatchedSession, login.MatchDistance) = ((session, SessionAuditTrail.CreateEventProof(command.Event, summary)), distance);
+        }
+    }
+
+    /// <summary>Adds the command to the one login that best fits the worker's report. That login must still have been open.</summary>
+    private void MatchReusedLogin(
+        SessionAuditTrail session, SentCommand command, JsonElement host, DateTimeOffset until, ReusedLoginClaim claim, bool isJumpHost)
+    {
+        // The session that logged in may have reached the jump host in an earlier step.
+        var from = claim.LoggedInAt - TimeTolerance - (isJumpHost ? SharedLoginReport.MaxLifetime : TimeSpan.Zero);
+        var login = FindKeyLogins(host, from, claim.LoggedInAt + TimeTolerance)
+            .Where(candidate => candidate.Message.Kind == LoginMessageKind.Login && !(candidate.EndedAt < command.Event.CreatedAt - TimeTolerance))
+            .MinBy(candidate => (candidate.MatchedSession?.Run.SessionId != claim.OpenedBy, (candidate.StartedAt - claim.LoggedInAt).Duration()));
+        var summary = $"run {session.SessionId}, step {command.Step} reused the login of run {claim.OpenedBy}";
+        login?.Reuses.Add(new(session, SessionAuditTrail.CreateEventProof(claim.Event, summary), command.Event.CreatedAt, until));
+    }
+
+    /// <summary>Returns the logins that a session could have made with the host's stored key, and notes if the host has no log.</summary>
+    private IEnumerable<HostLogin> FindKeyLogins(JsonElement host, DateTimeOffset from, DateTimeOffset until)
+    {
         var (name, account) = (SessionAuditTrail.GetJsonString(host, "name"), SessionAuditTrail.GetJsonString(host, "user"));
         var logs = _log.FindHostLogs(name, SessionAuditTrail.GetJsonString(host, "address")).ToList();
         if (logs.Count == 0) _hostsWithoutLog.Add(name);
         // On a host where sessions log in with certificates, a login without one cannot come from a session.
-        if (SessionAuditTrail.GetJsonProperty(host, "certificate").ValueKind == JsonValueKind.True) return;
-        foreach (var login in logs.SelectMany(l => l.FindLogins(command.Event.CreatedAt - TimeTolerance, until + TimeTolerance)))
-        {
-            if (login.MatchedSession is not null || login.Message.CertificateKeyId.Length > 0 || login.Message.Account != account) continue;
-            if (login.Message is { Kind: LoginMessageKind.Login, UsesKey: false }) continue;
-            login.MatchedSession = (session,
-                SessionAuditTrail.CreateEventProof(command.Event, $"step {command.Step} ran on {name} as {account} at that time"));
-            _matchedByTimeCount++;
-        }
+        if (SessionAuditTrail.GetJsonProperty(host, "certificate").ValueKind == JsonValueKind.True) return [];
+        return logs.SelectMany(log => log.FindLogins(from, until)).Where(login =>
+            login.Message.CertificateKeyId.Length == 0 && login.Message.Account == account
+            && login.Message is not { Kind: LoginMessageKind.Login, UsesKey: false });
     }
 
     private static bool IsInArchivePeriod(DateTimeOffset time, EvidenceVerificationResult archive) =>
@@ -200,20 +244,26 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
         var description = new StringBuilder($"from {message.Origin}");
         if (message.Description.Length > 0) description.Append(" by ").Append(message.Description);
         description.Append(login.EndedAt is { } end ? $", for {FormatDuration(end - login.StartedAt)}" : ", no logout recorded");
+        var uses = login.Reuses.OrderBy(reuse => reuse.Until).Select(reuse => (reuse.Run, reuse.Proof)).ToList();
+        if (login.MatchedSession is { } opener) uses.Insert(0, opener);
+        var run = uses.Count > 0 ? uses[0].Run : null;
+        ImmutableArray<long> sharingIds = [.. uses.Select(use => use.Run.SessionId).Distinct()];
+        if (sharingIds.Length > 1) description.Append("; shared by runs ").AppendJoin(", ", sharingIds);
         if (login.MatchedSession is null && message.CertificateKeyId.Length > 0)
             description.Append("; certificate: ").Append(message.CertificateKeyId);
         foreach (var command in login.Commands) description.Append("; ").Append(command.Message.Description);
         return new()
         {
-            Result = login.MatchedSession is null ? ControlResult.Exception : ControlResult.Held,
+            Result = run is null ? ControlResult.Exception : ControlResult.Held,
             Reason = description.ToString(),
-            SessionId = login.MatchedSession?.Run.SessionId,
-            RunbookId = login.MatchedSession?.Run.RunbookId ?? "",
-            TicketId = login.MatchedSession?.Run.TicketId ?? "",
+            SessionId = run?.SessionId,
+            SharingSessionIds = sharingIds.Length > 1 ? sharingIds : [],
+            RunbookId = run?.RunbookId ?? "",
+            TicketId = run?.TicketId ?? "",
             Location = host.Name,
             RequestedBy = message.Account,
             OccurredAt = login.StartedAt,
-            Proofs = login.MatchedSession is { } cause ? [cause.Proof] : [],
+            Proofs = [.. uses.Select(use => use.Proof)],
         };
     }
 

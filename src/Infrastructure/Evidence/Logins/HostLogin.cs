@@ -5,6 +5,11 @@ namespace Cavra.Actors.Evidence.Logins;
 /// <summary>A parsed log message and its time according to the host's clock.</summary>
 internal readonly record struct LoginEvent(DateTimeOffset At, LoginMessage Message);
 
+/// <summary>A command that ran over the login of an earlier session.</summary>
+/// <param name="From">When the command was sent to the worker.</param>
+/// <param name="Until">When the command ended.</param>
+internal sealed record LoginReuse(SessionAuditTrail Run, FindingProof Proof, DateTimeOffset From, DateTimeOffset Until);
+
 /// <summary>A login recorded in a host's log.</summary>
 internal sealed class HostLogin(DateTimeOffset startTime, LoginMessage message)
 {
@@ -22,6 +27,12 @@ internal sealed class HostLogin(DateTimeOffset startTime, LoginMessage message)
 
     /// <summary>The session that made the login and the supporting proof, or null if no session matches.</summary>
     public (SessionAuditTrail Run, FindingProof Proof)? MatchedSession { get; set; }
+
+    /// <summary>How far the login is outside the time range of the matched step. A closer step replaces the match.</summary>
+    public TimeSpan MatchDistance { get; set; }
+
+    /// <summary>The later commands of an investigation that reused the login.</summary>
+    public List<LoginReuse> Reuses { get; } = [];
 
     /// <summary>Creates a placeholder for a sudo command whose login is not in the log.</summary>
     public static HostLogin CreateForCommand(LoginEvent command) =>

@@ -23,6 +23,9 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
         ORDER BY investigation_id DESC LIMIT $5
         """;
 
+    private const string SelectOpenIdsSql =
+        "SELECT investigation_id FROM investigations WHERE tenant_id = $1 AND investigation_id = ANY($2) AND is_open";
+
     private const string InsertSql = """
         INSERT INTO investigations (tenant_id, investigation_id, ticket_id, is_open, version, investigation)
         VALUES ($1, $2, $3, true, 1, $4::jsonb) ON CONFLICT DO NOTHING RETURNING 1
@@ -52,6 +55,12 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
     public Task<StoredInvestigation?> FindOpenByTicketAsync(TenantId tenant, string ticket, CancellationToken cancellationToken) =>
         QuerySingleOrDefaultAsync(
             tenant, DatabaseExecutor.CreateCommand(SelectSql + " AND ticket_id = $2 AND is_open", tenant.Value, ticket), cancellationToken);
+
+    public async Task<IReadOnlyList<SessionId>> FindOpenIdsAsync(
+        TenantId tenant, ImmutableArray<SessionId> ids, CancellationToken cancellationToken) =>
+        await database.QueryAsTenantAsync(
+            tenant, DatabaseExecutor.CreateCommand(SelectOpenIdsSql, tenant.Value, ids.Select(id => id.Value).ToArray()),
+            DatabaseExecutor.CreateListReader(row => new SessionId(row.GetInt64(0))), cancellationToken);
 
     public Task<bool> TryAddAsync(Investigation investigation, AuditEntry audit) => _write.TrySaveAsync(
         audit.Tenant.Value, InsertSql,

@@ -22,6 +22,9 @@ internal sealed class JumpHostLoginPool(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly List<SharedJumpHostLogin> _logins = [];
 
+    /// <summary>Whether a tunnel through this jump host may carry a login that outlives the session.</summary>
+    internal bool CarriesSharedLogins { get; set; }
+
     /// <summary>Acquires a shared login, and opens a new one if none has capacity.</summary>
     /// <returns>The login. The caller must release it even if its connection failed.</returns>
     internal async Task<SharedJumpHostLogin> AcquireLoginAsync(JumpHostLoginCallback logIn, CancellationToken cancellationToken)
@@ -76,7 +79,10 @@ internal sealed class JumpHostLoginPool(TimeProvider time)
         }
     }
 
-    /// <summary>Closes all logins and, with them, all of their tunnels.</summary>
+    /// <summary>
+    /// Closes all logins and, with them, all of their tunnels. If <see cref="CarriesSharedLogins"/> is set, each login stays open until its
+    /// last tunnel closes.
+    /// </summary>
     internal Task CloseAllLoginsAsync()
     {
         List<SharedJumpHostLogin> logins;
@@ -86,6 +92,6 @@ internal sealed class JumpHostLoginPool(TimeProvider time)
             _logins.Clear();
         }
 
-        return Task.WhenAll(logins.Select(login => login.CloseLoginAsync()));
+        return Task.WhenAll(logins.Select(login => CarriesSharedLogins ? login.CloseWhenUnusedAsync() : login.CloseLoginAsync()));
     }
 }

@@ -1,4 +1,5 @@
 using System.IO.Pipes;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 using Microsoft.Win32.SafeHandles;
@@ -12,6 +13,7 @@ namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 internal sealed class RemoteCommandProcess : ICommandProcess
 {
     private readonly SshHostConnection _connection;
+    private readonly Lock _lock = new();
 
     // Set once the host reports the exit code. Later connection failures are not attributed to this command.
     private volatile bool _hasExited;
@@ -46,6 +48,9 @@ internal sealed class RemoteCommandProcess : ICommandProcess
     public string? FailedHost { get; private init; }
 
     /// <inheritdoc/>
+    public ReusedLogin? ReusedLogin { get; internal set; }
+
+    /// <inheritdoc/>
     public Task<SandboxExitStatus> Completion { get; }
 
     /// <summary>Starts the remote shell over an existing connection.</summary>
@@ -75,7 +80,15 @@ internal sealed class RemoteCommandProcess : ICommandProcess
     }
 
     /// <inheritdoc/>
-    public void Kill() => _connection.Kill();
+    public void Kill()
+    {
+        // After the command has exited, another command may already be using the connection.
+        lock (_lock)
+        {
+            if (!_hasExited)
+                _connection.Kill();
+        }
+    }
 
     private async Task<SandboxExitStatus> WaitForExitAsync(SshMultiplexChannel channel, Action<SshHostConnection> returnToPool)
     {
@@ -89,7 +102,8 @@ internal sealed class RemoteCommandProcess : ICommandProcess
             return (await _connection.Completion) with { ExitCode = null };
         }
 
-        _hasExited = true;
+        lock (_lock)
+            _hasExited = true;
         returnToPool(_connection);
         return new SandboxExitStatus(exitCode, AllProcessesExited: true);
     }

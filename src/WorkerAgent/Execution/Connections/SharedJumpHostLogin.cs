@@ -14,6 +14,7 @@ internal sealed class SharedJumpHostLogin : IDisposable
     private int _tunnelCount;
     private int _maxUsers = JumpHostLoginPool.MaxTunnelsPerLogin;
     private bool _isClosed;
+    private bool _shouldCloseWhenUnused;
     private SshHostConnection? _establishedConnection;
     private Task? _closeTask;
 
@@ -22,11 +23,15 @@ internal sealed class SharedJumpHostLogin : IDisposable
     internal SharedJumpHostLogin(SharedJumpHostLogin? previous, JumpHostLoginCallback logIn, TimeProvider time)
     {
         _time = time;
+        StartedAt = time.GetTimestamp();
         Connection = LogInAfterPreviousAsync(previous?.Connection, logIn);
     }
 
     /// <summary>Completes with the established connection, or with a closed one that holds the failure reason.</summary>
     internal Task<SshHostConnection> Connection { get; }
+
+    /// <summary>The timestamp at which the login began.</summary>
+    internal long StartedAt { get; }
 
     internal bool IsClosed => _isClosed || (Connection.IsCompleted && _establishedConnection is not { IsAlive: true });
 
@@ -50,7 +55,7 @@ internal sealed class SharedJumpHostLogin : IDisposable
         {
             if (--_userCount > 0 || _isClosed)
                 return;
-            if (Connection.IsCompleted)
+            if (Connection.IsCompleted && !_shouldCloseWhenUnused)
             {
                 _idleTimer = _time.CreateTimer(_ => _ = CloseIfIdleAsync(), null, SshConnectionPool.IdleTimeout, Timeout.InfiniteTimeSpan);
                 return;
@@ -93,6 +98,14 @@ internal sealed class SharedJumpHostLogin : IDisposable
             _isClosed = true;
             return _closeTask ??= CloseConnectionAsync();
         }
+    }
+
+    /// <summary>Closes the login now if it has no users, and otherwise as soon as its last user leaves.</summary>
+    internal Task CloseWhenUnusedAsync()
+    {
+        lock (_lock)
+            _shouldCloseWhenUnused = true;
+        return CloseIfIdleAsync();
     }
 
     public void Dispose()

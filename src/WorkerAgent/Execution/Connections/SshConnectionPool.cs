@@ -9,6 +9,7 @@ namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 /// <summary>
 /// Pools SSH connections between the steps of a session. A connection is reused only by the session that opened it, and only for the same
 /// host, account, host keys and private keys. A step whose credential was denied or has changed therefore never gets a pooled connection.
+/// Connections that outlive their session are held by <see cref="SharedLoginPool"/> instead.
 /// </summary>
 internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider time)
 {
@@ -30,20 +31,22 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
 
     /// <summary>Starts a command on a host over a pooled or new connection. The command then waits for its input.</summary>
     /// <param name="request">The sandbox for the processes that hold the connection, with the credentials for all logins.</param>
+    /// <param name="sharing">Set if the login may be shared with other commands of an investigation.</param>
     /// <exception cref="SandboxException">The sandbox cannot be created.</exception>
     /// <exception cref="OperationCanceledException">The step was stopped before the host was reached. Nothing has run.</exception>
-    internal async Task<ICommandProcess> StartCommandAsync(SandboxRequest request, ConnectorConnection target, CancellationToken cancellationToken)
+    internal async Task<ICommandProcess> StartCommandAsync(
+        SandboxRequest request, ConnectorConnection target, SharedLoginRequest? sharing, CancellationToken cancellationToken)
     {
         var hops = BuildLoginChain(request, target.Hops);
         var key = (request.WorkFolder, hops[^1].Identity);
-        if (TakeIdleConnection(key) is { } pooled)
-        {
-            // The pooled connection may be dead, or its host may allow only one command per connection. Nothing has run in either case, so
-            // fall back to a new connection.
-            if (await StartCommandOnConnectionAsync(pooled, key, target, cancellationToken) is { } reused)
-                return reused;
-            await pooled.CloseAsync();
-        }
+        // A pooled connection may be dead, or its host may allow only one command per connection. Nothing has run in either case, so fall
+        // back to a new connection.
+        var sharedIdentity = sharing is null ? "" : AppendResolvedAddresses(hops[^1].Identity, request);
+        if (sharing?.Grant.Pool.TakeLogin(sharing, sharedIdentity) is { } shared
+            && await StartOnSharedLoginAsync(shared, sharing.Grant, target, cancellationToken) is { } continued)
+            return continued;
+        if (TakeIdleConnection(key) is { } pooled && await StartOnSessionConnectionAsync(pooled, key, target, cancellationToken) is { } reused)
+            return reused;
 
         // Log in to the jump hosts first, so that a failure is attributed to the right host.
         var jumpLogins = new List<SharedJumpHostLogin>();
@@ -57,10 +60,11 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
             }
 
             var connection = await hops[^1].LogIn(cancellationToken);
-            if (await StartCommandOnConnectionAsync(connection, key, target, cancellationToken) is { } started)
-                return started;
-            await connection.CloseAsync();
-            return RemoteCommandProcess.ForUnreachableHost(connection, hops[^1].Host);
+            var started = sharing is null
+                ? await StartOnSessionConnectionAsync(connection, key, target, cancellationToken)
+                : await StartOnSharedLoginAsync(
+                    ShareLogin(sharing, sharedIdentity, connection, hops, jumpLogins), sharing.Grant, target, cancellationToken);
+            return started ?? RemoteCommandProcess.ForUnreachableHost(connection, hops[^1].Host);
         }
         finally
         {
@@ -177,19 +181,48 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
             return _jumpHosts.TryGetValue(key, out var existing) ? existing : _jumpHosts[key] = new JumpHostLoginPool(time);
     }
 
-    private async Task<RemoteCommandProcess?> StartCommandOnConnectionAsync(
-        SshHostConnection connection, (string Folder, string Identity) key, ConnectorConnection target, CancellationToken cancellationToken)
+    /// <summary>Turns a new connection into a shared login. Its lifetime starts with the oldest lease or jump host login that it uses.</summary>
+    private static SharedLogin ShareLogin(
+        SharedLoginRequest sharing, string identity, SshHostConnection connection, List<SshLoginHop> hops, List<SharedJumpHostLogin> jumpLogins)
     {
+        foreach (var jump in hops[..^1])
+            jump.JumpPool!.CarriesSharedLogins = true;
+        var startedAt = jumpLogins.Select(login => login.StartedAt).Append(sharing.Grant.LeasedAt).Min();
+        return sharing.Grant.Pool.CreateLogin(sharing, identity, connection, startedAt);
+    }
+
+    // A shared login lives long enough for a host name to move to another machine.
+    private static string AppendResolvedAddresses(string identity, SandboxRequest request) =>
+        string.Join(' ', request.Network.Select(target => target.Address.ToString()).Order(StringComparer.Ordinal).Prepend(identity));
+
+    private static async Task<RemoteCommandProcess?> StartOnSharedLoginAsync(
+        SharedLogin login, LoginSharingGrant grant, ConnectorConnection target, CancellationToken cancellationToken)
+    {
+        var pool = grant.Pool;
+        var process = await StartOrCloseAsync(login.Connection, target, _ => pool.ReturnLogin(login), cancellationToken);
+        if (process is not null && login.Origin.SessionId != grant.Session)
+            process.ReusedLogin = login.Origin;
+        return process;
+    }
+
+    private Task<RemoteCommandProcess?> StartOnSessionConnectionAsync(
+        SshHostConnection connection, (string Folder, string Identity) key, ConnectorConnection target, CancellationToken cancellationToken) =>
+        StartOrCloseAsync(
+            connection, target, released => _ = target.IsSingleUse ? released.CloseAsync() : ReturnToPoolAsync(key, released), cancellationToken);
+
+    /// <summary>Starts the remote shell. If the connection does not accept it, closes the connection and returns null.</summary>
+    private static async Task<RemoteCommandProcess?> StartOrCloseAsync(
+        SshHostConnection connection, ConnectorConnection target, Action<SshHostConnection> release, CancellationToken cancellationToken)
+    {
+        RemoteCommandProcess? process = null;
         try
         {
-            return await RemoteCommandProcess.StartRemoteShellAsync(
-                connection, target.Command, released => _ = target.IsSingleUse ? released.CloseAsync() : ReturnToPoolAsync(key, released),
-                cancellationToken);
+            return process = await RemoteCommandProcess.StartRemoteShellAsync(connection, target.Command, release, cancellationToken);
         }
-        catch
+        finally
         {
-            await connection.CloseAsync();
-            throw;
+            if (process is null)
+                await connection.CloseAsync();
         }
     }
 

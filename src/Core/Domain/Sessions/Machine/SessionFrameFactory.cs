@@ -128,6 +128,9 @@ internal static class SessionFrameFactory
         Avoid = session.Avoid,
         QueuedAt = session.Placement.Since,
         ApprovedFor = ApprovalGateEvaluator.GetApprovedWorker(session) ?? FindWorkerWithFiles(session),
+        AffinityKey = session.ParentId is { } parent && session.Plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty)
+            ? $"{parent}/{session.RequestedBy}"
+            : null,
     };
 
     /// <summary>Returns the worker that has the files of a notebook's earlier blocks, unless it has already failed this session.</summary>
