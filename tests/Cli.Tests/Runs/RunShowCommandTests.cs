@@ -27,7 +27,8 @@ public sealed class RunShowCommandTests
     [InlineData("""{"state":"cancelled","reason":"cancelled_by_operator","stopped_by":"ada"}""", "state +cancelled by ada\n")]
     [InlineData("""{"state":"rollback","reason":"rolled_back"}""", "state +rolling back\n")]
     [InlineData("""{"state":"failed","reason":"rolled_back","steps":[{"step_number":1}]}""", "state +rolled back\n")]
-    [InlineData("""{"state":"failed","reason":"rolled_back","steps":[{"step_number":1,"reason":"exit_code"}]}""", "state +failed \\(rolled back\\)\n")]
+    [InlineData("""{"state":"failed","reason":"rolled_back","steps":[{"step_number":1,"reason":"exit_code"}]}""",
+        "state +failed \\(rolled back\\)\n")]
     [InlineData("""{"state":"paused","steps":[{"step_number":1,"state":"pending","hosts":[{"state":"succeeded"}]}]}""", "partly done")]
     public async Task RunShow_State_MatchesConsole(string run, string pattern) => (await GetShowOutputAsync(run)).ShouldMatch(pattern);
 
