@@ -29,20 +29,22 @@ public static class LargeRolloutSeeder
     }
 
     /// <summary>Saves a runbook that requires approval and then runs its steps on one host at a time. Each step has a rollback.</summary>
-    public static Task SaveRolloutAsync(HttpClient admin, int stepsPerHost, int stopAfter = 1)
+    /// <remarks>If the input <c>all</c> is false, only the first step runs on each host, and the others are skipped.</remarks>
+    public static Task SaveRolloutAsync(HttpClient admin, int stepsPerHost)
     {
         var steps = Enumerable.Range(1, stepsPerHost).Select(n =>
             $"      - {{name: Update part {n}, command: [touch, /tmp/part-{n}], rollback: {{command: [rm, /tmp/part-{n}]}}, critical: true, "
-                + "retry: {max_attempts: 0}}\n");
+                + $"retry: {{max_attempts: 0}}{(n > 1 ? ", when: inputs.all" : "")}}}\n");
         var yaml = $$"""
             runbook_id: {{RunbookId}}
             title: Update all web servers
             owner: sre
             environments: [dev]
+            inputs: [{name: all, type: boolean, default: true}]
             steps:
               - name: Update
                 hosts: role=large
-                rollout: {at_once: 1, stop_after: {{stopAfter}}}
+                rollout: {at_once: 1}
                 steps:
             {{string.Concat(steps)}}
             """;

@@ -20,7 +20,14 @@ internal sealed class NoopStepExecutor : IStepExecutor
             return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"journal: {error.Message}");
         }
 
-        return new() { Outcome = StepOutcome.Succeeded, ExitCode = step.Expect.ExitCode };
+        var result = new StepExecutionResult { Outcome = StepOutcome.Succeeded, ExitCode = step.Expect.ExitCode };
+        if (step.Hosts.IsEmpty) return result;
+
+        // Report each host as a real step does, because a rollback runs only on the hosts that were reported.
+        var hosts = step.Hosts.Select(
+            host => new HostProgress { Host = host.Name, State = StepState.Succeeded, Outcome = result.Outcome, ExitCode = result.ExitCode });
+        await observer.OnOutputAsync(new(1, "hosts", "") { Hosts = [.. hosts] }, cancellationToken);
+        return result with { LastStreamSeq = 1 };
     }
 
     /// <inheritdoc/>
