@@ -20,6 +20,7 @@ IScenario[] slowScenarios =
     new EvidenceExportScenario(),
     new ResponseSizeScenario(),
     new RepeatedCommandScenario(),
+    new TenantGrainsScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));

@@ -43,7 +43,7 @@ internal static class NoopSessionLoadGenerator
     }
 
     // Count a session only if the response reports it as completed.
-    private static void EnsureCompleted(int status, ReadOnlyMemory<byte> body)
+    internal static void EnsureCompleted(int status, ReadOnlyMemory<byte> body)
     {
         if (status != 201 || body.Span.IndexOf("\"state\":\"completed\""u8) < 0)
             throw new RunNotCompletedException(status, Encoding.UTF8.GetString(body.Span));

@@ -9,7 +9,8 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal static class BenchInstallation
 {
     /// <summary>Starts an installation. With <paramref name="noop"/>, step commands are not executed; everything else is real.</summary>
-    internal static Task<RunningInstallation> StartAsync(bool noop, int workers = 1, string? programs = null, bool samples = true) =>
+    internal static Task<RunningInstallation> StartAsync(
+        bool noop, int workers = 1, string? programs = null, bool samples = true, string? startupHook = null) =>
         RunningInstallation.StartAsync(
             programs ?? RunningCluster.BinariesRoot,
             Directory.CreateTempSubdirectory("cavra-").FullName,
@@ -22,6 +23,7 @@ internal static class BenchInstallation
                 ["CAVRA_BENCH_NOOP_EXECUTOR"] = noop ? "true" : "false",
                 ["CAVRA_RUNBOOKS"] = samples ? "" : RunningInstallation.NoSamplesPath,
                 ["DOTNET_TieredPGO"] = "1",
+                ["DOTNET_STARTUP_HOOKS"] = startupHook ?? "",
             },
             noop ? ["--bench-noop-executor", "--max-concurrency", "256"] : ["--max-concurrency", "16"]
         );
