@@ -13,6 +13,11 @@ namespace Cavra.Actors.Grains.Targets;
 /// target, this grain checks whether the holder still needs it. As a result, a crash never leaves a target locked forever or frees it too
 /// early.
 /// </summary>
+/// <remarks>
+/// The grain is reentrant, so that a tenant is not limited to one database commit at a time. <see cref="TargetOperationGate"/> keeps the
+/// operations on the same session or target in order.
+/// </remarks>
+[Reentrant]
 [GrainType("targetlocks")]
 internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider time, ILogger<TargetLocksGrain> log) : Grain, ITargetLocks
 {
@@ -23,11 +28,49 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
     private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(5);
 
     private readonly TargetLockQueue _queue = new();
+    private readonly TargetOperationGate _gate = new();
     private IGrainTimer? _timer;
+    private long _releaseCount;
+    private bool _isGranting;
+    private bool _isGrantDue;
 
     private TenantId Tenant => new(this.GetPrimaryKeyString());
 
     public async Task<TargetReply> AcquireLocksAsync(TargetRequest request)
+    {
+        ImmutableArray<TargetLockView> blockers = [];
+        var releasesBefore = _releaseCount;
+        await _gate.RunAsync(request.Session, request.Targets, async () => blockers = await AcquireOrEnqueueAsync(request));
+        if (blockers.IsEmpty)
+        {
+            var actions = await store.GetActionsSinceAsync(Tenant, request.Targets, time.GetUtcNow() - MaxBudgetWindow, CancellationToken.None);
+            return new() { Taken = true, Actions = actions };
+        }
+
+        // A release that finished in the meantime did not find this request in the queue.
+        if (_releaseCount != releasesBefore) _ = GrantQueuedRequestsAsync();
+        return new() { Taken = false, Locks = blockers };
+    }
+
+    public async Task ReleaseLocksAsync(SessionId session)
+    {
+        await _gate.RunAsync(session, [], () =>
+        {
+            _queue.Remove(session);
+            return store.ReleaseLocksAsync(Tenant, session);
+        });
+        _releaseCount++;
+        await GrantQueuedRequestsAsync();
+    }
+
+    public async Task<ImmutableArray<TargetLockView>> GetBlockingLocksAsync(SessionId session, ImmutableArray<string> targets)
+    {
+        var held = await store.GetLockHoldersAsync(Tenant, targets);
+        return [.. held.Where(h => h.HeldBySession != session)];
+    }
+
+    /// <summary>Returns an empty array if the locks were acquired. Otherwise, queues the request and returns what it waits for.</summary>
+    private async Task<ImmutableArray<TargetLockView>> AcquireOrEnqueueAsync(TargetRequest request)
     {
         // A session that already holds one of these targets moves to the front of the queue, because the sessions ahead of it cannot
         // continue until it finishes.
@@ -39,35 +82,13 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         {
             EnqueueRequest(request);
             var held = await GetBlockingLocksAsync(request.Session, request.Targets);
-            return new() { Taken = false, Locks = held.IsEmpty ? [new(ahead.Target, ahead.Session)] : held };
+            return held.IsEmpty ? [new(ahead.Target, ahead.Session)] : held;
         }
 
         var holders = await AcquireOrGetConflictsAsync(request);
-        if (holders.IsEmpty)
-        {
-            _queue.Remove(request.Session);
-            return new()
-            {
-                Taken = true,
-                Actions = await store.GetActionsSinceAsync(Tenant, request.Targets, time.GetUtcNow() - MaxBudgetWindow, CancellationToken.None),
-            };
-        }
-
-        EnqueueRequest(request);
-        return new() { Taken = false, Locks = holders };
-    }
-
-    public async Task ReleaseLocksAsync(SessionId session)
-    {
-        _queue.Remove(session);
-        await store.ReleaseLocksAsync(Tenant, session);
-        await GrantQueuedRequestsAsync();
-    }
-
-    public async Task<ImmutableArray<TargetLockView>> GetBlockingLocksAsync(SessionId session, ImmutableArray<string> targets)
-    {
-        var held = await store.GetLockHoldersAsync(Tenant, targets);
-        return [.. held.Where(h => h.HeldBySession != session)];
+        if (holders.IsEmpty) _queue.Remove(request.Session);
+        else EnqueueRequest(request);
+        return holders;
     }
 
     private void EnqueueRequest(TargetRequest request)
@@ -80,30 +101,47 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         );
     }
 
-    /// <summary>Acquires the locks for each queued session whose targets are all free, and notifies that session.</summary>
+    /// <summary>
+    /// Acquires the locks for each queued session whose targets are all free, and notifies that session. Calls that arrive during a pass
+    /// over the queue share one more pass.
+    /// </summary>
     private async Task GrantQueuedRequestsAsync()
     {
-        foreach (var request in _queue.Requests)
+        _isGrantDue = true;
+        if (_isGranting) return;
+        _isGranting = true;
+        try
         {
-            if (_queue.FindEarlierConflict(request) is not null) continue;
-            try
+            while (_isGrantDue)
             {
-                if (!(await AcquireOrGetConflictsAsync(request)).IsEmpty) continue;
+                _isGrantDue = false;
+                foreach (var request in _queue.Requests)
+                    if (IsNextInQueue(request)) await _gate.RunAsync(request.Session, request.Targets, () => GrantIfFreeAsync(request));
             }
-            catch (Exception e)
-            {
-                // The store is unavailable. The timer retries.
-                LogQueueCheckFailed(e, Tenant);
-                return;
-            }
-
-            _queue.Remove(request.Session);
-            _ = NotifySessionAsync(request.Session);
+        }
+        catch (Exception e)
+        {
+            // The store is unavailable. The timer retries.
+            LogQueueCheckFailed(e, Tenant);
+        }
+        finally
+        {
+            _isGranting = false;
         }
 
         if (_queue.Count > 0) return;
         _timer?.Dispose();
         _timer = null;
+    }
+
+    private bool IsNextInQueue(TargetRequest request) => _queue.Contains(request) && _queue.FindEarlierConflict(request) is null;
+
+    private async Task GrantIfFreeAsync(TargetRequest request)
+    {
+        // The queue may have changed while this operation waited at the gate.
+        if (!IsNextInQueue(request) || !(await AcquireOrGetConflictsAsync(request)).IsEmpty) return;
+        _queue.Remove(request.Session);
+        _ = NotifySessionAsync(request.Session);
     }
 
     /// <summary>

@@ -11,6 +11,10 @@ public static class KubeLockTargets
 
     public static bool IsKubeTarget(string target) => target.StartsWith(Prefix, StringComparison.Ordinal);
 
+    /// <summary>Returns the cluster's target for a namespace's target, and any other target unchanged.</summary>
+    public static string GetOutermostTarget(string target) =>
+        IsKubeTarget(target) && target.IndexOf('/', StringComparison.Ordinal) is >= 0 and var slash ? target[..slash] : target;
+
     /// <summary>Returns whether two targets cannot be locked by different runs at the same time.</summary>
     public static bool AreConflicting(string left, string right) => left == right || Contains(left, right) || Contains(right, left);
 

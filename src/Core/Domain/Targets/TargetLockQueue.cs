@@ -24,6 +24,9 @@ internal sealed class TargetLockQueue
     /// <summary>A copy of the waiting requests, oldest first.</summary>
     public ImmutableArray<TargetRequest> Requests => [.. _all];
 
+    /// <summary>Returns whether this exact request is still waiting. A session's newer request replaces its older one.</summary>
+    public bool Contains(TargetRequest request) => ReferenceEquals(_bySession.GetValueOrDefault(request.Session), request);
+
     public void Add(TargetRequest request)
     {
         Remove(request.Session);
