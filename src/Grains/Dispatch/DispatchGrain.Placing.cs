@@ -11,6 +11,9 @@ internal sealed partial class DispatchGrain
     /// <summary>The maximum number of reservation attempts each time a session is placed.</summary>
     private const int MaxReserveAttempts = 1_000;
 
+    /// <summary>The maximum number of queued sessions whose slots are reserved concurrently.</summary>
+    private const int MaxBatchSize = 32;
+
     /// <summary>After this many offers expire unfetched, the session is dropped from the queue and must request a worker again.</summary>
     private const int MaxUnfetchedOffers = 3;
 
@@ -94,18 +97,10 @@ internal sealed partial class DispatchGrain
             {
                 _reprocessQueue = false;
                 _blockedKinds.Clear();
-                while (_queue.FindOldest(_blockedKinds) is { } needs)
+                for (var size = MaxBatchSize; StartBatch(size) is { Count: > 0 } batch;)
                 {
-                    if (await PlaceSessionAsync(needs) is not { } offer)
-                    {
-                        // No worker matches this kind of session, or all matching workers are full, so skip newer sessions of the same
-                        // kind.
-                        if (!needs.IsWithdrawn) _blockedKinds.Add(needs.MatchKey);
-                        continue;
-                    }
-
-                    _queue.Remove(needs.Session);
-                    NotifySessionOfOffer(offer);
+                    // The roster overstated the free slots, so place one session at a time for the rest of this pass.
+                    if (!await FinishBatchAsync(batch)) size = 1;
                 }
             }
             while (_reprocessQueue);
@@ -114,6 +109,59 @@ internal sealed partial class DispatchGrain
         {
             _isProcessingQueue = false;
         }
+    }
+
+    /// <summary>
+    /// Returns whether a new request must wait for its turn. Queued sessions for which no worker is available do not delay other sessions.
+    /// </summary>
+    private bool CanQueuedSessionBePlaced(DateTimeOffset now) =>
+        _queue.Count > 0 && (_isProcessingQueue || _queue.Groups.Any(group => _roster.PeekWorker(group.Head, now) is not null));
+
+    /// <summary>Starts placing the oldest queued session, and the sessions after it for as long as their workers have free slots.</summary>
+    private List<(PendingDispatch Needs, Task<WorkerOffer?> Placing)> StartBatch(int maxSize)
+    {
+        List<(PendingDispatch, Task<WorkerOffer?>)> batch = [];
+        while (batch.Count < maxSize && _queue.FindOldest(_blockedKinds) is { } needs)
+        {
+            var hasFreeSlot = _roster.PeekWorker(needs, time.GetUtcNow()) is { HasCapacity: true };
+            if (hasFreeSlot || batch.Count == 0) batch.Add((needs, PlaceSessionAsync(needs).AsTask()));
+            if (!hasFreeSlot || !needs.IsReserving) break;
+        }
+
+        return batch;
+    }
+
+    /// <summary>
+    /// Hands out a batch's offers, oldest session first. If a session gets no slot, the newer sessions return theirs and stay queued, because
+    /// one of them may have taken the slot that it needs. Returns false if that happened.
+    /// </summary>
+    private async Task<bool> FinishBatchAsync(List<(PendingDispatch Needs, Task<WorkerOffer?> Placing)> batch)
+    {
+        var isInOrder = true;
+        foreach (var (needs, placing) in batch)
+        {
+            if (await placing is not { } offer)
+            {
+                if (needs.IsWithdrawn) continue;
+                // No worker matches this kind of session, or all matching workers are full, so skip newer sessions of the same kind.
+                if (batch.Count == 1) _blockedKinds.Add(needs.MatchKey);
+                else isInOrder = false;
+            }
+            else if (_queue.TryGet(needs.Session, out var queued) && ReferenceEquals(queued, needs))
+            {
+                if (isInOrder || offer.IsFetched)
+                {
+                    _queue.Remove(needs.Session);
+                    NotifySessionOfOffer(offer);
+                    continue;
+                }
+
+                WithdrawOffer(offer);
+                _roster.FindWorker(offer.Worker)?.IsRefusing = false;
+            }
+        }
+
+        return isInOrder;
     }
 
     private async Task RunHousekeepingAsync()

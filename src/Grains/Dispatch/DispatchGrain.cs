@@ -65,7 +65,7 @@ internal sealed partial class DispatchGrain(
             return new(null, default, _queue.Count, Refusal.Create(ApiError.QueueFull, "Too many runs are waiting for an available worker. Try again later."));
         _queue.Remove(request.Session);
         var needs = new PendingDispatch(request);
-        if (_queue.Count > 0)
+        if (CanQueuedSessionBePlaced(now))
         {
             // Sessions that are already queued get the first chance at the workers they match.
             _queue.Add(needs);
@@ -80,8 +80,8 @@ internal sealed partial class DispatchGrain(
         if (needs.IsWithdrawn) return CreateQueuedReply(request.Session);
         _queue.Add(needs);
 
-        // A slot may have been freed since the last refusal. The queue was empty then, so that update placed no session.
-        if (_roster.SelectWorker(needs, time.GetUtcNow()) is not null) _ = ProcessQueueAsync();
+        // A slot may have been freed since the last refusal. This session was not in the queue then, so that update missed it.
+        if (_roster.PeekWorker(needs, time.GetUtcNow()) is not null) _ = ProcessQueueAsync();
         return CreateQueuedReply(request.Session);
     }
 

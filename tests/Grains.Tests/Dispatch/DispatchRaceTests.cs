@@ -17,6 +17,37 @@ public class DispatchRaceTests
             (await GrainTestHost.RunSeededAsync(seed, host => ServeAllSessionsAsync(host, seed))).ShouldBe(SessionCount);
     }
 
+    [Fact]
+    public async Task Dispatch_RosterOverstatesFreeSlots_ServesOldestSessionsInAnyOrder()
+    {
+        for (var seed = 0; seed < 50; seed++)
+            (await GrainTestHost.RunSeededAsync(seed, ServeQueueFromStaleRosterAsync)).ShouldBe([1, 2], $"seed {seed}");
+    }
+
+    /// <summary>Queues four sessions for a worker that appears to have four free slots but has two. Returns the sessions that got one.</summary>
+    private static async Task<long[]> ServeQueueFromStaleRosterAsync(GrainTestHost host)
+    {
+        var channels = new[] { await host.ConnectWorkerAsync("w1", 2), await host.ConnectWorkerAsync("w2", 1) };
+        await host.GetWorker("w2").ReserveSlotAsync(new(new(9), new("demo"), AssignmentId.ForSession(new(9), 1), "demo/other"));
+        var dispatcher = host.GetDispatcher();
+        var views = new[] { CreateWorkerView("w1") with { MaxConcurrency = 4 }, CreateWorkerView("w2") with { MaxConcurrency = 4 } };
+        var later = host.Time.GetUtcNow().AddHours(1);
+        foreach (var view in views) await dispatcher.OnWorkerUpdatedAsync(view with { Transport = null, AsOf = later });
+        await WaitUntilIdleAsync(host);
+        foreach (var session in (long[])[1, 2, 3, 4]) (await dispatcher.RequestWorkerAsync(CreateDispatchRequest(session))).Worker.ShouldBeNull();
+
+        // The full worker comes first, so the oldest session is refused there while newer ones already try the other worker.
+        await Task.WhenAll(Enumerable.Reverse(views).Select(view => dispatcher.OnWorkerUpdatedAsync(view with { AsOf = later.AddHours(1) })));
+        await WaitUntilIdleAsync(host);
+
+        GC.KeepAlive(channels);
+        (await host.GetWorker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(2);
+        return [.. ((long[])[1, 2, 3, 4]).Where(session => host.Sessions.GetNudgeSignal(session).CurrentCount > 0)];
+    }
+
+    // The virtual clock advances only when nothing can run.
+    private static Task WaitUntilIdleAsync(GrainTestHost host) => Task.Delay(TimeSpan.FromMilliseconds(1), host.Time);
+
     private static async Task<int> ServeAllSessionsAsync(GrainTestHost host, int seed)
     {
         var random = new Random(seed);

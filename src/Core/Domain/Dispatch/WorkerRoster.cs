@@ -64,11 +64,7 @@ internal sealed class WorkerRoster
     /// </summary>
     public TrackedWorker? SelectWorker(PendingDispatch pending, DateTimeOffset now)
     {
-        var matches = GetMatchingWorkers(pending, now);
-
-        // Fall back to a worker that has already failed this session, because the others may stay full for a long time.
-        var best = FindByAffinity(matches.Preferred, pending.Request.AffinityKey)
-            ?? FindLeastLoaded(matches.Preferred) ?? FindLeastLoaded(matches.Avoided);
+        var best = PeekWorker(pending, now);
         if (best is not null) best.LastSelection = ++_selectionCount;
         return best;
     }
@@ -83,6 +79,16 @@ internal sealed class WorkerRoster
             return null;
         var matches = GetMatchingWorkers(pending, now);
         return matches.Preferred.Concat(matches.Avoided).FirstOrDefault(s => s.Id == worker);
+    }
+
+    /// <summary>Returns the worker that <see cref="SelectWorker"/> would return, without counting it as selected.</summary>
+    public TrackedWorker? PeekWorker(PendingDispatch pending, DateTimeOffset now)
+    {
+        var matches = GetMatchingWorkers(pending, now);
+
+        // Fall back to a worker that has already failed this session, because the others may stay full for a long time.
+        return FindByAffinity(matches.Preferred, pending.Request.AffinityKey)
+            ?? FindLeastLoaded(matches.Preferred) ?? FindLeastLoaded(matches.Avoided);
     }
 
     // Rendezvous hashing needs no state, so the choice survives a restart of the dispatcher and rarely changes when other workers join.
