@@ -79,7 +79,7 @@ public static class CavraSiloExtensions
         services.AddHostedService(s => s.GetRequiredService<SiloStorage>());
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
         services.AddSingleton<ShellStateProtector>();
-        services.AddSingleton<ServerListeningSignal>();
+        services.AddSingleton<ServerListeningSignal>().AddSingleton<PlannerNotifier>();
         services.AddHostedSingleton<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicyDirectory>();
         services.AddHostedSingleton<IClusterFormat, ClusterFormatMonitor>();
         // A server with the worker role only calls grains. It needs no directories and no evidence signing key.

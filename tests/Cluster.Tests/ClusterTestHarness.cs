@@ -92,13 +92,14 @@ internal sealed class ClusterTestHarness : IAsyncDisposable
     }
 
     public async Task<FakeClusterWorker> AddWorkerAsync(
-        string id, int maxConcurrency = 4, Func<Cavra.Actors.Workers.Channel.CommandFrame, StepOutcome>? execute = null)
+        string id, int maxConcurrency = 4, Func<Cavra.Actors.Workers.Channel.CommandFrame, StepOutcome>? execute = null,
+        string capability = "shell")
     {
         var worker = new FakeClusterWorker(new(id), session => GetSessionGrain(session.Value), execute);
         _fakeWorkers.Add(worker);
         var reply = await Grains.GetGrain<IAgentWorker>(id).RegisterWorkerAsync(new()
         {
-            Capabilities = ["shell"],
+            Capabilities = [capability],
             NetworkSegment = "local",
             Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
             MaxConcurrency = maxConcurrency,

@@ -52,7 +52,7 @@ public sealed partial class CredentialEditor(
             }
 
             await values.RemoveUpToVersionAsync(GetSealedName(value is null ? next : next with { Version = next.Version - 1 }));
-            await directory.RefreshAsync(CancellationToken.None);
+            await directory.PublishChangeAsync(author.Actor.Tenant);
             return new(next) { IsNew = stored.Count == 0 };
         }
         finally
@@ -79,7 +79,7 @@ public sealed partial class CredentialEditor(
                 await values.RemoveUpToVersionAsync(GetSealedName(row));
             }
 
-            await directory.RefreshAsync(CancellationToken.None);
+            await directory.PublishChangeAsync(author.Actor.Tenant);
             return new(newest);
         }
         finally

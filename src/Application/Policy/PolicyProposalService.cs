@@ -56,7 +56,7 @@ public sealed class PolicyProposalService(
         PolicyProposal decided, AuditEntry entry, CancellationToken cancellationToken)
     {
         var outcome = await base.SaveDecisionAsync(decided, entry, cancellationToken);
-        if (decided.State == ProposalState.Accepted) await acceptedPolicies.RefreshAsync(CancellationToken.None);
+        if (decided.State == ProposalState.Accepted) await acceptedPolicies.PublishChangeAsync(entry.Tenant);
         if (outcome.Refusal is null) return outcome;
 
         // If the proposal is still open, another proposal was accepted first.

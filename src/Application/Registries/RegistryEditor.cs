@@ -17,8 +17,8 @@ public sealed record RegistryMessages(
 
 /// <summary>
 /// Base class for editing a tenant's registry of named items with optimistic concurrency: if another change commits first, the edit is
-/// evaluated again. Each change is stored in one transaction with its audit entries. It takes effect on this server before the call
-/// returns, and on other servers within seconds. Methods throw <see cref="StoreUnavailableException"/> if the database is unavailable.
+/// evaluated again. Each change is stored in one transaction with its audit entries. It takes effect on this server and in new plans
+/// before the call returns, and elsewhere within seconds. Methods throw <see cref="StoreUnavailableException"/> if the database is unavailable.
 /// </summary>
 public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirectory<T> directory, TimeProvider time, RegistryMessages messages)
     where T : class, IRegistryItem<T>
@@ -85,7 +85,7 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
             var (change, edit) = buildChange(await store.LoadRegistryAsync(author.Actor.Tenant, CancellationToken.None));
             if (change is null) return edit;
             if (!await store.SaveAsync(change)) continue;
-            await RefreshDirectoryAsync();
+            await directory.PublishChangeAsync(author.Actor.Tenant);
             return edit;
         }
 

@@ -16,13 +16,14 @@ namespace Cavra.Actors.Application.Sessions;
 /// Starts sessions: creates the plan, allocates an ID, then creates the session, which exists only once its first commit succeeds. Users,
 /// service accounts, schedules and webhooks all start sessions here, so the same policy applies to all of them.
 /// </summary>
-public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts)
+public sealed class SessionStarter(
+    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat? format = null)
 {
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
     {
         var (request, tenant) = (startRequest.Request with { Origin = startRequest.Origin }, startRequest.Request.Actor.Tenant);
-        var planned = await grains.GetGrain<IRunbookCatalog>(tenant.Value).PlanSessionAsync(request);
+        var planned = await grains.PlanSessionAsync(request, format);
         var scopeRefusal = accounts.CheckScope(request, planned.Plan);
         if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };
         var breakGlassId = await FindBreakGlassOverrideAsync(grains, request, planned);

@@ -37,5 +37,8 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
         $"{field.Path} requires data format level {field.Level}, but the cluster is at level {level} because some servers or workers run an "
             + "earlier release. List them with `cavra cluster status`, upgrade them, and try again.");
 
+    internal static Refusal CreateOutdatedRefusal(string id, string problems) => Refusal.Create(
+        ApiError.RunbookNotFound, $"{id} was saved by an earlier release and is no longer valid: {problems} Fix it and save it again.");
+
     internal static Refusal CreateNotFoundRefusal(string id) => Refusal.Create(ApiError.RunbookNotFound, $"Runbook {id} not found.");
 }

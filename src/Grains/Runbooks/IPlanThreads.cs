@@ -2,7 +2,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>Runs the CPU-bound part of planning outside the catalog grain, which handles one turn at a time for a whole tenant.</summary>
+/// <summary>Runs the CPU-bound part of planning outside the planning grain, which handles one turn at a time.</summary>
 public interface IPlanThreads
 {
     /// <summary>Runs a pure function. It must not touch the grain's state.</summary>

@@ -1,11 +1,10 @@
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>Looks up the stored folders and input files that a runbook refers to.</summary>
+/// <summary>Looks up the stored folders that a runbook refers to.</summary>
 internal sealed partial class RunbookCatalogGrain
 {
     /// <summary>
@@ -34,13 +33,5 @@ internal sealed partial class RunbookCatalogGrain
         return (runbook, missing.Count == 0 ? null : Refusal.Create(
             ApiError.FolderMissing,
             $"The folder {missing[0]} was not uploaded with the runbook. Put it next to the runbook file and run `cavra runbook apply FILE`."));
-    }
-
-    private async Task<IReadOnlyDictionary<string, long>> GetInputFileSizesAsync(Runbook runbook, PlanRequest request)
-    {
-        var digests = FileInputResolver.GetFileDigests(runbook.Inputs, request.InputsJson);
-        return files is null || digests.IsEmpty
-            ? ImmutableDictionary<string, long>.Empty
-            : await files.RetainAndGetSizesAsync(Tenant, digests, CancellationToken.None);
     }
 }

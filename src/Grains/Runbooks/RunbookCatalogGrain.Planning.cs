@@ -1,67 +1,85 @@
-using Cavra.Actors.BreakGlass;
-using Cavra.Actors.Domain.Sessions;
-using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Policy.Requirements;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>
-/// The parts of planning that can take long. They run on <see cref="IPlanThreads"/> and get only immutable values, because other requests
-/// interleave meanwhile.
-/// </summary>
+/// <summary>Serves the planners on all silos, and plans the requests that they cannot handle (<see cref="SessionPlannerExtensions"/>).</summary>
 internal sealed partial class RunbookCatalogGrain
 {
-    private async ValueTask<(CatalogEntry? Entry, Refusal? Refusal)> FindEntryAsync(PlanRequest request)
+    private long _registryChanges;
+
+    // A new activation has a new stamp, because it does not know which changes the previous activation was told about.
+    private string RegistryStamp
     {
-        if (request.Command is { } command)
-            return (CatalogEntry.FromUnsavedRunbook(
-                AdHocRunbookBuilder.BuildRunbook(command, out var invalid), command.Text, time.GetUtcNow()), invalid);
-        if (request.Draft is not { } draft)
-            return (FindStoredEntry(request, out var missing), missing);
-        var (usable, now) = (Usable, time.GetUtcNow());
-        return await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, usable, now, out var refusal), refusal));
+        get => field ??= GrainContext.ActivationId.ToString();
+        set;
     }
 
-    /// <summary>
-    /// Compiles a plan, then applies the external evaluator's second opinions, the policy's requirements and any declared emergency.
-    /// </summary>
-    /// <param name="cache">The plan cache, or null if the plan must not be cached.</param>
-    private async Task<CompiledPlan> CompilePlanAsync(CompileRequest compileRequest, PlanRequest request, PlanCache? cache)
+    private SessionPlanner Planner => field ??= ActivatorUtilities.CreateInstance<SessionPlanner>(ServiceProvider, Tenant);
+
+    public Task<string> GetRegistryStampAsync() => Task.FromResult(RegistryStamp);
+
+    public Task ChangeRegistryStampAsync()
     {
-        var compiled = await (cache?.GetOrCompileAsync(compileRequest, RunCompilerAsync) ?? RunCompilerAsync(compileRequest));
-        if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == ApiError.ConditionTooCostly)) return compiled;
-        if (secondEvaluator is not null)
+        RegistryStamp = FormattableString.Invariant($"{GrainContext.ActivationId}/{++_registryChanges}");
+        return Task.CompletedTask;
+    }
+
+    public Task<RunbookToPlan> FindRunbookToPlanAsync(string? runbookId, string ticketId, bool includeDocument) =>
+        Task.FromResult<RunbookToPlan>(FindStoredEntry(runbookId, ticketId, out var refusal) is { Document: var document }
+            ? new(RegistryStamp, RunbookVersionKey.FromDocument(document), includeDocument ? document : null, null)
+            : new(RegistryStamp, null, null, refusal));
+
+    public async Task<PlanReply> PlanSessionAsync(PlanRequest request)
+    {
+        if (request.Command is not null) return await Planner.PlanCommandAsync(request, RegistryStamp);
+        var (entry, refusal) = request.Draft is { } draft
+            ? await LoadDraftAsync(draft)
+            : (FindStoredEntry(request.RunbookId, request.TicketId, out var missing), missing);
+        return entry is null ? new() { Problems = [refusal!] } : await Planner.PlanRunbookAsync(request, entry, RegistryStamp);
+    }
+
+    private async Task<(CatalogEntry? Entry, Refusal? Refusal)> LoadDraftAsync(string draft)
+    {
+        var (usable, now) = (Usable, time.GetUtcNow());
+        var (entry, invalid) = await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, usable, now, out var refusal), refusal));
+        if (entry is null) return (null, invalid);
+        var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
+        return (folderRefusal is null ? entry with { Runbook = resolved } : null, folderRefusal);
+    }
+
+    private CatalogEntry? FindStoredEntry(string? runbookId, string ticketId, out Refusal? refusal)
+    {
+        refusal = null;
+        if (runbookId is { } id)
         {
-            compileRequest = compileRequest with
+            if (_retired.TryGetValue(id, out var retirement))
             {
-                ExternalDecisions = await ExternalPolicyDecisions.QueryEngineAsync(
-                secondEvaluator, compiled.Plan, compileRequest.Policy, CancellationToken.None)
-            };
-            compiled = await RunCompilerAsync(compileRequest);
+                refusal = CreateRetiredRefusal(id, retirement);
+                return null;
+            }
+
+            if (_latest.TryGetValue(id, out var entry))
+                return entry;
+            refusal = _outdated.TryGetValue(id, out var outdated)
+                ? CatalogEntry.CreateOutdatedRefusal(id, outdated.Problems)
+                : CatalogEntry.CreateNotFoundRefusal(id);
+            return null;
         }
 
-        if (!compileRequest.Policy.HasRequirements && request.Emergency is null) return compiled;
-        var record = changes is not null && compileRequest.Policy.ReadsChangeRecords ? await changes.FindByTicketAsync(request.TicketId) : null;
-        var breakGlassId = compileRequest.Policy.HasBreakGlassExceptions
-            ? await GrainFactory.GetGrain<IBreakGlass>(Tenant.Value).FindActiveGrantIdAsync(request.TicketId)
-            : null;
-        var (now, schedules) = ((clock?.Time ?? time).GetUtcNow(), onCall?.GetSchedules(Tenant) ?? []);
-        return await threads.RunAsync(Tenant, () =>
-        {
-            var change = ChangeRequest.ForNewSession(request.Actor, request.TicketId, now, compileRequest, compiled.Plan!) with
-            {
-                OnCall = schedules,
-                Origin = request.Origin,
-                Record = record,
-                BreakGlass = breakGlassId,
-            };
-            return PlanRequirementApplier.Apply(compileRequest, compiled, change, request.Emergency);
-        });
+        var active = _latest.Where(e => !_retired.ContainsKey(e.Key)).Select(e => e.Value);
+        var candidates = TicketRunbookMatcher.FindMatchingRunbooks(active, e => e.Runbook.Match, ticketId);
+        if (candidates.Count == 1)
+            return candidates[0];
+        refusal = Refusal.Create(
+            ApiError.RunbookNotDerivable,
+            candidates.Count == 0
+                ? $"No runbook has a match rule for ticket {ticketId}. Specify a runbook with 'runbook_id'."
+                : $"Several runbooks match ticket {ticketId} "
+                    + $"({string.Join(", ", candidates.Select(e => e.Document.RunbookId).Take(10))}). Specify one with 'runbook_id'."
+        );
+        return null;
     }
-
-    private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(Tenant, () => PlanCompiler.Compile(request));
 }

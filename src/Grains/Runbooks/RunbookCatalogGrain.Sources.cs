@@ -108,15 +108,6 @@ internal sealed partial class RunbookCatalogGrain
     private static bool IsSignatureCurrent(RunbookDocument document, TakeRunbooks command) =>
         !command.Signed || (document.Origin!.Signed && document.Origin.SignersDigest == command.SignersDigest);
 
-    /// <summary>Returns the origin for a new plan. A signature counts only while the source has the signers that it was verified against.</summary>
-    private RunbookOrigin? GetPlanOrigin(RunbookDocument document)
-    {
-        if (document.Origin is not { Signed: true } origin)
-            return document.Origin;
-        var current = sources?.GetItems(Tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
-        return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
-    }
-
     /// <summary>A runbook file in a commit, with its runbook ID and the IDs of the runbooks that it uses.</summary>
     /// <param name="IsUnchanged">Whether the file is unchanged and can be skipped, which avoids parsing every file of a large repository.</param>
     private sealed record CommitFile(RepositoryRunbook File, string? Id, IReadOnlyList<string> Uses, bool IsUnchanged)

@@ -1,61 +1,33 @@
-using Cavra.Actors.Application.Clock;
-using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Journal;
-using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Kubernetes;
-using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
-using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>A tenant's runbook catalog. Keeps the latest versions in memory and caches the plans compiled from them.</summary>
+/// <summary>A tenant's runbook catalog. Keeps the latest versions in memory.</summary>
 [GrainType("runbookcatalog")]
 internal sealed partial class RunbookCatalogGrain(
     IRunbookStore store,
-    PolicyDataProvider policy,
-    ISubjectDirectory subjects,
-    IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IPlanThreads threads,
     TimeProvider time,
     ILogger<RunbookCatalogGrain> log,
-    IExternalPolicyEngine? secondEvaluator = null,
     IRegistryDirectory<InventoryHost>? hosts = null,
     IInputFileStore? files = null,
     IClusterFormat? format = null,
-    WallClock? clock = null,
-    IOnCallDirectory? onCall = null,
-    IChangeRecordReader? changes = null,
-    ISourceDirectory? sources = null,
-    IRegistryDirectory<KubernetesCluster>? kubeClusters = null
-) : Grain, IRunbookCatalog
+    ISourceDirectory? sources = null
+) : Grain, IRunbookCatalog, IPlanSource
 {
-    private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
-        ApiError.HostsInvalid, ApiError.KubeClusterInvalid];
-
-    // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
-    private PlanCache _plans = new();
-    private ImmutableDictionary<string, KnownCredential> _credentials = ImmutableDictionary<string, KnownCredential>.Empty;
-    private long _credentialsVersion = -1;
-    private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
-    private IReadOnlyDictionary<string, KubernetesCluster> _kubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty;
-    private (long? Hosts, long? KubeClusters) _inventoryVersion;
     private ImmutableSortedDictionary<string, CatalogEntry> _latest = ImmutableSortedDictionary.Create<string, CatalogEntry>(StringComparer.Ordinal);
 
     // Runbooks stored by another release that fail this release's validation. They cannot start until they are saved again. Other runbooks
@@ -174,181 +146,7 @@ internal sealed partial class RunbookCatalogGrain(
         }
     }
 
-    public async Task<PlanReply> PlanSessionAsync(PlanRequest request)
-    {
-        var reply = await BuildPlanAsync(request);
-        if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await RefreshRegistriesAsync()) reply = await BuildPlanAsync(request);
-        // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
-        // Eligibility is checked when an approver votes.
-        return subjects.IsComplete
-            ? reply
-            : reply with
-            {
-                Problems = reply.Problems.RemoveAll(p => p.Code == ApiError.QuorumUnsatisfiable && p.Extra.ContainsKey("quorum")),
-            };
-    }
-
-    /// <summary>
-    /// Refreshes the host and credential registries and returns whether either changed. A host or credential that the runbook needs may
-    /// have just been added through another server.
-    /// </summary>
-    private async Task<bool> RefreshRegistriesAsync()
-    {
-        var before = (credentials.Version, hosts?.Version, kubeClusters?.Version);
-        try
-        {
-            await Task.WhenAll(credentials.RefreshAsync(CancellationToken.None), hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
-                kubeClusters?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
-        }
-        catch (StoreUnavailableException)
-        {
-            return false;
-        }
-
-        return before != (credentials.Version, hosts?.Version, kubeClusters?.Version);
-    }
-
-    private async Task<PlanReply> BuildPlanAsync(PlanRequest request)
-    {
-        var (found, refusal) = await FindEntryAsync(request);
-        if (found is not { } entry)
-            return new PlanReply { Problems = [refusal!] };
-        if (request.Draft is not null)
-        {
-            var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
-            if (folderRefusal is not null) return new PlanReply { Problems = [folderRefusal] };
-            entry = entry with { Runbook = resolved };
-        }
-
-        if (request.DerivesProfile)
-        {
-            if (DeriveEnvironmentProfile(entry.Runbook) is not { } profile)
-                return new PlanReply { Problems = [CreateAmbiguousProfileRefusal(entry.Runbook)] };
-            request = request with { EnvironmentProfile = profile };
-        }
-
-        return await GetOrCompilePlanAsync(request, entry);
-    }
-
-    private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry)
-    {
-        ReloadCredentialsIfChanged();
-        ReloadInventoryIfChanged();
-        var (policyData, plans) = (policy.GetForTenant(Tenant), _plans);
-        var key = new PlanReplyCacheKey(
-            entry.Document.Digest,
-            entry.Document.Version,
-            request.EnvironmentProfile,
-            request.ValidationMode,
-            request.ApproveOnce,
-            policyData.Revision,
-            request.Actor.Person,
-            subjects.Version,
-            GetPlanOrigin(entry.Document) is { Signed: true },
-            CanDeferReadChecks: format is null or { Level: >= FormatLevel.Seventh }
-        );
-        // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
-        var canCachePlan = secondEvaluator is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
-        // Policy requirements depend on the current time and the requester, so those replies are not cached.
-        var canCacheReply = canCachePlan && request.InputsJson.IsEmpty && !policyData.HasRequirements;
-        if (canCacheReply && plans.FindReply(key) is { } cached)
-            return cached;
-        var compileRequest = new CompileRequest
-        {
-            Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
-            Version = entry.Document.Version,
-            Origin = GetPlanOrigin(entry.Document),
-            RunbookDigest = entry.Document.Digest,
-            Profile = request.EnvironmentProfile,
-            Mode = request.ValidationMode,
-            ApproveOnce = request.ApproveOnce,
-            IsReadOnly = request.OnlyReads,
-            CanDeferReadChecks = key.CanDeferReadChecks,
-            InputsJson = request.InputsJson,
-            SharedTerminal = request.Command?.Block?.Terminal,
-            Policy = policyData,
-            Credentials = _credentials,
-            Hosts = _hosts,
-            KubeClusters = _kubeClusters,
-            FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
-        };
-        var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
-        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, subjects.GetSubjects(Tenant));
-        if (canCacheReply) plans.AddReply(key, reply);
-        return reply;
-    }
-
-    private void ReloadCredentialsIfChanged()
-    {
-        if (_credentialsVersion == credentials.Version) return;
-        _credentialsVersion = credentials.Version;
-        _credentials = credentials
-            .GetItems(Tenant)
-            .ToImmutableDictionary(
-                c => c.Key,
-                c => new KnownCredential(c.Key, c.Value.ToImmutableDictionary(v => v.Scope, v => v.Capability)),
-                StringComparer.Ordinal
-            );
-        _plans = new();
-    }
-
-    private void ReloadInventoryIfChanged()
-    {
-        if (_inventoryVersion == (hosts?.Version, kubeClusters?.Version)) return;
-        _inventoryVersion = (hosts?.Version, kubeClusters?.Version);
-        (_hosts, _kubeClusters) = (hosts?.GetItems(Tenant) ?? _hosts, kubeClusters?.GetItems(Tenant) ?? _kubeClusters);
-        _plans = new();
-    }
-
-    // Derive a profile only if the runbook has exactly one environment. A guess could run it in the wrong environment.
-    private static EnvironmentProfile? DeriveEnvironmentProfile(Runbook runbook) => runbook.Environments is not [var only] ? null : only switch
-    {
-        TargetEnvironment.Prod => EnvironmentProfile.ProdCritical,
-        TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
-        _ => EnvironmentProfile.DevFlex,
-    };
-
-    private static Refusal CreateAmbiguousProfileRefusal(Runbook runbook) => Refusal.Create(
-        ApiError.EnvironmentProfileNotDerivable,
-        $"{runbook.RunbookId} supports several environments "
-            + $"({string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}). Select one with 'environment_profile'.");
-
     private RunbookDocument? FindLatestDocument(string id) => _latest.GetValueOrDefault(id)?.Document ?? _outdated.GetValueOrDefault(id).Document;
-
-    private CatalogEntry? FindStoredEntry(PlanRequest request, out Refusal? refusal)
-    {
-        refusal = null;
-        if (request.RunbookId is { } id)
-        {
-            if (_retired.TryGetValue(id, out var retirement))
-            {
-                refusal = CreateRetiredRefusal(id, retirement);
-                return null;
-            }
-
-            if (_latest.TryGetValue(id, out var entry))
-                return entry;
-            refusal = _outdated.TryGetValue(id, out var outdated)
-                ? Refusal.Create(
-                    ApiError.RunbookNotFound,
-                    $"{id} was saved by an earlier release and is no longer valid: {outdated.Problems} Fix it and save it again.")
-                : CatalogEntry.CreateNotFoundRefusal(id);
-            return null;
-        }
-
-        var active = _latest.Where(e => !_retired.ContainsKey(e.Key)).Select(e => e.Value);
-        var candidates = TicketRunbookMatcher.FindMatchingRunbooks(active, e => e.Runbook.Match, request.TicketId);
-        if (candidates.Count == 1)
-            return candidates[0];
-        refusal = Refusal.Create(
-            ApiError.RunbookNotDerivable,
-            candidates.Count == 0
-                ? $"No runbook has a match rule for ticket {request.TicketId}. Specify a runbook with 'runbook_id'."
-                : $"Several runbooks match ticket {request.TicketId} "
-                    + $"({string.Join(", ", candidates.Select(e => e.Document.RunbookId).Take(10))}). Specify one with 'runbook_id'."
-        );
-        return null;
-    }
 
     [LoggerMessage(
         2151,

@@ -14,8 +14,8 @@ namespace Cavra.Actors.Silo.Policies;
 /// the previous policy stays active. If there is no previous policy, all steps are denied until the policy is valid.
 /// </summary>
 internal sealed partial class AcceptedPolicyDirectory(
-    SiloStorage storage, PolicyDataProvider policy, TimeProvider time, ILogger<AcceptedPolicyDirectory> log)
-    : RegistryDirectory<AcceptedPolicy>(storage, s => s.Policies, time, log)
+    SiloStorage storage, PolicyDataProvider policy, PlannerNotifier planners, TimeProvider time, ILogger<AcceptedPolicyDirectory> log)
+    : RegistryDirectory<AcceptedPolicy>(storage, s => s.Policies, time, log, planners)
 {
     /// <summary>The name by which denial messages refer to the policy text.</summary>
     private const string SourceName = "the accepted policy";

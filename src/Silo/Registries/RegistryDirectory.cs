@@ -8,8 +8,10 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Registries;
 
 /// <summary>Caches every tenant's registry items of one type. A refresh loads only the tenants whose revision has changed.</summary>
+/// <param name="planners">Null if plans do not depend on this registry.</param>
 internal class RegistryDirectory<T>(
-    SiloStorage storage, Func<PostgresStorage, IRegistryReader<T>> getReader, TimeProvider time, ILogger<RegistryDirectory<T>> log)
+    SiloStorage storage, Func<PostgresStorage, IRegistryReader<T>> getReader, TimeProvider time, ILogger<RegistryDirectory<T>> log,
+    PlannerNotifier? planners = null)
     : DatabaseCacheService(time, log), IRegistryDirectory<T>
 {
     private DirectorySnapshot _state = new(0, FrozenDictionary<TenantId, Registry<T>>.Empty);
@@ -18,6 +20,9 @@ internal class RegistryDirectory<T>(
 
     public IReadOnlyDictionary<string, T> GetItems(TenantId tenant) =>
         Volatile.Read(ref _state).Tenants.GetValueOrDefault(tenant)?.Items ?? FrozenDictionary<string, T>.Empty;
+
+    public Task PublishChangeAsync(TenantId tenant) =>
+        Task.WhenAll(RefreshAsync(CancellationToken.None), planners?.NotifyAsync(tenant) ?? Task.CompletedTask);
 
     protected override async Task<bool> ReloadCacheAsync(CancellationToken cancellationToken)
     {

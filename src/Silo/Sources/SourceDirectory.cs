@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Sources;
 
 /// <summary>Caches the runbook sources in memory and indexes them by the push ID in their webhook URL.</summary>
-internal sealed class SourceDirectory(SiloStorage storage, TimeProvider time, ILogger<SourceDirectory> log)
-    : RegistryDirectory<RunbookSource>(storage, s => s.Sources, time, log), ISourceDirectory
+internal sealed class SourceDirectory(SiloStorage storage, PlannerNotifier planners, TimeProvider time, ILogger<SourceDirectory> log)
+    : RegistryDirectory<RunbookSource>(storage, s => s.Sources, time, log, planners), ISourceDirectory
 {
     private FrozenDictionary<string, RunbookSource> _byPushId = FrozenDictionary<string, RunbookSource>.Empty;
 

@@ -5,6 +5,7 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
@@ -16,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
 internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
-    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, TimeProvider time)
+    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, IClusterFormat format, TimeProvider time)
 {
     /// <summary>
     /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
@@ -43,7 +44,7 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
     public async Task WritePreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {
         var actor = request.Actor;
-        var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).PlanSessionAsync(request);
+        var reply = await grains.PlanSessionAsync(request, format);
         if (accountLimits.CheckScope(request, reply.Plan) is { } refusal)
         {
             await ProblemResponseWriter.WriteAsync(context, refusal);

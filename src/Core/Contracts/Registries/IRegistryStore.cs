@@ -34,4 +34,7 @@ public interface IRegistryDirectory<T>
 
     /// <summary>Reloads the cache from the store so that a recent change takes effect immediately.</summary>
     Task RefreshAsync(CancellationToken cancellationToken);
+
+    /// <summary>Call this after you store a change. It reloads the cache and makes sure that the tenant's next plan sees the change.</summary>
+    Task PublishChangeAsync(TenantId tenant) => RefreshAsync(CancellationToken.None);
 }

@@ -1,0 +1,25 @@
+using Cavra.Actors.Operations;
+
+namespace Cavra.Actors.Runbooks;
+
+/// <summary>Plans a tenant's runs. Keyed by tenant. Every silo has its own activation, so planning capacity grows with the cluster.</summary>
+[Alias("cavra.ISessionPlanner")]
+public interface ISessionPlanner : IGrainWithStringKey
+{
+    /// <summary>Same as <see cref="IRunbookCatalog.PlanSessionAsync"/>, except that drafts are not supported.</summary>
+    [Alias("Plan"), AnyGateway]
+    Task<PlanReply> PlanSessionAsync(PlanRequest request);
+}
+
+/// <summary>Selects the grain that plans a request.</summary>
+public static class SessionPlannerExtensions
+{
+    /// <summary>
+    /// Plans a run on any silo. The catalog plans drafts, which can use all of its runbooks. It also plans every request during a rolling
+    /// upgrade, because silos of the previous release have no planner.
+    /// </summary>
+    public static Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat? format) =>
+        request.Draft is null && format is { Level: >= FormatLevel.Seventh }
+            ? grains.GetGrain<ISessionPlanner>(request.Actor.Tenant.Value).PlanSessionAsync(request)
+            : grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request);
+}

@@ -1,0 +1,270 @@
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.OnCall;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Sources;
+using Cavra.Actors.Subjects;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Grains.Runbooks;
+
+/// <summary>
+/// Builds and caches one tenant's plans. An instance belongs to one grain and runs on its scheduler. The work that can take long runs on
+/// <see cref="IPlanThreads"/> and gets only immutable values, because other requests interleave meanwhile.
+/// </summary>
+internal sealed class SessionPlanner(
+    TenantId tenant,
+    IGrainFactory grains,
+    PolicyDataProvider policy,
+    IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
+    ISubjectDirectory subjects,
+    IRegistryDirectory<ImmutableArray<Credential>> credentials,
+    IPlanThreads threads,
+    TimeProvider time,
+    IExternalPolicyEngine? secondEvaluator = null,
+    IRegistryDirectory<InventoryHost>? hosts = null,
+    IInputFileStore? files = null,
+    IClusterFormat? format = null,
+    WallClock? clock = null,
+    IOnCallDirectory? onCall = null,
+    IChangeRecordReader? changes = null,
+    ISourceDirectory? sources = null,
+    IRegistryDirectory<KubernetesCluster>? kubeClusters = null)
+{
+    private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
+        ApiError.HostsInvalid, ApiError.KubeClusterInvalid];
+
+    // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
+    private PlanCache _plans = new();
+    private ImmutableDictionary<string, KnownCredential> _credentials = ImmutableDictionary<string, KnownCredential>.Empty;
+    private long _credentialsVersion = -1;
+    private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
+    private IReadOnlyDictionary<string, KubernetesCluster> _kubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty;
+    private (long? Hosts, long? KubeClusters) _inventoryVersion;
+    private (string? Stamp, Task Loading) _registries = (null, Task.CompletedTask);
+
+    /// <summary>Plans the request's ad hoc command.</summary>
+    public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
+    {
+        var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid);
+        return CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow()) is { } entry
+            ? await PlanRunbookAsync(request, entry, registryStamp)
+            : new() { Problems = [invalid!] };
+    }
+
+    /// <summary>Plans a run of a runbook.</summary>
+    /// <param name="registryStamp">The catalog's stamp, read after the request arrived (<see cref="IPlanSource"/>).</param>
+    public async Task<PlanReply> PlanRunbookAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
+    {
+        if (request.DerivesProfile)
+        {
+            if (DeriveEnvironmentProfile(entry.Runbook) is not { } profile)
+                return new PlanReply { Problems = [CreateAmbiguousProfileRefusal(entry.Runbook)] };
+            request = request with { EnvironmentProfile = profile };
+        }
+
+        await EnsureRegistriesCurrentAsync(registryStamp);
+        var reply = await GetOrCompilePlanAsync(request, entry);
+        if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await TryFindRegistryChangesAsync())
+            reply = await GetOrCompilePlanAsync(request, entry);
+        // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
+        // Eligibility is checked when an approver votes.
+        return subjects.IsComplete
+            ? reply
+            : reply with
+            {
+                Problems = reply.Problems.RemoveAll(p => p.Code == ApiError.QuorumUnsatisfiable && p.Extra.ContainsKey("quorum")),
+            };
+    }
+
+    /// <summary>
+    /// Reloads the registries once for each new stamp. If the reload fails, so does the plan, because it could otherwise use an outdated policy.
+    /// </summary>
+    private Task EnsureRegistriesCurrentAsync(string stamp)
+    {
+        if (_registries.Stamp != stamp || _registries.Loading is { IsFaulted: true } or { IsCanceled: true })
+            _registries = (stamp, RefreshRegistriesAsync());
+        return _registries.Loading;
+    }
+
+    private Task RefreshRegistriesAsync() => Task.WhenAll(
+        acceptedPolicies.RefreshAsync(CancellationToken.None),
+        credentials.RefreshAsync(CancellationToken.None),
+        hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
+        kubeClusters?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
+        sources?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
+
+    /// <summary>
+    /// Refreshes the registries and returns whether the hosts or credentials changed. A server of the previous release does not change the
+    /// stamp when it adds a host or credential that the runbook needs.
+    /// </summary>
+    private async Task<bool> TryFindRegistryChangesAsync()
+    {
+        var before = (credentials.Version, hosts?.Version, kubeClusters?.Version);
+        try
+        {
+            await RefreshRegistriesAsync();
+        }
+        catch (StoreUnavailableException)
+        {
+            return false;
+        }
+
+        return before != (credentials.Version, hosts?.Version, kubeClusters?.Version);
+    }
+
+    private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry)
+    {
+        ReloadCredentialsIfChanged();
+        ReloadInventoryIfChanged();
+        var (policyData, plans) = (policy.GetForTenant(tenant), _plans);
+        var key = new PlanReplyCacheKey(
+            entry.Document.Digest,
+            entry.Document.Version,
+            request.EnvironmentProfile,
+            request.ValidationMode,
+            request.ApproveOnce,
+            policyData.Revision,
+            request.Actor.Person,
+            subjects.Version,
+            GetPlanOrigin(entry.Document) is { Signed: true },
+            CanDeferReadChecks: format is null or { Level: >= FormatLevel.Seventh }
+        );
+        // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
+        var canCachePlan = secondEvaluator is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
+        // Policy requirements depend on the current time and the requester, so those replies are not cached.
+        var canCacheReply = canCachePlan && request.InputsJson.IsEmpty && !policyData.HasRequirements;
+        if (canCacheReply && plans.FindReply(key) is { } cached)
+            return cached;
+        var compileRequest = new CompileRequest
+        {
+            Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
+            Version = entry.Document.Version,
+            Origin = GetPlanOrigin(entry.Document),
+            RunbookDigest = entry.Document.Digest,
+            Profile = request.EnvironmentProfile,
+            Mode = request.ValidationMode,
+            ApproveOnce = request.ApproveOnce,
+            IsReadOnly = request.OnlyReads,
+            CanDeferReadChecks = key.CanDeferReadChecks,
+            InputsJson = request.InputsJson,
+            SharedTerminal = request.Command?.Block?.Terminal,
+            Policy = policyData,
+            Credentials = _credentials,
+            Hosts = _hosts,
+            KubeClusters = _kubeClusters,
+            FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
+        };
+        var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, subjects.GetSubjects(tenant));
+        if (canCacheReply) plans.AddReply(key, reply);
+        return reply;
+    }
+
+    /// <summary>
+    /// Compiles a plan, then applies the external evaluator's second opinions, the policy's requirements and any declared emergency.
+    /// </summary>
+    /// <param name="cache">The plan cache, or null if the plan must not be cached.</param>
+    private async Task<CompiledPlan> CompilePlanAsync(CompileRequest compileRequest, PlanRequest request, PlanCache? cache)
+    {
+        var compiled = await (cache?.GetOrCompileAsync(compileRequest, RunCompilerAsync) ?? RunCompilerAsync(compileRequest));
+        if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == ApiError.ConditionTooCostly)) return compiled;
+        if (secondEvaluator is not null)
+        {
+            compileRequest = compileRequest with
+            {
+                ExternalDecisions = await ExternalPolicyDecisions.QueryEngineAsync(
+                secondEvaluator, compiled.Plan, compileRequest.Policy, CancellationToken.None)
+            };
+            compiled = await RunCompilerAsync(compileRequest);
+        }
+
+        if (!compileRequest.Policy.HasRequirements && request.Emergency is null) return compiled;
+        var record = changes is not null && compileRequest.Policy.ReadsChangeRecords ? await changes.FindByTicketAsync(request.TicketId) : null;
+        var breakGlassId = compileRequest.Policy.HasBreakGlassExceptions
+            ? await grains.GetGrain<IBreakGlass>(tenant.Value).FindActiveGrantIdAsync(request.TicketId)
+            : null;
+        var (now, schedules) = ((clock?.Time ?? time).GetUtcNow(), onCall?.GetSchedules(tenant) ?? []);
+        return await threads.RunAsync(tenant, () =>
+        {
+            var change = ChangeRequest.ForNewSession(request.Actor, request.TicketId, now, compileRequest, compiled.Plan!) with
+            {
+                OnCall = schedules,
+                Origin = request.Origin,
+                Record = record,
+                BreakGlass = breakGlassId,
+            };
+            return PlanRequirementApplier.Apply(compileRequest, compiled, change, request.Emergency);
+        });
+    }
+
+    private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(tenant, () => PlanCompiler.Compile(request));
+
+    private async Task<IReadOnlyDictionary<string, long>> GetInputFileSizesAsync(Runbook runbook, PlanRequest request)
+    {
+        var digests = FileInputResolver.GetFileDigests(runbook.Inputs, request.InputsJson);
+        return files is null || digests.IsEmpty
+            ? ImmutableDictionary<string, long>.Empty
+            : await files.RetainAndGetSizesAsync(tenant, digests, CancellationToken.None);
+    }
+
+    /// <summary>Returns the origin for a new plan. A signature counts only while the source has the signers that it was verified against.</summary>
+    private RunbookOrigin? GetPlanOrigin(RunbookDocument document)
+    {
+        if (document.Origin is not { Signed: true } origin)
+            return document.Origin;
+        var current = sources?.GetItems(tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
+        return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
+    }
+
+    private void ReloadCredentialsIfChanged()
+    {
+        if (_credentialsVersion == credentials.Version) return;
+        _credentialsVersion = credentials.Version;
+        _credentials = credentials
+            .GetItems(tenant)
+            .ToImmutableDictionary(
+                c => c.Key,
+                c => new KnownCredential(c.Key, c.Value.ToImmutableDictionary(v => v.Scope, v => v.Capability)),
+                StringComparer.Ordinal
+            );
+        _plans = new();
+    }
+
+    private void ReloadInventoryIfChanged()
+    {
+        if (_inventoryVersion == (hosts?.Version, kubeClusters?.Version)) return;
+        _inventoryVersion = (hosts?.Version, kubeClusters?.Version);
+        (_hosts, _kubeClusters) = (hosts?.GetItems(tenant) ?? _hosts, kubeClusters?.GetItems(tenant) ?? _kubeClusters);
+        _plans = new();
+    }
+
+    // Derive a profile only if the runbook has exactly one environment. A guess could run it in the wrong environment.
+    private static EnvironmentProfile? DeriveEnvironmentProfile(Runbook runbook) => runbook.Environments is not [var only] ? null : only switch
+    {
+        TargetEnvironment.Prod => EnvironmentProfile.ProdCritical,
+        TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
+        _ => EnvironmentProfile.DevFlex,
+    };
+
+    private static Refusal CreateAmbiguousProfileRefusal(Runbook runbook) => Refusal.Create(
+        ApiError.EnvironmentProfileNotDerivable,
+        $"{runbook.RunbookId} supports several environments "
+            + $"({string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}). Select one with 'environment_profile'.");
+}
