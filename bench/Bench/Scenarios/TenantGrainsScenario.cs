@@ -35,7 +35,8 @@ internal sealed class TenantGrainsScenario : IScenario
 
     public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
-        await using var installation = await BenchInstallation.StartAsync(noop: true, samples: false, startupHook: typeof(StartupHook).Assembly.Location);
+        await using var installation = await BenchInstallation.StartAsync(
+            noop: true, samples: false, startupHook: typeof(StartupHook).Assembly.Location);
         await BenchInstallation.PutRunbookAsync(installation, "rb-bench-noop", BenchInstallation.NoopRunbook);
         await BenchInstallation.PutRunbookAsync(installation, "rb-bench-locks", LockingRunbook);
         await BenchInstallation.WaitForWorkersAsync(installation, 1);
