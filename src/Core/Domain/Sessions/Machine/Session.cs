@@ -157,6 +157,14 @@ internal sealed record Session
     public Session WithStep(int number, Func<StepProgress, StepProgress> change) =>
         this with { Steps = Steps.SetItem(number - 1, change(Steps[number - 1])) };
 
+    /// <summary>Returns a copy of the session with several steps updated in order. The list of steps is copied only once.</summary>
+    public Session WithSteps(ImmutableArray<int> numbers, Func<StepProgress, StepProgress> change)
+    {
+        var steps = Steps.ToBuilder();
+        foreach (var number in numbers) steps[number - 1] = change(steps[number - 1]);
+        return this with { Steps = steps.DrainToImmutable() };
+    }
+
     /// <summary>Returns a copy of the session with one approval updated.</summary>
     public Session WithApproval(ApprovalId id, Func<Approval, Approval> change)
     {

@@ -72,17 +72,15 @@ internal static partial class SessionFold
     private static Session ApplyRejection(Session session, ApprovalResolved e)
     {
         var isFirst = true;
-        foreach (var number in e.StepNumbers)
+        return session.WithSteps(e.StepNumbers, s =>
         {
-            if (!session.Steps[number - 1].IsAhead) continue;
+            if (!s.IsAhead) return s;
             var rejected = isFirst;
             isFirst = false;
-            session = session.WithStep(number, s => rejected
+            return rejected
                 ? s with { State = StepState.Failed, Reason = StepReason.Rejected, Outcome = StepOutcome.NotRun, CompletedAt = e.OccurredAt }
-                : s with { State = StepState.Pending });
-        }
-
-        return session;
+                : s with { State = StepState.Pending };
+        });
     }
 
     private static Session ApplyApprovalExpired(Session session, ApprovalExpired e)
@@ -98,10 +96,6 @@ internal static partial class SessionFold
         return e.Successor is null ? SetGateStepsState(updated, e, StepState.Pending) : updated;
     }
 
-    private static Session SetGateStepsState(Session session, GateEvent e, StepState state)
-    {
-        foreach (var number in e.StepNumbers)
-            if (session.Steps[number - 1].IsAhead) session = session.WithStep(number, s => s with { State = state });
-        return session;
-    }
+    private static Session SetGateStepsState(Session session, GateEvent e, StepState state) =>
+        session.WithSteps(e.StepNumbers, s => s.IsAhead ? s with { State = state } : s);
 }
