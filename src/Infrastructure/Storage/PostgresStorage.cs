@@ -77,7 +77,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         var plans = new StoredPlanCache(Database);
         var histories = new SessionHistoryLoader(Database, plans, connections.Options.DecryptHistory);
         _sessionIds = new SessionIdAllocator(Database, _sessionIdLock, time);
-        Journal = new SessionJournal(_groupCommit, histories);
+        Journal = new SessionJournal(_groupCommit, histories, plans);
         Sessions = new SessionReader(Database, histories, plans, replay);
         Recovery = new RecoveryReader(Database);
         ChainVerifier = new(Database);

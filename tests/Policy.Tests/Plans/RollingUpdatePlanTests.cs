@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
@@ -251,6 +253,36 @@ public sealed class RollingUpdatePlanTests
         plan.Steps.Length.ShouldBe(2 + (20 * 2));
         plan.Steps.Sum(s => s.Hosts.Length).ShouldBe(2000);
         plan.Steps[0].Hosts.Length.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Plan_CompiledStoredOrSent_HoldsRepeatedPartsOnceAndKeepsItsJson()
+    {
+        var plan = CompilePlan("1", EnvironmentProfile.DevFlex, hosts: 60);
+        var json = JsonSerializer.SerializeToUtf8Bytes(plan, WireJson.Options);
+
+        var stored = await PlanJson.ReadPlanAsync(new MemoryStream(json), CancellationToken.None);
+        var sent = plan with { Steps = PlanJson.DecompressSteps(PlanJson.CompressSteps(plan.Steps)) };
+
+        var hashed = JsonSerializer.SerializeToUtf8Bytes(plan with { Digest = "" }, WireJson.Options);
+        plan.Digest.ShouldBe(Convert.ToHexStringLower(SHA256.HashData(hashed)));
+        foreach (var copy in new[] { plan, stored, sent })
+        {
+            LargeJsonSerializer.SerializeToUtf8Bytes(copy, (JsonTypeInfo<SessionPlan>)WireJson.Options.GetTypeInfo(typeof(SessionPlan)))
+                .AsSpan().SequenceEqual(json).ShouldBeTrue();
+            var (firstRestart, secondRestart) = (copy.Steps[2], copy.Steps[5]);
+            secondRestart.Command.ShouldBeSameAs(firstRestart.Command);
+            secondRestart.Rollback.ShouldBeSameAs(firstRestart.Rollback);
+            secondRestart.Decision.ShouldBeSameAs(firstRestart.Decision);
+            secondRestart.Hosts[0].ShouldBeSameAs(copy.Steps[4].Hosts[0]);
+        }
+    }
+
+    [Fact]
+    public void DecompressSteps_JsonExceedsLimit_Throws()
+    {
+        var compressed = PlanJson.CompressSteps(CompilePlan("1", EnvironmentProfile.DevFlex).Steps);
+        Should.Throw<JsonException>(() => PlanJson.DecompressSteps(compressed, maxBytes: 1000)).Message.ShouldContain("larger than 1000 bytes");
     }
 
     private static SessionPlan CompilePlan(string atOnce, EnvironmentProfile profile, int hosts = 3) =>

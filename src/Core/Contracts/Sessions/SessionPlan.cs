@@ -22,6 +22,11 @@ public sealed record SessionPlan
     /// <summary>The capability of a worker that accepts plans of any length.</summary>
     public const string LongPlanCapability = "long-plans";
 
+    /// <summary>The capability of a worker that accepts the steps of a large plan in compressed form.</summary>
+    public const string CompressedPlanCapability = "compressed-plans";
+
+    private const int LargePlanThreshold = 200;
+
     /// <summary>The SHA-256 digest (hex) of all other plan fields. Plans are stored once per digest.</summary>
     [Id(0)] public required string Digest { get; init; }
 
@@ -70,6 +75,14 @@ public sealed record SessionPlan
 
     /// <summary>The repository that the runbook version was synced from; null if a user saved it.</summary>
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunbookOrigin? Origin { get; init; }
+
+    /// <summary>Returns whether a plan has so many steps and hosts that its JSON is likely to exceed 100 KB.</summary>
+    public static bool IsLarge(ImmutableArray<PlannedStep> steps)
+    {
+        var count = 0;
+        foreach (var step in steps.IsDefault ? [] : steps) count += 1 + (step.Hosts.IsDefault ? 0 : step.Hosts.Length);
+        return count > LargePlanThreshold;
+    }
 
     /// <summary>Returns the host batch that contains the step, or null if the step is not part of one.</summary>
     public HostRound? FindRoundForStep(int step) => Rounds.IsDefault ? null : Rounds.FirstOrDefault(r => r.First <= step && step <= r.Last);

@@ -27,7 +27,13 @@ public sealed record StepCommand
     public bool Equals(StepCommand? other) => other is not null && Shell == other.Shell && Argv.AsSpan().SequenceEqual(other.Argv.AsSpan());
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Shell, Argv.Length, Argv.Length > 0 ? Argv[0] : null);
+    public override int GetHashCode()
+    {
+        var hash = default(HashCode);
+        hash.Add(Shell);
+        foreach (var argument in Argv.AsSpan()) hash.Add(argument, StringComparer.Ordinal);
+        return hash.ToHashCode();
+    }
 }
 
 /// <summary>Reads and writes <see cref="StepCommand"/> as a JSON array or string.</summary>

@@ -6,11 +6,12 @@ namespace Cavra.Actors.Domain.Sessions;
 
 /// <summary>
 /// Caches compiled plans so that sessions of the same runbook share one plan, even at thousands of starts per second. The cache is cleared
-/// when it reaches 1,024 entries, which costs recompilation but needs no eviction bookkeeping.
+/// when it reaches 1,024 entries or 30,000 steps, which costs recompilation but needs no eviction bookkeeping.
 /// </summary>
 internal sealed class PlanCache
 {
     private const int MaxEntries = 1024;
+    private const int MaxSteps = 3 * SessionPlan.MaxSteps;
     private readonly Dictionary<string, Task<CompiledPlan>> _plans = new(StringComparer.Ordinal);
     private readonly Dictionary<PlanReplyCacheKey, PlanReply> _replies = [];
 
@@ -30,9 +31,18 @@ internal sealed class PlanCache
         var cacheKey = request.ComputeCacheKey();
         if (_plans.TryGetValue(cacheKey, out var cached) && cached is { IsFaulted: false, IsCanceled: false })
             return cached;
-        if (_plans.Count >= MaxEntries) _plans.Clear();
+        if (_plans.Count >= MaxEntries || _plans.Values.Sum(CountSteps) >= MaxSteps)
+        {
+            _plans.Clear();
+            _replies.Clear();
+        }
+
         return _plans[cacheKey] = compile(request);
     }
+
+#pragma warning disable VSTHRD002 // The task has completed.
+    private static int CountSteps(Task<CompiledPlan> entry) => entry.IsCompletedSuccessfully ? entry.Result.Plan?.Steps.Length ?? 0 : 0;
+#pragma warning restore VSTHRD002
 }
 
 /// <summary>Everything that determines the reply to a plan request without inputs.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
@@ -38,8 +37,11 @@ public static class PlanCompiler
         var wavePlanner = new WavePlanner(request.Hosts, profile.Environment, inputs.Values);
         request = request with { Runbook = StepPreview.InsertPreviewSteps(wavePlanner.ExpandRollingUpdates(request.Runbook)) };
         var planner = new StepPlanner(request, inputs);
-        var steps = request.Runbook.EnumerateAllSteps().Select((s, i) => (Planned: planner.PlanStep(i + 1, s.Phase, s.Step), s.Step)).ToList();
-        steps = [.. RepeatedStepMerger.MarkRepeatedSteps(steps.Select(s => (planner.ApplyPolicyDecision(s.Planned, s.Step), s.Step)))];
+        var interner = new PlanInterner();
+        var steps = request.Runbook.EnumerateAllSteps()
+            .Select((s, i) => (Planned: interner.InternStep(planner.PlanStep(i + 1, s.Phase, s.Step)), s.Step)).ToList();
+        steps = [.. RepeatedStepMerger.MarkRepeatedSteps(
+            steps.Select(s => (interner.InternStep(planner.ApplyPolicyDecision(s.Planned, s.Step)), s.Step)))];
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in wavePlanner.Problems)
@@ -57,7 +59,7 @@ public static class PlanCompiler
         if (planner.HasTooManyQuorums)
             problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
                 "A step's approval requirements are too complex to combine into one approval rule."));
-        var plan = AssemblePlan(request, profile, mode, steps, problems);
+        var plan = AssemblePlan(request, profile, mode, steps, problems, interner);
         return new CompiledPlan(plan, [.. problems]) { Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts) };
     }
 
@@ -66,7 +68,8 @@ public static class PlanCompiler
         ProfileRules profile,
         ValidationMode mode,
         List<(PlannedStep Planned, RunbookStep Step)> steps,
-        List<Refusal> problems
+        List<Refusal> problems,
+        PlanInterner interner
     )
     {
         var origin = new StepOrigin(request.Runbook.RunbookId, request.Version, request.RunbookDigest, request.Profile);
@@ -98,14 +101,14 @@ public static class PlanCompiler
             ValidationMode = mode,
             SandboxProfile = profile.Name,
             Requirements = BuildWorkerRequirements(request, profile.Environment, steps),
-            Steps = [.. steps.Select(s => ApplyGatesToDecision(s.Planned, gates))],
+            Steps = [.. steps.Select(s => interner.InternStep(ApplyGatesToDecision(s.Planned, gates)))],
             Gates = gates,
             PolicyRevision = request.PolicyRevision,
             Origin = request.Origin,
             Rounds = BuildHostRounds(steps),
             PointOfNoReturn = steps.Find(s => s.Planned is { Irreversible: true, Omitted: null }).Planned?.Number,
         };
-        return plan with { Digest = ComputePlanDigest(plan) };
+        return plan with { Digest = PlanJson.ComputeDigest(plan) };
     }
 
     private static ImmutableArray<HostRound> BuildHostRounds(List<(PlannedStep Planned, RunbookStep Step)> steps)
@@ -178,7 +181,4 @@ public static class PlanCompiler
             };
         return step with { Decision = decision, ApprovalPolicy = policy };
     }
-
-    private static string ComputePlanDigest(SessionPlan plan) =>
-        Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(plan, WireJson.Options)));
 }

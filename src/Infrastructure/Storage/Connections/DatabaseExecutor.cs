@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using Cavra.Actors.Changes;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -74,8 +75,17 @@ internal sealed class DatabaseExecutor(StorageConnections connections) : IDispos
         NpgsqlBatchCommand command,
         Func<NpgsqlDataReader, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken = default
+    ) => QueryAsSystemAsync(command, read, CommandBehavior.Default, cancellationToken);
+
+    /// <summary>Runs a query across all tenants. With <see cref="CommandBehavior.SequentialAccess"/>, a large row is not buffered.</summary>
+    internal Task<T> QueryAsSystemAsync<T>(
+        NpgsqlBatchCommand command,
+        Func<NpgsqlDataReader, CancellationToken, Task<T>> read,
+        CommandBehavior behavior,
+        CancellationToken cancellationToken
     ) => RunWithConnectionSlotAsync(
-        () => RunWithRetryAsync(connections.SystemDataSource, () => ExecuteQueryAsync(command, read, cancellationToken)), cancellationToken);
+        () => RunWithRetryAsync(connections.SystemDataSource, () => ExecuteQueryAsync(command, read, behavior, cancellationToken)),
+        cancellationToken);
 
     /// <summary>Runs a query that returns a revision number per tenant. The revision changes whenever the tenant's data changes.</summary>
     internal Task<IReadOnlyDictionary<TenantId, long>> QueryRevisionsAsync(string query, CancellationToken cancellationToken) =>
@@ -99,7 +109,8 @@ internal sealed class DatabaseExecutor(StorageConnections connections) : IDispos
     /// <summary>Executes a write that returns rows, without retrying. If the response is lost, the outcome is unknown.</summary>
     internal Task<T> ExecuteOnceAsync<T>(NpgsqlBatchCommand command, Func<NpgsqlDataReader, CancellationToken, Task<T>> read)
         => RunWithConnectionSlotAsync(
-            () => RunDetectingOutageAsync(() => ExecuteQueryAsync(command, read, CancellationToken.None)), CancellationToken.None);
+            () => RunDetectingOutageAsync(() => ExecuteQueryAsync(command, read, CommandBehavior.Default, CancellationToken.None)),
+            CancellationToken.None);
 
     /// <summary>
     /// Executes a locking statement and then a write in one transaction, without retrying. The write sees everything that was committed
@@ -153,12 +164,13 @@ internal sealed class DatabaseExecutor(StorageConnections connections) : IDispos
     private async Task<T> ExecuteQueryAsync<T>(
         NpgsqlBatchCommand command,
         Func<NpgsqlDataReader, CancellationToken, Task<T>> read,
+        CommandBehavior behavior,
         CancellationToken cancellationToken
     )
     {
         await using var connection = await connections.SystemDataSource.OpenConnectionAsync(cancellationToken);
         await using var batch = new NpgsqlBatch(connection) { BatchCommands = { command } };
-        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        await using var reader = await batch.ExecuteReaderAsync(behavior, cancellationToken);
         return await read(reader, cancellationToken);
     }
 

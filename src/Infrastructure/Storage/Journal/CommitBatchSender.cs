@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Npgsql;
@@ -44,6 +45,9 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
             while (await reader.NextResultAsync(cancellationToken));
         }
         foreach (var plan in _newPlans) knownPlans.Add(plan);
+        // Release the rows of a large plan now, because the lane may stay idle.
+        _plans.Clear();
+        _planSteps.Clear();
         return committedIds;
     }
 
@@ -65,9 +69,13 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
     {
         if (knownPlans.Contains((tenant, digest)) || _newPlans.Contains((tenant, digest))) return;
         _newPlans.Add((tenant, digest));
-        _plans.Add((tenant, digest, JsonSerializer.Serialize(plan, WireJson.Options)));
+        _plans.Add((tenant, digest, SerializePlan(plan)));
         foreach (var step in plan.Steps) _planSteps.Add((tenant, digest, step));
     }
+
+    private static byte[] SerializePlan(SessionPlan plan) => SessionPlan.IsLarge(plan.Steps)
+        ? LargeJsonSerializer.SerializeToUtf8Bytes(plan, (JsonTypeInfo<SessionPlan>)WireJson.Options.GetTypeInfo(typeof(SessionPlan)))
+        : JsonSerializer.SerializeToUtf8Bytes(plan, WireJson.Options);
 
     private void AddPlanCommands(NpgsqlBatch batch)
     {

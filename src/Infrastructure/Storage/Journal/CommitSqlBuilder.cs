@@ -27,7 +27,7 @@ internal static class CommitSqlBuilder
 
     internal const string InsertPlansSql = """
         INSERT INTO session_plans (tenant_id, plan_digest, plan)
-        SELECT p.tenant_id, p.plan_digest, p.plan::json FROM {0} ON CONFLICT DO NOTHING
+        SELECT p.tenant_id, p.plan_digest, convert_from(p.plan, 'UTF8')::json FROM {0} ON CONFLICT DO NOTHING
         """;
 
     internal const string InsertPlanStepsSql = """

@@ -54,13 +54,13 @@ internal sealed class OutboxRowSet : SqlRowSet<(long Session, OutboxRow Row, str
 }
 
 /// <summary>Rows for plans that this process has not yet stored in the database.</summary>
-internal sealed class PlanRowSet : SqlRowSet<(string Tenant, string Digest, string Json)>
+internal sealed class PlanRowSet : SqlRowSet<(string Tenant, string Digest, byte[] Json)>
 {
     internal PlanRowSet()
     {
         AddTextColumn("tenant_id", r => r.Tenant);
         AddTextColumn("plan_digest", r => r.Digest);
-        AddTextColumn("plan", r => r.Json);
+        AddBytesColumn("plan", r => r.Json);
     }
 }
 
