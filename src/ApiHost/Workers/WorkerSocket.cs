@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.WebSockets;
 using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers;
@@ -9,7 +10,7 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// The WebSocket transport for an <see cref="WorkerChannelLink"/>. Frames are sent as JSON text: one per message, or one per line with the batch
 /// subprotocol.
 /// </summary>
-internal sealed class WorkerSocket(WebSocket socket, WorkerChannelLink link, bool useBatching)
+internal sealed class WorkerSocket(WebSocket socket, WorkerChannelLink link, bool useBatching, WorkerView? worker)
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
 
@@ -18,6 +19,7 @@ internal sealed class WorkerSocket(WebSocket socket, WorkerChannelLink link, boo
     /// <summary>Sends and receives frames until either direction ends, and then closes the socket.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        _lines.UseCapabilitiesOf(worker);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, link.ClosedToken);
         var receiving = RunReceiveLoopAsync();
         var sending = RunSendLoopAsync(linkedSource.Token);

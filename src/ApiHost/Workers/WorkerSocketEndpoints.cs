@@ -63,7 +63,7 @@ internal sealed class WorkerSocketEndpoints(
                 return;
             }
 
-            var transport = new WorkerSocket(socket, link, useBatching);
+            var transport = new WorkerSocket(socket, link, useBatching, opened.View);
             var latency = new ChannelLatencyReporter(context, link, settings.WorkerPingInterval, time);
             await Task.WhenAll(transport.RunAsync(lifetime.ApplicationStopping), latency.RunAsync(link.ClosedToken));
         }

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
 using Cavra.Actors.Application.Workers.Frames;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Application.Workers;
@@ -18,6 +20,11 @@ public sealed class FrameMessageCodec(WorkerChannelLink link, bool isBatched)
 
     private readonly ChannelPlanCache _plans = new();
     private volatile bool _isPlanUnknown;
+    private bool _canCompressPlans;
+
+    /// <summary>Enables the encodings that the worker supports. Call this before writing the first message.</summary>
+    public void UseCapabilitiesOf(WorkerView? worker) =>
+        _canCompressPlans = worker?.Capabilities.Contains(SessionPlan.CompressedPlanCapability) ?? false;
 
     /// <summary>Returns the valid frames of a message, and responds to each invalid frame with <c>malformed_frame</c>.</summary>
     public IReadOnlyList<SessionFrame> ReadMessage(ReadOnlySpan<byte> message)
@@ -52,11 +59,19 @@ public sealed class FrameMessageCodec(WorkerChannelLink link, bool isBatched)
         using var json = new Utf8JsonWriter(buffer, WriterOptions);
         while (true)
         {
-            JsonSerializer.Serialize(json, isBatched && frame is AssignFrame assign ? OmitKnownPlan(assign) : frame, FrameJson.TypeInfo);
+            JsonSerializer.Serialize(json, frame is AssignFrame assign ? ShrinkAssignment(assign) : frame, FrameJson.TypeInfo);
             if (!isBatched || buffer.WrittenCount >= MaxBatchBytes || !link.TryDequeueOutbound(out frame)) return true;
             buffer.Write("\n"u8);
             json.Reset();
         }
+    }
+
+    private AssignFrame ShrinkAssignment(AssignFrame frame)
+    {
+        if (isBatched) frame = OmitKnownPlan(frame);
+        return _canCompressPlans && SessionPlan.IsLarge(frame.RunbookSteps)
+            ? frame with { RunbookSteps = [], CompressedSteps = Convert.ToBase64String(PlanJson.CompressSteps(frame.RunbookSteps)) }
+            : frame;
     }
 
     private AssignFrame OmitKnownPlan(AssignFrame frame)

@@ -39,7 +39,8 @@ internal sealed class GatewayChannel(
         var isOpen = false;
         try
         {
-            var refusal = (await client.WorkerGrain.OpenChannelAsync(Id, reference, TransportChannel.Grain)).Refusal;
+            var (worker, refusal) = await client.WorkerGrain.OpenChannelAsync(Id, reference, TransportChannel.Grain);
+            _lines.UseCapabilitiesOf(worker);
             isOpen = refusal is null;
             return refusal;
         }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json.Serialization.Metadata;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
@@ -42,9 +43,9 @@ internal static class FrameCodec
             try
             {
                 if (JsonSerializer.Deserialize(line, FrameTypeInfo) is { } frame)
-                    frames.Add(frame);
+                    frames.Add(DecompressSteps(frame));
             }
-            catch (Exception error) when (error is JsonException or NotSupportedException)
+            catch (Exception error) when (error is JsonException or NotSupportedException or FormatException)
             {
                 onInvalidFrame(error.Message);
             }
@@ -52,4 +53,8 @@ internal static class FrameCodec
 
         return frames.DrainToImmutable();
     }
+
+    private static AgentFrame DecompressSteps(AgentFrame frame) => frame is AssignFrame { CompressedSteps: { } steps } assign
+        ? assign with { RunbookSteps = PlanJson.DecompressSteps(Convert.FromBase64String(steps)), CompressedSteps = null }
+        : frame;
 }

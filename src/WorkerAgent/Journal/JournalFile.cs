@@ -68,7 +68,7 @@ internal sealed class JournalFile : IDisposable
     }
 
     /// <summary>Appends complete lines and flushes them to disk.</summary>
-    internal void AppendLines(ReadOnlySpan<byte> lines)
+    internal void AppendLines(IReadOnlyList<ReadOnlyMemory<byte>> lines)
     {
         try
         {
@@ -81,7 +81,7 @@ internal sealed class JournalFile : IDisposable
             throw new StepJournalException($"the journal cannot be written: {error.Message}", error);
         }
 
-        Length += lines.Length;
+        Length += lines.Sum(line => (long)line.Length);
         _allocatedBytes = Math.Max(_allocatedBytes, Length);
     }
 

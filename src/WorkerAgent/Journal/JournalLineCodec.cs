@@ -30,11 +30,19 @@ internal static class JournalLineCodec
     /// <summary>Encodes a record as a line. The checksum and batch offset are left blank for <see cref="WriteLineHeader"/> to fill in.</summary>
     internal static byte[] Encode(JournalRecord record)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(RemoveShellState(record), JournalJson.Default.JournalRecord);
-        var line = new byte[JsonOffset + json.Length + 1];
-        json.CopyTo(line, JsonOffset);
+        var line = SerializeIntoLine(RemoveShellState(record));
         line[BatchFieldOffset - 1] = line[JsonOffset - 1] = (byte)' ';
         line[^1] = (byte)'\n';
+        return line;
+    }
+
+    private static byte[] SerializeIntoLine(JournalRecord record)
+    {
+        if (record is PlanRecord plan && SessionPlan.IsLarge(plan.Steps))
+            return LargeJsonSerializer.SerializeToUtf8Bytes(record, JournalJson.Default.JournalRecord, JsonOffset, bytesAfter: 1);
+        var json = JsonSerializer.SerializeToUtf8Bytes(record, JournalJson.Default.JournalRecord);
+        var line = new byte[JsonOffset + json.Length + 1];
+        json.CopyTo(line, JsonOffset);
         return line;
     }
 
@@ -76,7 +84,8 @@ internal static class JournalLineCodec
     {
         try
         {
-            return JsonSerializer.Deserialize(json, StoredRecordTypeInfo);
+            var record = JsonSerializer.Deserialize(json, StoredRecordTypeInfo);
+            return record is PlanRecord plan ? plan with { Steps = [.. plan.Steps.Select(new PlanInterner().InternStep)] } : record;
         }
         catch (Exception error) when (error is JsonException or NotSupportedException)
         {

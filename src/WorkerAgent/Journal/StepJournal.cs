@@ -1,4 +1,3 @@
-using System.Buffers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -153,7 +152,7 @@ internal sealed class StepJournal : IDisposable
             var bytes = batch.Sum(entry => entry.Line.Length);
             var startsNewWork = batch.Any(entry => !IsCompletionRecord(entry.Record));
             _file.ReserveSpace(bytes + (startsNewWork ? ResultReserveBytes : 0));
-            AppendBatchToFile(batch, bytes);
+            AppendBatchToFile(batch);
         }
         catch (StepJournalException error)
         {
@@ -174,25 +173,11 @@ internal sealed class StepJournal : IDisposable
         record is EndedRecord or ReportedRecord or ReleasedRecord
         || (record is HostsRecord hostsRecord && hostsRecord.Hosts.All(host => host.State != StepState.Running));
 
-    private void AppendBatchToFile(List<PendingJournalWrite> batch, int totalBytes)
+    private void AppendBatchToFile(List<PendingJournalWrite> batch)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(totalBytes);
-        try
-        {
-            var offset = 0;
-            foreach (var entry in batch)
-            {
-                JournalLineCodec.WriteLineHeader(entry.Line, _file.Length);
-                entry.Line.CopyTo(buffer, offset);
-                offset += entry.Line.Length;
-            }
-
-            _file.AppendLines(buffer.AsSpan(0, offset));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        foreach (var entry in batch)
+            JournalLineCodec.WriteLineHeader(entry.Line, _file.Length);
+        _file.AppendLines(batch.ConvertAll(entry => (ReadOnlyMemory<byte>)entry.Line));
     }
 
     private void CompactJournal()
@@ -203,12 +188,12 @@ internal sealed class StepJournal : IDisposable
         {
             File.Delete(newPath);
             file = JournalFile.FromHandle(JournalFile.OpenHandle(newPath), 0, _maximumBytes);
-            var content = new MemoryStream();
+            List<JournalRecord> records;
             lock (_lock)
-                foreach (var record in _state.CreateSnapshot())
-                    WriteLine(content, record);
-            file.ReserveSpace(content.Length + ResultReserveBytes);
-            file.AppendLines(content.GetBuffer().AsSpan(0, (int)content.Length));
+                records = [.. _state.CreateSnapshot()];
+            var lines = records.ConvertAll(EncodeSnapshotLine);
+            file.ReserveSpace(lines.Sum(line => (long)line.Length) + ResultReserveBytes);
+            file.AppendLines(lines);
             File.Move(newPath, _path, overwrite: true);
             // Switch files immediately. The old file is now unlinked, so a line written to it would be lost.
             (file, _file) = (_file, file);
@@ -228,10 +213,10 @@ internal sealed class StepJournal : IDisposable
         _compactionThreshold = Math.Max(MinCompactionBytes, 2 * _file.Length);
     }
 
-    private static void WriteLine(MemoryStream content, JournalRecord record)
+    private static ReadOnlyMemory<byte> EncodeSnapshotLine(JournalRecord record)
     {
         var line = JournalLineCodec.Encode(record);
         JournalLineCodec.WriteLineHeader(line, 0);
-        content.Write(line);
+        return line;
     }
 }

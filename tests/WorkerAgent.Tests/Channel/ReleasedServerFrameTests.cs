@@ -32,6 +32,21 @@ public sealed class ReleasedServerFrameTests : WorkerTestBase
         }
     }
 
+    [Fact]
+    public void ReadFrames_CompressedSteps_RestoresThemOrRejectsOnlyThatFrame()
+    {
+        var assignment = (AssignFrame)ParseFrame(RecordedFrames.ReadAllVersions("down.jsonl").First().Frame);
+        var compressed = PlanJson.CompressSteps(assignment.RunbookSteps);
+        string[] payloads = [Convert.ToBase64String(compressed), Convert.ToBase64String(compressed[..^20]), "not Base64", "AAAAAAAA"];
+        var lines = payloads.Select(p => SerializeFrame(assignment with { RunbookSteps = [], CompressedSteps = p }).ToJsonString());
+        var errors = new List<string>();
+
+        var frames = FrameCodec.ReadFrames(Encoding.UTF8.GetBytes(string.Join('\n', lines)), isBatch: true, errors.Add);
+
+        SerializeFrame(frames.ShouldHaveSingleItem()).ToJsonString().ShouldBe(SerializeFrame(assignment).ToJsonString());
+        errors.Count.ShouldBe(3);
+    }
+
     [Theory]
     [InlineData("session.assign", "type")]
     [InlineData("session.assign", "environment_profile")]

@@ -18,6 +18,7 @@ public static class WorkerCapabilityResolver
         new(StepTemplate.ArgumentsCapability),
         new(StepTemplate.OwnOutputsCapability),
         new(SessionPlan.LongPlanCapability),
+        new(SessionPlan.CompressedPlanCapability),
         .. PlannedStepFields.Capabilities.Select(name => new BuiltInCapability(name)),
     ];
 

@@ -67,8 +67,11 @@ public sealed record AssignFrame : SessionFrame
     /// <summary>The runbook's requirements for the worker.</summary>
     [Id(4)] public required WorkerRequirements WorkerRequirements { get; init; }
 
-    /// <summary>The steps to run. Empty if the server already sent the steps of the same plan on this connection.</summary>
+    /// <summary>The steps to run. Empty if they are compressed, or if the server already sent the same plan on this connection.</summary>
     [Id(5)] public ImmutableArray<PlannedStep> RunbookSteps { get; init; } = [];
+
+    /// <summary>The steps of a large plan as Brotli-compressed JSON, in Base64. Requires the <c>compressed-plans</c> capability.</summary>
+    [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? CompressedSteps { get; init; }
 
     /// <summary>The IDs of all credentials that the plan uses. Their values are leased separately for each step attempt.</summary>
     [Id(6)] public ImmutableArray<string> Credentials { get; init; } = [];
