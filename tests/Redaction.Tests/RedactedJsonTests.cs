@@ -13,5 +13,6 @@ public sealed class RedactedJsonTests
     {
         using var redactor = RedactorTestHelper.CreateRedactor();
         JsonElement.DeepEquals(redactor.MaskJson(JsonElement.Parse(json)), JsonElement.Parse(expected)).ShouldBeTrue();
+        redactor.WouldMaskJson(JsonElement.Parse(json)).ShouldBe(json != expected);
     }
 }

@@ -37,6 +37,7 @@ internal sealed class InProcessApiClient(
         var inner = CreateInnerContext(outer, await AuthenticateAsAiAgentAsync(outer), endpoint, responseBody);
         inner.Request.Method = method;
         SetPathAndQuery(inner, route, values);
+        McpStepProjection.ApplyToRequest(inner, route);
         if (body is not null) SetJsonBody(inner.Request, body);
         try
         {
@@ -48,7 +49,8 @@ internal sealed class InProcessApiClient(
         }
 
         await inner.Response.BodyWriter.FlushAsync(outer.RequestAborted);
-        return new InProcessResponse(inner.Response.StatusCode, Encoding.UTF8.GetString(responseBody.ToArray()), inner.Response.Headers);
+        return new InProcessResponse(
+            inner.Response.StatusCode, responseBody.GetBuffer().AsMemory(0, (int)responseBody.Length), inner.Response.Headers);
     }
 
     // The handler caches its result for the request, so the token is not validated or counted again.
@@ -120,10 +122,12 @@ internal sealed class InProcessApiClient(
 }
 
 /// <summary>The response to an in-process API request.</summary>
-internal sealed record InProcessResponse(int StatusCode, string Body, IHeaderDictionary Headers)
+internal sealed record InProcessResponse(int StatusCode, ReadOnlyMemory<byte> Utf8Body, IHeaderDictionary Headers)
 {
     public bool IsSuccess => StatusCode < 400;
 
-    /// <summary>The body, parsed as a JSON object.</summary>
-    public JsonObject Json => JsonNode.Parse(Body)!.AsObject();
+    public string Body => Encoding.UTF8.GetString(Utf8Body.Span);
+
+    /// <summary>The body, parsed as a JSON object. Each access parses it again.</summary>
+    public JsonObject Json => JsonNode.Parse(Utf8Body.Span)!.AsObject();
 }

@@ -40,8 +40,10 @@ internal static class McpEndpointExtensions
             .WithTools<RunPageTools>()
             .WithTools<HostTools>()
             .WithTools<InvestigationTools>()
+            .WithMessageFilters(filters => filters.AddOutgoingFilter(LargeToolResultWriter.CreateOutgoingFilter))
             .WithRequestFilters(filters =>
-                filters.AddCallToolFilter(ToolResultRedactor.CreateToolCallFilter).AddCallToolFilter(ToolSchemaValidator.CreateToolCallFilter)
+                filters.AddCallToolFilter(LargeToolResultWriter.CreateToolCallFilter)
+                    .AddCallToolFilter(ToolResultRedactor.CreateToolCallFilter).AddCallToolFilter(ToolSchemaValidator.CreateToolCallFilter)
                     .AddCallToolFilter(AiAgentCallAuditor.CreateToolCallFilter));
         services.PostConfigure<McpServerOptions>(ToolSchemaValidator.CompleteToolSchemas);
         return services;

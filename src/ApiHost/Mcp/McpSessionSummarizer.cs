@@ -28,7 +28,8 @@ internal static class McpSessionSummarizer
         );
         // Put the ID first, under the argument name that the tools use.
         summary.Insert(0, "run", ToolResultFactory.CloneProperty(session, "session_id"));
-        summary["steps"] = new JsonArray([.. session["steps"]!.AsArray().Select(s => SummarizeStep(s!.AsObject()))]);
+        // McpStepProjection has already selected the fields of each step.
+        summary["steps"] = ToolResultFactory.CloneProperty(session, "steps");
         var pending = GetPendingApprovals(session).ToList();
         if (pending.Count == 0) return summary;
         summary["waits_for"] = new JsonArray([.. pending.Select(a => CopyProperties(a, "step_numbers", "quorum", "expires_at"))]);
@@ -57,10 +58,6 @@ internal static class McpSessionSummarizer
 
     public static IEnumerable<JsonObject> GetPendingApprovals(JsonObject session) =>
         session["approvals"]!.AsArray().Select(a => a!.AsObject()).Where(a => a["state"]!.ToString() is "pending" or "notified");
-
-    private static JsonObject SummarizeStep(JsonObject step) =>
-        CopyProperties(
-            step, "step_number", "name", "state", "reason", "outcome", "detail", "exit_code", "execution_ms", "hosts", "outputs", "fields");
 
     public static JsonObject CopyProperties(JsonObject source, params ReadOnlySpan<string> names)
     {

@@ -117,6 +117,7 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
     /// </summary>
     private async Task PrefixOutputWithHostNamesAsync(long sessionId, JsonObject session)
     {
+        if (session["outputs"] is not JsonObject { Count: > 0 }) return;
         foreach (var step in session["steps"]!.AsArray())
         {
             var stepNumber = step!["step_number"]!.ToString();

@@ -24,11 +24,13 @@ internal sealed class ToolResultRedactor(ApiSettings settings) : IDisposable
 
     private CallToolResult RedactResult(CallToolResult result)
     {
-        if (result.StructuredContent is { } structured) result.StructuredContent = _redactor.MaskJson(structured);
+        if (result.StructuredContent is { } structured && _redactor.WouldMaskJson(structured))
+            result.StructuredContent = _redactor.MaskJson(structured);
         // Only JSON blocks need masking. The other text blocks contain step output, which was masked before it was stored.
         foreach (var block in result.Content.OfType<TextContentBlock>().Where(b => b.Text is ['{' or '[', ..]))
         {
-            if (JsonNode.Parse(block.Text) is { } json && _redactor.MaskJsonInPlace(json))
+            using var document = JsonDocument.Parse(block.Text);
+            if (_redactor.WouldMaskJson(document.RootElement) && JsonNode.Parse(block.Text) is { } json && _redactor.MaskJsonInPlace(json))
                 block.Text = json.ToJsonString(ToolResultFactory.ReadableJsonOptions);
         }
 

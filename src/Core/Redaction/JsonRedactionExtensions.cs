@@ -15,6 +15,19 @@ public static class JsonRedactionExtensions
         return node is not null && redactor.MaskJsonInPlace(node) ? JsonElement.Parse(node.ToJsonString()) : value;
     }
 
+    /// <summary>
+    /// Returns whether <see cref="MaskJsonInPlace"/> would mask anything. Unlike that method, it does not build a tree of nodes, which is many
+    /// times larger than the JSON.
+    /// </summary>
+    public static bool WouldMaskJson(this Redactor redactor, JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Object => value.EnumerateObject().Any(member => member.Value.ValueKind == JsonValueKind.String
+            ? member.Value.GetString() is { } text && !string.Equals(text, redactor.MaskText(text), StringComparison.Ordinal)
+            : redactor.WouldMaskJson(member.Value)),
+        JsonValueKind.Array => HasSecretArguments(redactor, value) || value.EnumerateArray().Any(redactor.WouldMaskJson),
+        _ => false,
+    };
+
     /// <summary>Masks secrets in a JSON node in place.</summary>
     /// <returns>Whether anything was masked.</returns>
     public static bool MaskJsonInPlace(this Redactor redactor, JsonNode value)
@@ -48,6 +61,13 @@ public static class JsonRedactionExtensions
             isMasked = true;
             setValue(maskedText);
         }
+    }
+
+    private static bool HasSecretArguments(Redactor redactor, JsonElement array)
+    {
+        if (!array.EnumerateArray().Any(item => item.ValueKind == JsonValueKind.String)) return false;
+        string[] texts = [.. array.EnumerateArray().Select(item => item.ValueKind == JsonValueKind.String ? item.GetString()! : "")];
+        return !redactor.MaskArguments(texts).SequenceEqual(texts, StringComparer.Ordinal);
     }
 
     private static string? GetStringOrNull(JsonNode? node) => node is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;

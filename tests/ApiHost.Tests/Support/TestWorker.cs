@@ -285,7 +285,7 @@ internal sealed class TestWorker : IAsyncDisposable
     {
         try
         {
-            var buffer = new byte[1 << 20];
+            var buffer = GC.AllocateUninitializedArray<byte>(4 << 20);
             while (true)
             {
                 var length = 0;
