@@ -65,8 +65,7 @@ public sealed class BriefViewTests(ApiFixture fixture)
         approved["summary"].GetProperty("step_count").GetInt32().ShouldBe(210);
         replayed["steps"].GetArrayLength().ShouldBe(approved["steps"].GetArrayLength());
         for (var step = 1; step <= 19; step++) await CompleteStepAsync(worker, [((step - 1) / 3) + 1], succeeds: true);
-        await tenant.Operator.PostAsync($"{BasePath}/{id}/pause", new { reason = "test" });
-        await CompleteStepAsync(worker, [7], succeeds: true);
+        await CompleteStepAsync(worker, [7], succeeds: true, () => tenant.Operator.PostAsync($"{BasePath}/{id}/pause", new { reason = "test" }));
         await tenant.Viewer.WaitForEventAsync(id, "session.paused");
 
         var run = await tenant.Viewer.GetAsync($"{BasePath}/{id}?view=brief");
@@ -152,7 +151,7 @@ public sealed class BriefViewTests(ApiFixture fixture)
         return worker;
     }
 
-    private static async Task CompleteStepAsync(TestWorker worker, int[] hosts, bool succeeds)
+    private static async Task CompleteStepAsync(TestWorker worker, int[] hosts, bool succeeds, Func<Task>? whileRunning = null)
     {
         var command = await worker.ReceiveFrameAsync("session.command");
         var (state, exitCode) = succeeds ? ("succeeded", 0) : ("failed", 1);
@@ -167,6 +166,7 @@ public sealed class BriefViewTests(ApiFixture fixture)
         })]);
         await worker.SendStepStartedAsync(command);
         await worker.SendFramesAsync(TestWorker.CreateOutputFrame(command, 1, $"output of step {command["step_number"]}\n"));
+        if (whileRunning is not null) await whileRunning();
         await worker.SendFramesAsync(result);
     }
 
