@@ -25,7 +25,8 @@ public sealed class LargeRunTests(ConsoleFixture fixture)
         var sizes = new ConcurrentQueue<(string Source, int Bytes)>();
         page.Response += (_, response) =>
         {
-            if (response.Url.Contains("/api/v1/", StringComparison.Ordinal) && !response.Url.Contains("/changes", StringComparison.Ordinal))
+            // Only large responses lack a length, apart from the endless stream of change notifications.
+            if (response.Url.Contains("/api/v1/", StringComparison.Ordinal) && !response.Url.EndsWith("/v1/events", StringComparison.Ordinal))
                 sizes.Enqueue((response.Url, int.Parse(response.Headers.GetValueOrDefault("content-length", $"{MaxBytes}"), CultureInfo.InvariantCulture)));
         };
         page.WebSocket += (_, socket) => socket.FrameReceived += (_, frame) => sizes.Enqueue((socket.Url, frame.Text?.Length ?? 0));
