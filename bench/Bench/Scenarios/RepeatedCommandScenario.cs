@@ -11,7 +11,8 @@ namespace Cavra.Actors.Bench.Scenarios;
 /// </summary>
 internal sealed class RepeatedCommandScenario : IScenario
 {
-    private const int WarmUpIterations = 10;
+    private const int ColdIterations = 11;
+    private const int WarmUpDurationFactor = 10;
     private const int Iterations = 30;
     private const double MaxRatio = 0.4;
     private const string HostName = "web-1";
@@ -29,12 +30,12 @@ internal sealed class RepeatedCommandScenario : IScenario
 
         var cavra = CreateCliStartInfo(program, installation, "operator", "do", "--hosts", HostName, "--", "uname");
         var ssh = new ProcessStartInfo("ssh", ["-F", hosts.SshConfigPath, HostName, "uname"]);
-        var (cavraTimes, sshTimes) = (new CommandTimes(), new CommandTimes());
-        for (var n = -WarmUpIterations; n < Iterations; n++)
-        {
-            await MeasureAsync(cavra, n < 0 ? new() : cavraTimes, cancellationToken);
-            await MeasureAsync(ssh, n < 0 ? new() : sshTimes, cancellationToken);
-        }
+        var (coldTimes, coldSshTimes) = await CompareAsync(cavra, ssh, ColdIterations, cancellationToken);
+        // Just-in-time compilation dominates a new server's first commands, so warm it up as the other scenarios do.
+        var commandCount = ColdIterations + Iterations;
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < context.Duration * WarmUpDurationFactor; commandCount++)
+            await RunProgramAsync(cavra, cancellationToken);
+        var (cavraTimes, sshTimes) = await CompareAsync(cavra, ssh, Iterations, cancellationToken);
 
         var ratio = cavraTimes.Exit.GetPercentile(50) / sshTimes.Exit.GetPercentile(50);
         foreach (var (label, times) in new[] { ("repeated cavra do", cavraTimes), ("fresh ssh", sshTimes) })
@@ -45,8 +46,23 @@ internal sealed class RepeatedCommandScenario : IScenario
 
         var logins = File.ReadLines(Path.Combine(hosts[HostName].Root, "var/log/auth.log"))
             .Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
-        context.AddMeasurement(Name, $"logins for {WarmUpIterations + Iterations} commands", logins - WarmUpIterations - Iterations, "");
+        context.AddMeasurement(Name, $"logins for {commandCount} commands", logins - ColdIterations - Iterations, "");
+        var coldRatio = coldTimes.Exit.GetPercentile(50) / coldSshTimes.Exit.GetPercentile(50);
+        context.AddMeasurement(Name, "on a server that has just started, time over fresh ssh", coldRatio, "x");
         context.AddMeasurement(Name, "repeated cavra do, time over fresh ssh", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
+    }
+
+    private static async Task<(CommandTimes Cavra, CommandTimes Ssh)> CompareAsync(
+        ProcessStartInfo cavra, ProcessStartInfo ssh, int iterations, CancellationToken cancellationToken)
+    {
+        var (cavraTimes, sshTimes) = (new CommandTimes(), new CommandTimes());
+        for (var n = 0; n < iterations; n++)
+        {
+            await MeasureAsync(cavra, cavraTimes, cancellationToken);
+            await MeasureAsync(ssh, sshTimes, cancellationToken);
+        }
+
+        return (cavraTimes, sshTimes);
     }
 
     private static async Task OpenInvestigationAsync(
