@@ -6,7 +6,8 @@ namespace Cavra.Actors.Evidence.Tests.Controls;
 /// <summary>Commands of an investigation that reuse the login of an earlier session.</summary>
 public sealed partial class HostLoginsControlTests
 {
-    private const string EarlierLogin = "2026-03-01T02:57:00Z db-1 sshd[1]: Accepted publickey for deploy from 10.0.0.3 port 1 ssh2: ED25519 SHA256:a";
+    private const string EarlierLogin =
+        "2026-03-01T02:57:00Z db-1 sshd[1]: Accepted publickey for deploy from 10.0.0.3 port 1 ssh2: ED25519 SHA256:a";
 
     [Fact]
     public async Task SharedLogin_OpenedByRunOutsideArchive_IsAttributedToEveryCommand()
@@ -50,7 +51,8 @@ public sealed partial class HostLoginsControlTests
         id,
         ("session.created", null, CreatedPayload),
         ("policy.decided", 1, AllowDecision),
-        ("execution.step.hosts", 1, $$$"""{"hosts":[{"host":"db-1","reused_login":{"session_id":3,"logged_in_at":"2026-03-01T{{{loggedInAt}}}Z"}}]}"""),
+        ("execution.step.hosts", 1,
+            $$$"""{"hosts":[{"host":"db-1","reused_login":{"session_id":3,"logged_in_at":"2026-03-01T{{{loggedInAt}}}Z"}}]}"""),
         ("execution.step.completed", 1, "{}"),
         ("session.completed", null, "{}"));
 }

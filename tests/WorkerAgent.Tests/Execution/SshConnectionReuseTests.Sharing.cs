@@ -99,5 +99,6 @@ public sealed partial class SshConnectionReuseTests
     }
 
     private Task<(int Port, ReusedLogin? Reused)> RunSharedAsync(LoginSharingGrant grant, string script = "", byte[]? key = null) =>
-        SharedLoginStepRunner.RunAsync(_sharingExecutor.Value, sandbox.CreateWorkFolder(), hostFixture.Planned, key ?? hostFixture.Key, grant, script);
+        SharedLoginStepRunner.RunAsync(
+            _sharingExecutor.Value, sandbox.CreateWorkFolder(), hostFixture.Planned, key ?? hostFixture.Key, grant, script);
 }
