@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -38,6 +39,9 @@ internal static class McpStepProjection
 
     private static void KeepSelectedFields(JsonTypeInfo type)
     {
+        // These lists have an entry for each step that the approval covers, and no tool returns them.
+        if (type.Type == typeof(ApprovalView))
+            foreach (var property in type.Properties.Where(p => p.Name is "commands" or "attempts").ToList()) type.Properties.Remove(property);
         if (type.Type != typeof(StepView)) return;
         var selected = Fields.Select(name => type.Properties.Single(p => p.Name == name)).ToList();
         type.Properties.Clear();

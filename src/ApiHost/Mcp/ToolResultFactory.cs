@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Security.Cryptography;
 using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
@@ -19,8 +20,15 @@ internal static class ToolResultFactory
     /// <summary>Creates a successful result that contains the JSON both as text and as structured content.</summary>
     public static CallToolResult FromJson(JsonNode json)
     {
-        var result = FromText(json.ToJsonString(ReadableJsonOptions));
-        result.StructuredContent = JsonSerializer.SerializeToElement(json is JsonArray ? new JsonObject { ["items"] = json } : json);
+        // Serialize once, and not into the serializer's pooled buffers, which would stay in memory after a result of several megabytes.
+        var buffer = new ArrayBufferWriter<byte>();
+        var isList = json is JsonArray;
+        if (isList) buffer.Write("{\"items\":"u8);
+        var start = buffer.WrittenCount;
+        using (var writer = new Utf8JsonWriter(buffer, new() { Encoder = ReadableJsonOptions.Encoder })) json.WriteTo(writer);
+        var result = FromText(Encoding.UTF8.GetString(buffer.WrittenSpan[start..]));
+        if (isList) buffer.Write("}"u8);
+        result.StructuredContent = JsonElement.Parse(buffer.WrittenSpan);
         return result;
     }
 

@@ -24,13 +24,18 @@ internal sealed class ToolResultRedactor(ApiSettings settings) : IDisposable
 
     private CallToolResult RedactResult(CallToolResult result)
     {
-        if (result.StructuredContent is { } structured && _redactor.WouldMaskJson(structured))
-            result.StructuredContent = _redactor.MaskJson(structured);
-        // Only JSON blocks need masking. The other text blocks contain step output, which was masked before it was stored.
-        foreach (var block in result.Content.OfType<TextContentBlock>().Where(b => b.Text is ['{' or '[', ..]))
+        var blocks = result.Content.OfType<TextContentBlock>();
+        if (result.StructuredContent is { } structured)
         {
-            using var document = JsonDocument.Parse(block.Text);
-            if (_redactor.WouldMaskJson(document.RootElement) && JsonNode.Parse(block.Text) is { } json && _redactor.MaskJsonInPlace(json))
+            // The first block is the same JSON as the structured content (ToolResultFactory.FromJson), so one check covers both.
+            if (_redactor.WouldMaskJson(structured)) result.StructuredContent = _redactor.MaskJson(structured);
+            else blocks = blocks.Skip(1);
+        }
+
+        // Only JSON blocks need masking. The other text blocks contain step output, which was masked before it was stored.
+        foreach (var block in blocks.Where(b => b.Text is ['{' or '[', ..]))
+        {
+            if (JsonNode.Parse(block.Text) is { } json && _redactor.MaskJsonInPlace(json))
                 block.Text = json.ToJsonString(ToolResultFactory.ReadableJsonOptions);
         }
 

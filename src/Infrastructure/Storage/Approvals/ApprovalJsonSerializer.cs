@@ -8,5 +8,6 @@ internal static class ApprovalJsonSerializer
 {
     internal static string Serialize(Approval approval) => JsonSerializer.Serialize(approval, WireJson.Options);
 
-    internal static Approval Deserialize(string json) => JsonSerializer.Deserialize<Approval>(json, WireJson.Options)!;
+    // The overload for strings would rent a buffer of three times the length, and an approval of 10,000 steps is about 1 MB.
+    internal static Approval Deserialize(string json) => JsonSerializer.Deserialize<Approval>(Encoding.UTF8.GetBytes(json), WireJson.Options)!;
 }
