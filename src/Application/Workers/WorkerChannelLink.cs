@@ -143,6 +143,7 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
                 }
 
                 queue.Enqueue(frame);
+                EndDelayIfUrgent(frame, queue);
             }
         }
 
@@ -192,6 +193,8 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
             {
                 _inboundSlots.Release(batch.Length);
             }
+
+            await WaitForHostFramesAsync(session, batch);
         }
     }
 

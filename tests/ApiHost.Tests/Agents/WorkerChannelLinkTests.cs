@@ -37,6 +37,53 @@ public sealed class WorkerChannelLinkTests
         (accepted.MessageId, accepted.Code).ShouldBe(("m1", null));
     }
 
+    [Theory]
+    [InlineData("control frame")]
+    [InlineData("close")]
+    [InlineData("full")]
+    public async Task AcceptInboundFrames_StepOnManyHosts_BatchesProgressUntilItCannotWait(string trigger)
+    {
+        var batches = System.Threading.Channels.Channel.CreateUnbounded<int>();
+        var session = InterfaceStandIn.CreateProxy<IExecutionSession>((_, args) =>
+        {
+            var frames = (ImmutableArray<SessionFrame>)args[1]!;
+            batches.Writer.TryWrite(frames.Length);
+            return Task.FromResult(frames.Select(_ => new FrameReceipt(true, false, null)).ToImmutableArray());
+        });
+        var client = new WorkerGrainClient(InterfaceStandIn.CreateProxy<IGrainFactory>((_, _) => session), new(), new WorkerId("w"));
+        using var link = new WorkerChannelLink(client, "c", TimeProvider.System, RedactionRules.BuiltIn, NullLogger.Instance)
+        {
+            HostBatchDelay = Timeout.InfiniteTimeSpan,
+        };
+        Task<int> ReadBatchSizeAsync() => batches.Reader.ReadAsync().AsTask().WaitAsync(ReceiveTimeout);
+        for (var sequence = 1; sequence <= 32; sequence++)
+        {
+            await link.AcceptInboundFramesAsync([CreateHostProgressFrame(sequence)]);
+            (await ReadBatchSizeAsync()).ShouldBe(1);
+        }
+
+        var delayed = trigger == "full" ? 64 : 10;
+        for (var sequence = 33; sequence < 33 + delayed; sequence++)
+            await link.AcceptInboundFramesAsync([CreateHostProgressFrame(sequence)]);
+        if (trigger == "close")
+            await link.Close("test");
+        else if (trigger == "control frame")
+            await link.AcceptInboundFramesAsync([CreateStepStartedFrame("m1")]);
+
+        (await ReadBatchSizeAsync()).ShouldBe(trigger == "control frame" ? delayed + 1 : delayed);
+    }
+
+    private static StepOutputFrame CreateHostProgressFrame(int sequence) => new()
+    {
+        SessionId = new(7),
+        AssignmentId = new("asg-7-1"),
+        StepNumber = 1,
+        StreamSeq = sequence,
+        ChunkType = "hosts",
+        Data = "",
+        Hosts = [new HostProgress { Host = $"web-{sequence}", State = StepState.Running }],
+    };
+
     private static StepStartedFrame CreateStepStartedFrame(string messageId) =>
         new()
         {
