@@ -81,6 +81,15 @@ internal sealed class BpfProgramBuilder
         _instructions.AddRange(inner._instructions);
     }
 
+    /// <summary>Adds a block that runs only if the loaded value is below the limit. The block must end with a return.</summary>
+    internal void AddBlockIfBelow(uint limit, Action<BpfProgramBuilder> block)
+    {
+        var inner = new BpfProgramBuilder();
+        block(inner);
+        AddInstruction(JumpGreaterOrEqual, checked((byte)inner._instructions.Count), 0, limit);
+        _instructions.AddRange(inner._instructions);
+    }
+
     internal byte[] Build()
     {
         var bytes = new byte[_instructions.Count * InstructionBytes];

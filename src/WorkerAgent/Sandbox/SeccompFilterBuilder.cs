@@ -18,6 +18,8 @@ internal static class SeccompFilterBuilder
     private const uint ErrorUnsupportedFamily = ReturnErrno | 97;
     private const uint FakeSuccess = ReturnErrno;
     private const uint X32Bit = 0x40000000;
+    private const int GroupSize = 32;
+    private const int LastGroupStart = 14 * GroupSize;
 
     // CLONE_NEWNS, NEWCGROUP, NEWUTS, NEWIPC, NEWUSER, NEWPID, NEWNET.
     private const uint NewNamespaceFlags = 0x00020000 | 0x02000000 | 0x04000000 | 0x08000000 | 0x10000000 | 0x20000000 | 0x40000000;
@@ -49,53 +51,70 @@ internal static class SeccompFilterBuilder
         program.LoadSyscallNumber();
         if (architecture == Architecture.X64)
             program.ReturnIfAtLeast(X32Bit, KillProcess);
-        foreach (var call in SeccompSyscallTable.Denied)
-            program.ReturnIfSyscall(call.GetNumber(architecture), ErrorPermission);
-        foreach (var call in SeccompSyscallTable.Unimplemented)
-            program.ReturnIfSyscall(call.GetNumber(architecture), ErrorNoSuchCall);
-        AddArgumentRules(program, architecture);
-        if (kind == SeccompKind.AllowList)
-            AddAllowedRanges(program, architecture);
-        program.ReturnVerdict(kind == SeccompKind.AllowList ? ErrorNoSuchCall : Allow);
+        // When a filter is installed, the kernel evaluates it once for every system call number. Grouping the rules by number shortens
+        // each evaluation.
+        for (var first = 0; first < LastGroupStart; first += GroupSize)
+        {
+            var (start, end) = (first, first + GroupSize);
+            program.AddBlockIfBelow((uint)end, group => AddRules(group, kind, call => GetNumberInRange(call, architecture, start, end)));
+        }
+
+        AddRules(program, kind, call => GetNumberInRange(call, architecture, LastGroupStart, int.MaxValue));
         return program.Build();
     }
 
-    /// <summary>Adds the rules for system calls that are allowed or denied depending on their arguments.</summary>
-    private static void AddArgumentRules(BpfProgramBuilder program, Architecture architecture)
+    /// <summary>Returns the call's number, or -1 if it is outside the range.</summary>
+    private static int GetNumberInRange(SeccompSyscallTable.SyscallDefinition call, Architecture architecture, int start, int end) =>
+        call.GetNumber(architecture) is var number && number >= start && number < end ? number : -1;
+
+    /// <summary>Adds the rules for one group of system calls, followed by the default verdict.</summary>
+    /// <param name="getNumber">Returns a call's number, or -1 if the call is not in the group.</param>
+    private static void AddRules(BpfProgramBuilder program, SeccompKind kind, Func<SeccompSyscallTable.SyscallDefinition, int> getNumber)
     {
-        int GetCallNumber(SeccompSyscallTable.SyscallDefinition call) => call.GetNumber(architecture);
-        program.AddSyscallBlock(GetCallNumber(SeccompSyscallTable.Clone),
+        foreach (var call in SeccompSyscallTable.Denied)
+            program.ReturnIfSyscall(getNumber(call), ErrorPermission);
+        foreach (var call in SeccompSyscallTable.Unimplemented)
+            program.ReturnIfSyscall(getNumber(call), ErrorNoSuchCall);
+        AddArgumentRules(program, getNumber);
+        if (kind == SeccompKind.AllowList)
+            AddAllowedRanges(program, getNumber);
+        program.ReturnVerdict(kind == SeccompKind.AllowList ? ErrorNoSuchCall : Allow);
+    }
+
+    /// <summary>Adds the rules for system calls that are allowed or denied depending on their arguments.</summary>
+    private static void AddArgumentRules(BpfProgramBuilder program, Func<SeccompSyscallTable.SyscallDefinition, int> getNumber)
+    {
+        program.AddSyscallBlock(getNumber(SeccompSyscallTable.Clone),
             block => block.LoadArgumentLow(0).ReturnIfAnyBitSet(NewNamespaceFlags, ErrorPermission).ReturnVerdict(Allow));
-        program.AddSyscallBlock(GetCallNumber(SeccompSyscallTable.Ioctl), block =>
+        program.AddSyscallBlock(getNumber(SeccompSyscallTable.Ioctl), block =>
             block.LoadArgumentLow(1).ReturnIfEqual(IoctlTiocsti, ErrorPermission).ReturnIfEqual(IoctlTioclinux, ErrorPermission).ReturnVerdict(Allow)
         );
         foreach (var call in new[] { SeccompSyscallTable.Socket, SeccompSyscallTable.SocketPair })
-            program.AddSyscallBlock(GetCallNumber(call),
+            program.AddSyscallBlock(getNumber(call),
                 block => block.LoadArgumentLow(0).ReturnIfEqualsAny(AllowedSocketFamilies, Allow).ReturnVerdict(ErrorUnsupportedFamily));
         foreach (var (call, mode) in SeccompSyscallTable.ModeSettingCalls)
             program.AddSyscallBlock(
-                GetCallNumber(call), block => block.LoadArgumentLow(mode).ReturnIfAnyBitSet(SetIdModeBits, ErrorPermission).ReturnVerdict(Allow));
+                getNumber(call), block => block.LoadArgumentLow(mode).ReturnIfAnyBitSet(SetIdModeBits, ErrorPermission).ReturnVerdict(Allow));
         foreach (var (call, flags, mode) in SeccompSyscallTable.OpenCalls)
-            program.AddSyscallBlock(GetCallNumber(call), block =>
+            program.AddSyscallBlock(getNumber(call), block =>
                 block.LoadArgumentLow(flags).ReturnIfNoBitSet(CreateFileFlags, Allow).LoadArgumentLow(mode)
                     .ReturnIfAnyBitSet(SetIdModeBits, ErrorPermission).ReturnVerdict(Allow)
             );
 
         // Keep the core dump limit at 1, the only value that also prevents piping dumps to a program outside the sandbox (core(5)).
         // Attempts to change it appear to succeed but have no effect.
-        program.AddSyscallBlock(GetCallNumber(SeccompSyscallTable.Setrlimit),
+        program.AddSyscallBlock(getNumber(SeccompSyscallTable.Setrlimit),
             block => block.LoadArgumentLow(0).ReturnIfEqual(RlimitCore, FakeSuccess).ReturnVerdict(Allow));
-        program.AddSyscallBlock(GetCallNumber(SeccompSyscallTable.Prlimit64), block =>
+        program.AddSyscallBlock(getNumber(SeccompSyscallTable.Prlimit64), block =>
             block.LoadArgumentLow(1).ReturnIfNotEqual(RlimitCore, Allow).LoadArgumentLow(2).ReturnIfNotEqual(0, FakeSuccess).LoadArgumentHigh(2)
                 .ReturnIfNotEqual(0, FakeSuccess).ReturnVerdict(Allow)
         );
     }
 
     /// <summary>Adds the allow list as ranges of system call numbers, which takes a quarter of the comparisons of checking each one.</summary>
-    private static void AddAllowedRanges(BpfProgramBuilder program, Architecture architecture)
+    private static void AddAllowedRanges(BpfProgramBuilder program, Func<SeccompSyscallTable.SyscallDefinition, int> getNumber)
     {
-        var numbers = SeccompSyscallTable.Allowed.Select(call => call.GetNumber(architecture)).Where(number => number >= 0).Distinct()
-            .Order().ToList();
+        var numbers = SeccompSyscallTable.Allowed.Select(getNumber).Where(number => number >= 0).Distinct().Order().ToList();
         for (var start = 0; start < numbers.Count;)
         {
             var end = start;

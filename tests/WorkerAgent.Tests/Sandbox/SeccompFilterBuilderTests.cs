@@ -36,8 +36,10 @@ public sealed class SeccompFilterBuilderTests
             evaluate(call.GetNumber(architecture), []).ShouldBe(Enosys, call.Name);
         foreach (var call in SeccompSyscallTable.Allowed.Where(call => call.GetNumber(architecture) >= 0 && call.Name is not ("socket" or "socketpair")))
             evaluate(call.GetNumber(architecture), []).ShouldBe(Allow, call.Name);
-        foreach (var unknown in new[] { 600, 1000 })
-            evaluate(unknown, []).ShouldBe(kind == SeccompKind.AllowList ? Enosys : Allow);
+        var listed = SeccompSyscallTable.Denied.Concat(SeccompSyscallTable.Unimplemented).Concat(SeccompSyscallTable.Allowed)
+            .Concat(SeccompSyscallTable.ModeSettingCalls.Select(rule => rule.Call)).Select(call => call.GetNumber(architecture));
+        foreach (var unknown in Enumerable.Range(0, 1024).Except(listed))
+            evaluate(unknown, []).ShouldBe(kind == SeccompKind.AllowList ? Enosys : Allow, $"system call {unknown}");
     }
 
     [Theory, MemberData(nameof(Filters))]
