@@ -13,7 +13,7 @@ internal static class BubblewrapArgumentBuilder
     internal const int BarrierDescriptor = 6;
 
     /// <summary>
-    /// The first descriptor for files passed to the sandbox: the hosts file, if the step has network targets, and then its credentials.
+    /// The first descriptor for files passed to the sandbox: the hosts file, if the sandbox needs one, and then its credentials.
     /// </summary>
     internal const int FirstFileDescriptor = 7;
 
@@ -84,9 +84,17 @@ internal static class BubblewrapArgumentBuilder
         }
 
         SandboxSystemMounts.AddMountOptions(options, configuration);
-        if (!request.Network.IsEmpty)
+        if (request.NeedsHostsFile)
             AddOptions(options, "--ro-bind-data", FormatNumber(FirstFileDescriptor), "/etc/hosts");
+        // `SandboxStartBarrier` depends on `--dev`: with it, bwrap assigns the final user ID only after all mounts are in place.
         AddOptions(options, "--proc", "/proc", "--dev", "/dev");
+        if (request.HoldsConnection)
+        {
+            // Every mount costs CPU time for each host of a step, so an SSH client gets only what it needs.
+            AddOptions(options, "--remount-ro", "/dev", "--dir", request.WorkMountPath);
+            return;
+        }
+
         // `--dev` creates an unbounded, world-writable tmpfs, so make it read-only and mount a size-limited `/dev/shm`.
         var size = FormatNumber(request.Profile.Limits.TemporaryBytes);
         AddOptions(
@@ -146,13 +154,13 @@ internal static class BubblewrapArgumentBuilder
             "/run/utmp",
             "/run/utmp"
         );
-        if (!request.Network.IsEmpty)
+        if (request.NeedsHostsFile)
             AddOptions(options, "--ro-bind-data", FormatNumber(FirstFileDescriptor), "/etc/hosts");
     }
 
     private static void AddDescriptorFiles(List<string> options, SandboxRequest request)
     {
-        var nextDescriptor = FirstFileDescriptor + (request.Network.IsEmpty ? 0 : 1);
+        var nextDescriptor = FirstFileDescriptor + (request.NeedsHostsFile ? 1 : 0);
         // Use separate tmpfs mounts, which stay writable after the root is remounted read-only.
         foreach (var folder in request.HoldsConnection ? [ConnectorConnection.SocketDirectory, CredentialFolder] : Array.Empty<string>())
             AddOptions(options, "--size", FormatNumber(ConnectionTmpfsBytes), "--perms", "0700", "--tmpfs", folder);

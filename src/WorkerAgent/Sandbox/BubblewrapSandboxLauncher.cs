@@ -180,7 +180,7 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
         };
         try
         {
-            if (!request.Network.IsEmpty)
+            if (request.NeedsHostsFile)
                 descriptors.Add(FileDescriptorHelper.CreateMemoryFile(
                     "cavra-hosts", [Encoding.UTF8.GetBytes(NetworkTargetResolver.BuildHostsFile(request.Network))]));
             foreach (var credential in request.Credentials)

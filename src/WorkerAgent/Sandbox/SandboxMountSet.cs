@@ -27,6 +27,8 @@ internal sealed class SandboxMountSet
     /// <exception cref="SandboxException">A path is missing, goes through a symbolic link, or cannot be mapped to the step's user.</exception>
     internal static async Task<SandboxMountSet> PrepareMountsAsync(SandboxRequest request, StepUser? user, IdMapNamespaceCache idMaps)
     {
+        if (request.HoldsConnection)
+            return new SandboxMountSet([], null);
         // Mount read-only paths after writable ones, so that a writable parent directory does not cover them.
         var declared = request.Writable.OrderBy(request.ReadOnlyPaths.Contains)
             .Select(path => new RequestedMount(path, path, IsWritable: !request.ReadOnlyPaths.Contains(path), NoLinks: true, AsOwner: true));

@@ -94,7 +94,7 @@ internal sealed record SandboxRequest
 
     /// <summary>
     /// Whether the process holds an SSH connection. If so, it gets a folder for its control socket, and its credential files can be deleted
-    /// after login.
+    /// after login. It cannot access the work folder or the step's writable paths.
     /// </summary>
     internal bool HoldsConnection { get; init; }
 
@@ -114,6 +114,9 @@ internal sealed record SandboxRequest
 
     /// <summary>The host and port pairs that the sandbox may reach. Must be empty if the profile denies network access.</summary>
     internal ImmutableArray<PinnedNetworkTarget> Network { get; init; } = [];
+
+    /// <summary>Whether the sandbox gets its own <c>/etc/hosts</c>. An SSH client that connects to an IP address does not need one.</summary>
+    internal bool NeedsHostsFile => Network.Any(target => !HoldsConnection || !IPAddress.TryParse(target.Host, out _));
 
     /// <summary>
     /// Environment variables in addition to <c>PATH</c>, <c>HOME</c>, <c>LANG</c> and <c>TERM</c>. Their values reach only the step, not

@@ -73,6 +73,8 @@ internal static class HostStepFactory
             Hosts = hosts,
             Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = workFolder,
+            // Lets a test find the session's SSH clients.
+            Environment = ImmutableDictionary<string, string>.Empty.Add("TEST_WORK_FOLDER", workFolder),
             Timeout = StepTimeout,
             Credentials = [new CredentialFile("cred-key", key)],
         };

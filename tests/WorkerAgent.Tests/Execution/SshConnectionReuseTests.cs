@@ -39,6 +39,8 @@ public sealed partial class SshConnectionReuseTests(SandboxFixture sandbox, SshC
 
         var clientPid = FindSshClientPids(workFolder).ShouldHaveSingleItem();
         Directory.GetFileSystemEntries($"/proc/{clientPid}/root/run/cavra/credentials").ShouldBeEmpty();
+        await File.WriteAllTextAsync(Path.Combine(workFolder, "result.txt"), "private", CancellationToken.None);
+        Directory.GetFileSystemEntries($"/proc/{clientPid}/root/work").ShouldBeEmpty();
         await executor.ReleaseSessionResourcesAsync(workFolder);
 
         FindSshClientPids(workFolder).ShouldBeEmpty();
@@ -174,38 +176,23 @@ public sealed partial class SshConnectionReuseTests(SandboxFixture sandbox, SshC
             return File.Exists(file);
         }, $"{file} to exist");
 
-    /// <summary>Returns the process IDs of the SSH clients that belong to a session, identified by its mounted work folder.</summary>
+    /// <summary>Returns the process IDs of the SSH clients that belong to a session, identified by its work folder.</summary>
     private static int[] FindSshClientPids(string workFolder)
     {
-        var folder = LinuxFileStatus.FromPath(workFolder);
         var pids = Directory.GetDirectories("/proc").Select(Path.GetFileName).Where(name => int.TryParse(name, out _));
-        return [.. pids.Select(name => int.Parse(name!)).Where(IsSshClient).Where(pid => IsSameFile(GetFileStatusOrNull($"/proc/{pid}/root/work"), folder))];
+        return [.. pids.Select(name => int.Parse(name!)).Where(pid => IsSshClient(pid, workFolder))];
     }
 
-    private static bool IsSameFile(LinuxFileStatus? candidate, LinuxFileStatus expected) =>
-        candidate is { } status && (status.Device, status.Inode) == (expected.Device, expected.Inode);
-
-    private static bool IsSshClient(int pid)
+    private static bool IsSshClient(int pid, string workFolder)
     {
         try
         {
-            return File.ReadAllText($"/proc/{pid}/cmdline").StartsWith("ssh\0-F\0", StringComparison.Ordinal);
+            return File.ReadAllText($"/proc/{pid}/cmdline").StartsWith("ssh\0-F\0", StringComparison.Ordinal)
+                && File.ReadAllText($"/proc/{pid}/environ").Split('\0').Contains($"TEST_WORK_FOLDER={workFolder}");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return false;
-        }
-    }
-
-    private static LinuxFileStatus? GetFileStatusOrNull(string path)
-    {
-        try
-        {
-            return LinuxFileStatus.FromPath(path);
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return null;
         }
     }
 

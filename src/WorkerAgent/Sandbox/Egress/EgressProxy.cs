@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 
@@ -161,7 +162,7 @@ internal sealed class EgressProxy : IAsyncDisposable
     /// <summary>Copies one direction until its sender closes it. The other direction may continue (TCP half-close).</summary>
     private async Task CopyOneDirectionAsync(IProxyConnection source, IProxyConnection destination, ServerGreetingInspector? greeting = null)
     {
-        var buffer = new byte[BufferBytes];
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
             while (await source.ReceiveAsync(buffer, _shutdownCts.Token) is var read and > 0)
@@ -178,6 +179,10 @@ internal sealed class EgressProxy : IAsyncDisposable
             source.Dispose();
             destination.Dispose();
             throw;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
         }
     }
 }
