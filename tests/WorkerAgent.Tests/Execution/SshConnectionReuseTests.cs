@@ -58,7 +58,8 @@ public sealed partial class SshConnectionReuseTests(SandboxFixture sandbox, SshC
         foreach (var planned in plan)
         {
             var result = await executor.RunStepAsync(
-                step with { Planned = planned, ConnectionDemand = new HostConnectionDemand(plan) }, new RecordingStepObserver(), CancellationToken.None);
+                step with { Planned = planned, ConnectionDemand = new HostConnectionDemand(plan) },
+                new RecordingStepObserver(), CancellationToken.None);
             result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
         }
 
