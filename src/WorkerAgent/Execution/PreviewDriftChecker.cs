@@ -58,11 +58,13 @@ internal sealed class PreviewDriftChecker(
     }
 
     private StepOutputPump CreateSilentPump(int hostCount, CancellationToken cancellationToken) =>
-        new((chunk, _) => ForwardKubernetesRequestAsync(chunk), time, StepOutputPump.DefaultLimitBytes, cancellationToken, hostCount);
+        new((chunk, _) => ForwardEvidenceAsync(chunk), time, StepOutputPump.DefaultLimitBytes, cancellationToken, hostCount);
 
-    /// <summary>The preview's output is discarded, but the evidence must list every request that can change a cluster.</summary>
-    private async ValueTask ForwardKubernetesRequestAsync(OutputChunk chunk)
+    /// <summary>The preview's output is discarded, but the evidence must list reused logins and requests that can change a cluster.</summary>
+    private async ValueTask ForwardEvidenceAsync(OutputChunk chunk)
     {
+        if (!chunk.Hosts.IsDefaultOrEmpty)
+            await pump.ReportHostProgressAsync(chunk.Hosts);
         if (chunk.KubernetesRequest is { } request && !await pump.ReportKubernetesRequestAsync(request))
             throw new TimeoutException("the server did not confirm that it recorded the Kubernetes request");
     }
@@ -82,7 +84,7 @@ internal sealed class PreviewDriftChecker(
         {
             var failure = StepExecutionResult.CreateNotRun(
                 current.Reason ?? StepReason.ExitCode, $"not started because its preview failed: {current.Detail}");
-            return failure with { AllProcessesExited = current.AllProcessesExited };
+            return failure with { AllProcessesExited = current.AllProcessesExited, ReusedLogin = current.ReusedLogin };
         }
 
         var planned = step.Planned!;
@@ -92,8 +94,9 @@ internal sealed class PreviewDriftChecker(
         if (approvedValues.First(v => v.Name == _preview!.Found).Value == current.Outputs.Single().Value)
             return null;
         await pump.WriteStatusAsync($"what would change now{(host is null ? "" : " on " + host)}:\n{current.StdoutTail.TrimEnd('\n')}\n");
-        return StepExecutionResult.CreateNotRun(
+        var drift = StepExecutionResult.CreateNotRun(
             StepReason.DigestMismatch,
-                "the preview has changed since it was approved; to see the approved version, check the output of the preceding preview step");
+            "the preview has changed since it was approved; to see the approved version, check the output of the preceding preview step");
+        return drift with { ReusedLogin = current.ReusedLogin };
     }
 }

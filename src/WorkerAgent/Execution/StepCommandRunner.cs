@@ -72,9 +72,9 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
                 // A remote command cannot run until it receives its script, so its start can be persisted while the connection is being
                 // established.
                 var recordStartTask = recordStart();
-                recordStart = () => recordStartTask;
                 connectStartedAt = time.GetTimestamp();
                 process = await StartRemoteCommandAsync(request, connection, step, cancellationToken);
+                recordStart = () => ReportReusedLoginAsync(recordStartTask, process, host, pump);
             }
             else
             {
@@ -100,6 +100,14 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         if (isLocalStep)
             await WarnAboutLeftoverFilesAsync(step, filesBefore, pump);
         return result;
+    }
+
+    /// <summary>Reports a reused login before the command runs, so that the login audit lists the command even if the worker dies.</summary>
+    private static async Task ReportReusedLoginAsync(Task recordStartTask, ICommandProcess process, PlannedHost? host, StepOutputPump pump)
+    {
+        await recordStartTask;
+        if (host is not null && process.ReusedLogin is { } login)
+            await pump.ReportHostProgressAsync([new HostProgress { Host = host.Name, State = StepState.Running, ReusedLogin = login }]);
     }
 
     /// <summary>A preview is followed by its step, and a failed command may be retried.</summary>

@@ -98,6 +98,32 @@ public sealed partial class SshConnectionReuseTests
         variants.Select(variant => GetKey(variant).ShouldNotBeNull()).ShouldBeUnique();
     }
 
+    [SshHostsFact]
+    public async Task SharedLogin_ReusedByCommandOrPreview_IsReportedBeforeScriptRunsAndInResult()
+    {
+        await using var pool = new SharedLoginPool(new TriggeredTimeProvider());
+        await RunSharedAsync(pool.CreateGrant(1));
+        // The step runs without a preview, with a failing preview, and with a preview that has changed.
+        foreach (var previewProgram in new[] { null, "false", "true" })
+        {
+            var step = HostStepFactory.CreateSshStep([hostFixture.Planned], ["true"], sandbox.CreateWorkFolder(), hostFixture.Key);
+            var preview = previewProgram is null ? null : new PlannedPreview(new StepCommand { Argv = [previewProgram] }, [], "effect");
+            var planned = step.Planned! with { Preview = preview, Values = [new("effect", "approved")] };
+            var reportedBeforeScript = false;
+            RecordingStepObserver observer = null!;
+            IEnumerable<HostProgress> GetReusedProgress() =>
+                observer.Chunks.Where(chunk => chunk.Type == "hosts").SelectMany(chunk => chunk.Hosts).Where(host => host.ReusedLogin is not null);
+            observer = new() { OnLeaseCheck = () => Task.FromResult(reportedBeforeScript = GetReusedProgress().Any()) };
+
+            await _sharingExecutor.Value
+                .RunStepAsync(step with { Planned = planned, LoginSharing = pool.CreateGrant(2) }, observer, CancellationToken.None)
+                .WaitAsync(HostStepFactory.StepTimeout);
+
+            reportedBeforeScript.ShouldBeTrue(previewProgram);
+            GetReusedProgress().Select(host => host.State).ShouldBe([StepState.Running, preview is null ? StepState.Succeeded : StepState.Failed]);
+        }
+    }
+
     private Task<(int Port, ReusedLogin? Reused)> RunSharedAsync(LoginSharingGrant grant, string script = "", byte[]? key = null) =>
         SharedLoginStepRunner.RunAsync(
             _sharingExecutor.Value, sandbox.CreateWorkFolder(), hostFixture.Planned, key ?? hostFixture.Key, grant, script);

@@ -111,8 +111,9 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
                 continue;
             var until = GetCommandEndTime(session.SessionEvidence.Events, command);
             var claims = ReusedLoginClaim.ReadForCommand(session, command, until, TimeTolerance);
-            // A command that reused a login made no login of its own, unless it then had to collect artifacts.
-            var hasArtifacts = SessionAuditTrail.GetJsonArray(step, "keep").Any();
+            // A command that reused a login made no login of its own, unless it also ran a preview or collected artifacts.
+            var mayLogInAgain = SessionAuditTrail.GetJsonArray(step, "keep").Any()
+                || SessionAuditTrail.GetJsonProperty(step, "preview").ValueKind == JsonValueKind.Object;
             foreach (var host in SessionAuditTrail.GetJsonArray(step, "hosts"))
             {
                 var claim = claims.GetValueOrDefault(SessionAuditTrail.GetJsonString(host, "name"));
@@ -120,7 +121,7 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
                 for (var hop = host; hop.ValueKind == JsonValueKind.Object; hop = SessionAuditTrail.GetJsonProperty(hop, "jump"))
                 {
                     if (claim is not null) MatchReusedLogin(session, command, hop, until, claim, isJumpHost);
-                    if (claim is null || hasArtifacts) MatchLoginsByTime(session, command, hop, until);
+                    if (claim is null || mayLogInAgain) MatchLoginsByTime(session, command, hop, until);
                     isJumpHost = true;
                 }
             }
