@@ -124,6 +124,26 @@ public sealed partial class SshConnectionReuseTests
         }
     }
 
+    [SshHostsFact]
+    public async Task SharedLogin_LifetimeEndedBeforeLogin_IsReusedWithinSession()
+    {
+        var clock = new ManualTimeProvider();
+        await using var pool = new SharedLoginPool(clock);
+        var step = HostStepFactory.CreateSshStep([hostFixture.Planned], ["true"], sandbox.CreateWorkFolder(), hostFixture.Key);
+        step = step with { LoginSharing = pool.CreateGrant(1, time: clock) };
+        clock.Advance(SharedLoginReport.MaxLifetime);
+        var initialLogins = hostFixture.CountLogins();
+
+        for (var command = 0; command < 2; command++)
+        {
+            var result = await _sharingExecutor.Value.RunStepAsync(step, new RecordingStepObserver(), CancellationToken.None);
+            result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        }
+
+        await _sharingExecutor.Value.ReleaseSessionResourcesAsync(step.WorkFolder);
+        (hostFixture.CountLogins() - initialLogins).ShouldBe(1);
+    }
+
     private Task<(int Port, ReusedLogin? Reused)> RunSharedAsync(LoginSharingGrant grant, string script = "", byte[]? key = null) =>
         SharedLoginStepRunner.RunAsync(
             _sharingExecutor.Value, sandbox.CreateWorkFolder(), hostFixture.Planned, key ?? hostFixture.Key, grant, script);

@@ -27,8 +27,10 @@ internal sealed class SharedLoginPool(TimeProvider time, int maxIdleLogins = Sha
     /// <param name="startedAt">The timestamp from which the login's lifetime is measured.</param>
     internal SharedLogin CreateLogin(SharedLoginRequest request, string identity, SshHostConnection connection, long startedAt) => new(
         request.Key, identity, connection, new(Interlocked.Increment(ref _lastLoginId), request.Host, request.HostDigest, request.Tokens),
-        new(request.Grant.Session, time.GetUtcNow()), startedAt,
-        request.Grant.Lifetime < SharedLoginReport.MaxLifetime ? request.Grant.Lifetime : SharedLoginReport.MaxLifetime);
+        new(request.Grant.Session, time.GetUtcNow()), startedAt, GetLifetime(request.Grant));
+
+    /// <summary>Returns whether a login whose lifetime is measured from the given timestamp can still be shared.</summary>
+    internal bool HasRemainingLifetime(LoginSharingGrant grant, long startedAt) => time.GetElapsedTime(startedAt) < GetLifetime(grant);
 
     /// <summary>Removes and returns the idle login for a request, or returns null if there is no usable one.</summary>
     internal SharedLogin? TakeLogin(SharedLoginRequest request, string identity)
@@ -126,6 +128,9 @@ internal sealed class SharedLoginPool(TimeProvider time, int maxIdleLogins = Sha
             return removed.ConvertAll(idle => idle.Login);
         }
     }
+
+    private static TimeSpan GetLifetime(LoginSharingGrant grant) =>
+        grant.Lifetime < SharedLoginReport.MaxLifetime ? grant.Lifetime : SharedLoginReport.MaxLifetime;
 
     private TimeSpan GetRemainingLifetime(SharedLogin login) => login.Lifetime - time.GetElapsedTime(login.StartedAt);
 

@@ -60,10 +60,9 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
             }
 
             var connection = await hops[^1].LogIn(cancellationToken);
-            var started = sharing is null
-                ? await StartOnSessionConnectionAsync(connection, key, target, cancellationToken)
-                : await StartOnSharedLoginAsync(
-                    ShareLogin(sharing, sharedIdentity, connection, hops, jumpLogins), sharing.Grant, target, cancellationToken);
+            var started = sharing is not null && TryShareLogin(sharing, sharedIdentity, connection, hops, jumpLogins) is { } newLogin
+                ? await StartOnSharedLoginAsync(newLogin, sharing.Grant, target, cancellationToken)
+                : await StartOnSessionConnectionAsync(connection, key, target, cancellationToken);
             return started ?? RemoteCommandProcess.ForUnreachableHost(connection, hops[^1].Host);
         }
         finally
@@ -182,12 +181,15 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
     }
 
     /// <summary>Turns a new connection into a shared login. Its lifetime starts with the oldest lease or jump host login that it uses.</summary>
-    private static SharedLogin ShareLogin(
+    /// <returns>Null if that lifetime has already ended.</returns>
+    private static SharedLogin? TryShareLogin(
         SharedLoginRequest sharing, string identity, SshHostConnection connection, List<SshLoginHop> hops, List<SharedJumpHostLogin> jumpLogins)
     {
+        var startedAt = jumpLogins.Select(login => login.StartedAt).Append(sharing.Grant.LeasedAt).Min();
+        if (!sharing.Grant.Pool.HasRemainingLifetime(sharing.Grant, startedAt))
+            return null;
         foreach (var jump in hops[..^1])
             jump.JumpPool!.CarriesSharedLogins = true;
-        var startedAt = jumpLogins.Select(login => login.StartedAt).Append(sharing.Grant.LeasedAt).Min();
         return sharing.Grant.Pool.CreateLogin(sharing, identity, connection, startedAt);
     }
 
