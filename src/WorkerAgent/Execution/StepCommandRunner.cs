@@ -179,7 +179,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
     {
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var sharing = step.LoginSharing?.CreateRequest(step.Hosts, connection.Hops[^1].Host);
+        var sharing = step.LoginSharing?.CreateRequest(step.Hosts, connection.Hops[^1].Host, step.ConnectionDemand);
         return await _connections.StartCommandAsync(request, connection, sharing, linkedCts.Token);
     }
 

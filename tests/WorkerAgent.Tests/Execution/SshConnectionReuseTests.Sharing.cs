@@ -84,12 +84,12 @@ public sealed partial class SshConnectionReuseTests
     {
         await using var pool = new SharedLoginPool(TimeProvider.System);
         var (grant, host) = (pool.CreateGrant(1), hostFixture.Planned);
-        string? GetKey(params ImmutableArray<PlannedHost> hosts) => grant.CreateRequest(hosts, host.Name)?.Key;
+        string? GetKey(params ImmutableArray<PlannedHost> hosts) => grant.CreateRequest(hosts, host.Name, null)?.Key;
 
         GetKey(host with { Certificate = true }).ShouldBeNull();
         GetKey(host with { Jump = host with { Certificate = true } }).ShouldBeNull();
         GetKey(host with { KeyCredential = "cred-without-token" }).ShouldBeNull();
-        GetKey([.. Enumerable.Repeat(host, LoginSharingGrant.MaxHostsPerStep + 1)]).ShouldBeNull();
+        GetKey([.. Enumerable.Repeat(host, LoginSharingGrant.MaxHostsPerRun + 1)]).ShouldBeNull();
         PlannedHost[] variants =
         [
             host, host with { Address = "web-2" }, host with { Port = 2222 }, host with { User = "root" }, host with { Jump = host },
@@ -142,6 +142,19 @@ public sealed partial class SshConnectionReuseTests
 
         await _sharingExecutor.Value.ReleaseSessionResourcesAsync(step.WorkFolder);
         (hostFixture.CountLogins() - initialLogins).ShouldBe(1);
+    }
+
+    [SshHostsFact]
+    public async Task CreateRequest_ManyHostsInSmallWaves_IsNotShared()
+    {
+        await using var pool = new SharedLoginPool(TimeProvider.System);
+        var host = hostFixture.Planned;
+        var step = HostStepFactory.CreateSshStep([host], ["true"], "/unused", []).Planned!;
+        SharedLoginRequest? CreateRequest(int waves) => pool.CreateGrant(1).CreateRequest([host], host.Name, new HostConnectionDemand(
+            [.. Enumerable.Range(1, waves).Select(wave => step with { Number = wave, Hosts = [host with { Name = $"web-{wave}" }] })]));
+
+        CreateRequest(LoginSharingGrant.MaxHostsPerRun).ShouldNotBeNull();
+        CreateRequest(LoginSharingGrant.MaxHostsPerRun + 1).ShouldBeNull();
     }
 
     private Task<(int Port, ReusedLogin? Reused)> RunSharedAsync(LoginSharingGrant grant, string script = "", byte[]? key = null) =>

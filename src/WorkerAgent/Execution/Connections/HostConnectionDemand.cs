@@ -9,6 +9,9 @@ internal sealed class HostConnectionDemand(ImmutableArray<PlannedStep> steps)
 {
     private readonly Lazy<Dictionary<string, (int LastStep, int FirstStepWithRollback)>> _uses = new(() => IndexByHost(steps));
 
+    /// <summary>The number of distinct hosts on which the plan runs SSH commands.</summary>
+    internal int HostCount => _uses.Value.Count;
+
     /// <summary>Returns whether another SSH command may run on the host after the given step, or after its rollback.</summary>
     internal bool IsNeededAfter(string host, int stepNumber, bool isRollback) =>
         _uses.Value.TryGetValue(host, out var use)

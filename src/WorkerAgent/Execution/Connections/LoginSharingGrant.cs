@@ -13,14 +13,17 @@ namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 internal sealed record LoginSharingGrant(
     SharedLoginPool Pool, SessionId Session, ImmutableDictionary<string, string> Tokens, long LeasedAt, TimeSpan Lifetime)
 {
-    /// <summary>A step on more hosts does not share its logins, because it would evict those of all other investigations.</summary>
-    internal const int MaxHostsPerStep = SharedLoginReport.MaxPerWorker / 2;
+    /// <summary>A run on more hosts does not share its logins, because it would evict those of all other investigations.</summary>
+    internal const int MaxHostsPerRun = SharedLoginReport.MaxPerWorker / 2;
 
     /// <summary>Returns the request for a shared login to one of the step's hosts, or null if that login must not be shared.</summary>
-    internal SharedLoginRequest? CreateRequest(ImmutableArray<PlannedHost> stepHosts, string hostName)
+    /// <param name="demand">The SSH connections of the whole plan. If null, only the step's hosts are counted.</param>
+    internal SharedLoginRequest? CreateRequest(ImmutableArray<PlannedHost> stepHosts, string hostName, HostConnectionDemand? demand)
     {
+        if (Math.Max(stepHosts.Length, demand?.HostCount ?? 0) > MaxHostsPerRun)
+            return null;
         // A certificate is issued for one script, so a route that includes a certificate login is never shared.
-        if (stepHosts.Length > MaxHostsPerStep || stepHosts.FirstOrDefault(host => host.Name == hostName) is not { } target
+        if (stepHosts.FirstOrDefault(host => host.Name == hostName) is not { } target
             || target.ConnectionChain.Any(hop => hop.Certificate || !Tokens.ContainsKey(hop.KeyCredential)))
             return null;
         ImmutableArray<string> tokens = [.. target.ConnectionChain.Select(hop => Tokens[hop.KeyCredential]).Distinct(StringComparer.Ordinal)];
