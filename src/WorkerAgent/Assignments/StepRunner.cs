@@ -143,6 +143,7 @@ internal sealed partial class StepRunner(
             prepared = prepared with
             {
                 Files = inputFiles,
+                FilesFolder = folders.GetFilesFolderPath(command.AssignmentId),
                 SavedObjects = savedObjects,
                 KubeInterceptor = savedObjects is null ? null : new ObjectSavingInterceptor(savedObjects),
                 Uploader = files.CreateArtifactUploader(

@@ -4,8 +4,8 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Holds one command's copy of the step's folder. It is in the worker's folder cache or next to the step's downloaded files, so
-/// their cleanup also removes it after a crash.
+/// Holds one command's copy of the step's folder. It is in the assignment's files folder, so the assignment's cleanup also removes it
+/// after a crash or a failed deletion.
 /// </summary>
 internal sealed class ScratchDirectory : IDisposable
 {
@@ -15,7 +15,9 @@ internal sealed class ScratchDirectory : IDisposable
     /// <param name="ownerId">The step's user ID, or null for the current process's user.</param>
     internal SandboxBindMount CreateMount(StepExecution step, string target, int? ownerId)
     {
-        _path = Path.Combine(step.Files[0].Cached?.Root ?? Path.GetDirectoryName(step.Files[0].SourcePath)!, $"copy-{Guid.NewGuid():N}");
+        var parent = step.FilesFolder ?? Path.GetDirectoryName(step.Files[0].SourcePath)!;
+        WorkFolderManager.CreateFolder(parent);
+        _path = Path.Combine(parent, $"copy-{Guid.NewGuid():N}");
         WorkFolderManager.CreateFolder(_path, ownerId);
         return new(_path, target, IsWritable: true);
     }

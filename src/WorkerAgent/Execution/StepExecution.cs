@@ -79,6 +79,9 @@ internal sealed record StepExecution
     /// <summary>The step's input files, each made available at the path that its command refers to.</summary>
     internal ImmutableArray<StepInputFile> Files { get; init; } = [];
 
+    /// <summary>The assignment's folder for downloads and temporary copies. It is created on demand and deleted with the assignment.</summary>
+    internal string? FilesFolder { get; init; }
+
     /// <summary>Uploads the step's artifacts. Null if the step saves none.</summary>
     internal ArtifactUploader? Uploader { get; init; }
 

@@ -47,7 +47,8 @@ internal static class HostStepFactory
         var cache = new StepFolderCache(step.WorkFolder + "-data", StepFolderCache.DefaultMaxBytes, TimeProvider.System);
         var cached = await cache.AcquireAsync(
             new("demo"), archive.Input.Sha256, path => Task.Run(() => File.Move(archive.SourcePath, path)), CancellationToken.None);
-        return step with { Files = [new StepInputFile(archive.Input, cached.ArchivePath) { Cached = cached }] };
+        var file = new StepInputFile(archive.Input, cached.ArchivePath) { Cached = cached };
+        return step with { Files = [file], FilesFolder = step.WorkFolder + ".files" };
     }
 
     /// <summary>Creates an SSH step that runs on one host at a time and continues after failures.</summary>
