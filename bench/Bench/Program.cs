@@ -3,27 +3,23 @@ using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Bench.Scenarios;
 using Cavra.Actors.Runbooks.Model;
 
-IScenario[] defaults = [new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
-    new RedactionThroughputScenario()];
-
-// These scenarios require root and take minutes, so they run only when requested by name.
-IScenario[] fleets = [new FleetScenario(), new FleetComparisonScenario()];
+IScenario[] defaults =
+[
+    new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
+    new RedactionThroughputScenario(), new RepeatedCommandScenario(), new PlaybookScenario(), new FleetScenario(), new LargeRunScenario(),
+    new ResponseSizeScenario(), new EvidenceExportScenario(),
+];
 IScenario[] peers = [new PeerComparisonScenario()];
 
-// These scenarios take minutes and one needs a C compiler, so they run only when requested by name.
-IScenario[] slowScenarios =
+// These scenarios run only when requested by name.
+IScenario[] optional =
 [
-    new ClusterThroughputScenario(), new SiloFailoverScenario(), new StreamFailoverScenario(), new ServerRestartScenario(),
-    new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(), new IdleUsageScenario(), new KubernetesProxyScenario(),
-    new PlaybookScenario(),
-    new LargeRunScenario(),
-    new EvidenceExportScenario(),
-    new ResponseSizeScenario(),
-    new RepeatedCommandScenario(),
-    new TenantGrainsScenario(),
+    new FleetComparisonScenario(), new TenantGrainsScenario(), new ClusterThroughputScenario(), new SiloFailoverScenario(),
+    new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
+    new IdleUsageScenario(), new KubernetesProxyScenario(),
 ];
 
-var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(fleets).Concat(slowScenarios).Select(s => s.Name));
+var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name));
 var only = new Option<string[]>("--only") { Description = "scenarios to run: " + scenarioNames, AllowMultipleArgumentsPerToken = true };
 var json = new Option<string?>("--json") { Description = "also write the numbers to this file" };
 var seconds = new Option<double>("--seconds") { Description = "length of one measured run", DefaultValueFactory = _ => 5 };
@@ -59,7 +55,7 @@ root.SetAction(
         var context = new BenchContext { Duration = soakDuration > TimeSpan.Zero ? soakDuration : TimeSpan.FromSeconds(arguments.GetValue(seconds)) };
         var names = arguments.GetValue(only) ?? [];
         IScenario[] available =
-            names.Length > 0 ? [.. defaults, .. peers, .. fleets, .. slowScenarios]
+            names.Length > 0 ? [.. defaults, .. peers, .. optional]
             : arguments.GetValue(withPeers) ? [.. defaults, .. peers]
             : defaults;
         if (soakDuration > TimeSpan.Zero)
@@ -76,6 +72,14 @@ root.SetAction(
         var failed = 0;
         foreach (var scenario in selected)
         {
+            if (scenario.MissingPrerequisite is { } missing)
+            {
+                if (names.Length > 0)
+                    failed++;
+                await Console.Error.WriteLineAsync($"bench: {scenario.Name} skipped: it requires {missing}");
+                continue;
+            }
+
             await Console.Error.WriteLineAsync($"bench: {scenario.Name} ...");
             try
             {
@@ -99,7 +103,7 @@ var fleet = new Command("fleet", "Measures steps on 1,000 hosts against plain ss
 fleet.SetAction(
     (arguments, cancellation) =>
     {
-        string[] selection = ["--only", .. fleets.Select(scenario => scenario.Name)];
+        string[] selection = ["--only", "fleet", "fleet-comparison"];
         string[] rootArguments = arguments.GetValue(json) is { } path ? [.. selection, "--json", path] : selection;
         return root.Parse(rootArguments).InvokeAsync(cancellationToken: cancellation);
     }

@@ -10,6 +10,8 @@ internal sealed class FleetComparisonScenario : IScenario
 
     public string Name => "fleet-comparison";
 
+    public string? MissingPrerequisite => BenchPrerequisites.MissingForSshHosts;
+
     public Task RunAsync(BenchContext context, CancellationToken cancellationToken) => BenchFleet.UseAsync(async fleet =>
     {
         var hasAnsible = File.Exists("/usr/bin/ansible-playbook");

@@ -11,6 +11,8 @@ internal sealed class FleetScenario : IScenario
 
     public string Name => "fleet";
 
+    public string? MissingPrerequisite => BenchPrerequisites.MissingForSshHosts;
+
     public Task RunAsync(BenchContext context, CancellationToken cancellationToken) => BenchFleet.UseAsync(async fleet =>
     {
         var setting = Environment.GetEnvironmentVariable("BENCH_FLEET_HOSTS");

@@ -8,6 +8,9 @@ internal interface IScenario
     /// <summary>The name that selects the scenario on the command line.</summary>
     string Name { get; }
 
+    /// <summary>What the scenario requires and this machine lacks, or null if the scenario can run.</summary>
+    string? MissingPrerequisite => null;
+
     /// <summary>Runs the scenario and records its measurements in the context.</summary>
     Task RunAsync(BenchContext context, CancellationToken cancellationToken);
 }

@@ -25,10 +25,10 @@ internal sealed class PlaybookScenario : IScenario
 
     public string Name => "playbook";
 
+    public string? MissingPrerequisite => BenchPrerequisites.MissingForPlaybooks;
+
     public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
-        if (!File.Exists("/usr/bin/ansible-playbook"))
-            throw new InvalidOperationException("Ansible is not installed. Run: apt-get install ansible-core");
         await using var hosts = await SshHostFixture.StartAsync(HostCount);
         var folder = Directory.CreateTempSubdirectory("cavra-bench-playbook-").FullName;
         try
@@ -177,6 +177,7 @@ internal sealed class PlaybookScenario : IScenario
     {
         var startInfo = new ProcessStartInfo(program, arguments)
         {
+            UseShellExecute = false,
             WorkingDirectory = folder,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

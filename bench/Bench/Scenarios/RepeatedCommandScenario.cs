@@ -20,6 +20,8 @@ internal sealed class RepeatedCommandScenario : IScenario
 
     public string Name => "do";
 
+    public string? MissingPrerequisite => BenchPrerequisites.MissingForSshHosts;
+
     public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
         var program = await CliLatencyScenario.GetPackagedCliAsync(cancellationToken);
@@ -44,7 +46,7 @@ internal sealed class RepeatedCommandScenario : IScenario
             context.AddMeasurement(Name, $"{label}, median to exit", times.Exit.GetPercentile(50), "ms");
         }
 
-        var logins = File.ReadLines(Path.Combine(hosts[HostName].Root, "var/log/auth.log"))
+        var logins = (await File.ReadAllLinesAsync(Path.Combine(hosts[HostName].Root, "var/log/auth.log"), cancellationToken))
             .Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
         context.AddMeasurement(Name, $"logins for {commandCount} commands", logins - ColdIterations - Iterations, "");
         var coldRatio = coldTimes.Exit.GetPercentile(50) / coldSshTimes.Exit.GetPercentile(50);
