@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from ansible import constants
 from ansible.plugins.action import ActionBase
 from ansible.plugins.become import BecomeBase
 from ansible.plugins.inventory import BaseInventoryPlugin
@@ -30,6 +31,7 @@ description: Used by the worker that runs the playbook.
 
 # Ansible wraps messages at this width, and could otherwise split a secret before it is masked.
 DISPLAY_COLUMNS = 100_000
+POLL_INTERVAL_SECONDS = 0.005
 
 
 class InventoryModule(BaseInventoryPlugin):
@@ -49,8 +51,16 @@ class InventoryModule(BaseInventoryPlugin):
         waves.install()
         install_inventory()
         install_checks()
+        reduce_polling()
         # Ansible's modules stay loaded until the process exits. Without this, the garbage collector would scan them in forks and at exit.
         gc.freeze()
+
+
+def reduce_polling() -> None:
+    """By default, Ansible checks for task results every millisecond, which takes CPU time from the tasks. A configured interval is kept."""
+    _, origin = constants.config.get_config_value_and_origin("DEFAULT_INTERNAL_POLL_INTERVAL")
+    if origin == "default":
+        constants.DEFAULT_INTERNAL_POLL_INTERVAL = POLL_INTERVAL_SECONDS
 
 
 def mask_messages() -> None:
