@@ -49,6 +49,7 @@ public sealed class PackedEventRowUpgradeTests
         for (var since = 0; since < all.Length; since++)
             (await storage.Sessions.ReadEventsAsync(Tenant, new(1), since, 1, 1 << 20, default))
                 .ShouldHaveSingleItem().Payload.ShouldBe(all[since].Payload);
+        await AssertStepEventsCompleteAsync(storage, all);
         (await database.ReadFirstColumnAsync(PackedSessionsSql)).ShouldContain("1");
         // Add newer sessions to use up the batches that run at startup.
         await database.ExecuteAsync($"""
@@ -107,6 +108,19 @@ public sealed class PackedEventRowUpgradeTests
         (await database.ReadFirstColumnAsync("SELECT last_event_seq || ' ' || has_head FROM session_positions")).ShouldBe(["4 false"]);
         (await storage.Journal.AppendCommitAsync(CreateNextCommit(next))).Outcome.ShouldBe(AppendOutcome.Committed);
         (await storage.ChainVerifier.FindChainBreakAsync(create.Session)).ShouldBeNull();
+    }
+
+    private static async Task AssertStepEventsCompleteAsync(PostgresStorage storage, IReadOnlyList<StoredEvent> all)
+    {
+        var steps = all.Where(e => e.StepNumber is not null).GroupBy(e => e.StepNumber!.Value).ToList();
+        steps.ShouldNotBeEmpty();
+        foreach (var step in steps)
+        {
+            var ids = new List<long>();
+            while (await storage.Sessions.ReadStepEventsAsync(Tenant, new(1), step.Key, ids.LastOrDefault(), 1, default) is [var next])
+                ids.Add(next.EventId);
+            ids.ShouldBe(step.Select(e => e.EventId));
+        }
     }
 
     private static Task<PostgresStorage> OpenStorageAsync(TestDatabase database) =>

@@ -32,9 +32,12 @@ internal sealed class SessionReader(
         ORDER BY event_id LIMIT $4 + 1
         """;
 
+    // A row written by an earlier release can pack events of several steps, and its columns describe only the first.
     private const string SelectStepEventsSql = $"""
         SELECT {StoredEventRowMapper.Columns} FROM execution_events
-        WHERE session_id = $1 AND tenant_id = $2 AND event_id > $3 AND step_number = $4 ORDER BY event_id LIMIT $5
+        WHERE session_id = $1 AND tenant_id = $2 AND (event_id > $3 AND step_number = $4 OR followers IS NOT NULL)
+            AND event_id >= (SELECT coalesce(max(event_id), 0) FROM execution_events WHERE session_id = $1 AND event_id <= $3)
+        ORDER BY event_id LIMIT $5 + 1
         """;
 
     private const string SelectActiveByTicketSql =
@@ -111,13 +114,18 @@ internal sealed class SessionReader(
     public async Task<ImmutableArray<StoredEvent>> ReadStepEventsAsync(
         TenantId tenant, SessionId session, int step, long since, int limit, CancellationToken cancellationToken)
     {
-        var events = await database.QueryAsTenantAsync(
-            tenant,
-            DatabaseExecutor.CreateCommand(SelectStepEventsSql, session.Value, tenant.Value, since, step, Math.Min(limit, MaxPageSize)),
-            (reader, token) => StoredEventRowMapper.ReadEventRangeAsync(reader, session, since, long.MaxValue, token),
-            cancellationToken);
-        // A row written by an earlier release can also contain events of other steps.
-        return [.. events.Where(e => e.StepNumber == step).Take(limit)];
+        // Callers treat an empty result as the end, so skip pages that contain only packed events of other steps.
+        while (true)
+        {
+            var events = await database.QueryAsTenantAsync(
+                tenant,
+                DatabaseExecutor.CreateCommand(SelectStepEventsSql, session.Value, tenant.Value, since, step, Math.Min(limit, MaxPageSize)),
+                (reader, token) => StoredEventRowMapper.ReadEventRangeAsync(reader, session, since, long.MaxValue, token),
+                cancellationToken);
+            ImmutableArray<StoredEvent> matches = [.. events.Where(e => e.StepNumber == step).Take(limit)];
+            if (events.IsEmpty || !matches.IsEmpty) return matches;
+            since = events[^1].EventId;
+        }
     }
 
     public Task<Page<SessionView>> ListSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
