@@ -8,7 +8,12 @@ internal sealed class GrainCallHolder : IOutgoingGrainCallFilter
     private volatile HeldCalls? _current;
 
     /// <summary>Holds the calls of a method until the result is disposed.</summary>
-    public HeldCalls Hold(string method) => _current = new(method);
+    public HeldCalls Hold(string method)
+    {
+        var held = new HeldCalls(method);
+        _current = held;
+        return held;
+    }
 
     public async Task Invoke(IOutgoingGrainCallContext context)
     {

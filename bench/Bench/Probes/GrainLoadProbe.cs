@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Hosting;
-using Orleans.Concurrency;
 
 namespace Cavra.Actors.Bench.Probes;
 

@@ -59,6 +59,7 @@ internal sealed class EvidenceExportScenario : IScenario
         var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
         var startInfo = new ProcessStartInfo("dotnet", [cli, "demo", "history", "--runs", $"{runs}"])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment = { ["CAVRA_DATA"] = installation.Data.Root },

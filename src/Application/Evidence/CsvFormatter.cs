@@ -7,7 +7,7 @@ public static class CsvFormatter
     public const string ContentType = "text/csv; charset=utf-8";
 
     /// <summary>The byte order mark that makes Excel read the file as UTF-8.</summary>
-    public const string ByteOrderMark = "\uFEFF";
+    public const char ByteOrderMark = '\uFEFF';
 
     public static void AppendRow(StringBuilder builder, params IEnumerable<string?> cells) =>
         builder.AppendJoin(',', cells.Select(EscapeCell)).Append("\r\n");

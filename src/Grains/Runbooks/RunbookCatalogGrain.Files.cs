@@ -1,4 +1,3 @@
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 

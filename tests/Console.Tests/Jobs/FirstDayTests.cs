@@ -103,6 +103,7 @@ public sealed class FirstDayTests(ConsoleFixture fixture)
         var program = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
         var startInfo = new ProcessStartInfo("dotnet", [program, .. arguments])
         {
+            UseShellExecute = false,
             WorkingDirectory = home,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -35,7 +35,7 @@ public sealed class ReleasedServerFrameTests : WorkerTestBase
     [Fact]
     public void ReadFrames_CompressedSteps_RestoresThemOrRejectsOnlyThatFrame()
     {
-        var assignment = (AssignFrame)ParseFrame(RecordedFrames.ReadAllVersions("down.jsonl").First().Frame);
+        var assignment = (AssignFrame)ParseFrame(RecordedFrames.ReadAllVersions("down.jsonl")[0].Frame);
         var compressed = PlanJson.CompressSteps(assignment.RunbookSteps);
         string[] payloads = [Convert.ToBase64String(compressed), Convert.ToBase64String(compressed[..^20]), "not Base64", "AAAAAAAA"];
         var lines = payloads.Select(p => SerializeFrame(assignment with { RunbookSteps = [], CompressedSteps = p }).ToJsonString());

@@ -25,7 +25,9 @@ public sealed class HostConnectionDemandTests
     public void IsNeededAfter_StepOrRollback_IsTrueOnlyIfAnotherSshCommandMayFollow(string host, int step, bool isRollback, bool expected) =>
         Demand.IsNeededAfter(host, step, isRollback).ShouldBe(expected);
 
-    private static PlannedStep CreateStep(int number, params string[] hosts) => HostStepFactory.CreateSshStep(
-        [.. hosts.Select(name => new PlannedHost { Name = name, Address = name, User = "deploy", KeyCredential = "cred-key", HostKeys = [] })],
-        ["true"], "/unused", []).Planned! with { Number = number };
+    private static PlannedStep CreateStep(int number, params string[] names)
+    {
+        var hosts = names.Select(name => new PlannedHost { Name = name, Address = name, User = "deploy", KeyCredential = "cred-key", HostKeys = [] });
+        return HostStepFactory.CreateSshStep([.. hosts], ["true"], "/unused", []).Planned! with { Number = number };
+    }
 }

@@ -19,7 +19,7 @@ internal static class AuditCsvExporter
     public static async Task WriteCsvAsync(HttpContext context, IAuditSearch auditSearch, AuditFilter filter)
     {
         var (tenant, rowCount, cursor) = (AuthenticatedCaller.FromContext(context).Actor.Tenant, 0, (string?)null);
-        var csv = new StringBuilder(CsvFormatter.ByteOrderMark);
+        var csv = new StringBuilder().Append(CsvFormatter.ByteOrderMark);
         CsvFormatter.AppendRow(csv, "at", "actor", "action", "object", "outcome", "detail", "ip", "trace_id", "tenant");
         try
         {

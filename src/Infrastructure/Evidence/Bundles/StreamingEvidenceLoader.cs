@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;

@@ -10,7 +10,8 @@ namespace Cavra.Actors.WorkerAgent.Execution.Folders;
 internal readonly record struct FileTreeSummary(long DiskBytes, long Checksum)
 {
     private const int BlockBytes = 4096;
-    private static readonly EnumerationOptions AllEntries = new() { RecurseSubdirectories = true, AttributesToSkip = 0, IgnoreInaccessible = false };
+    private static readonly EnumerationOptions AllEntries =
+        new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None, IgnoreInaccessible = false };
 
     /// <summary>Reads the metadata of everything in a directory. Symbolic links are not followed.</summary>
     internal static FileTreeSummary FromDirectory(string path)

@@ -146,7 +146,8 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
         foreach (var approval in Enumerable.Reverse(session.Approvals).Where(a => !a.Request.Automatic))
         {
             var covered = approval.Request.StepNumbers;
-            if (covered.Count(uncovered.Remove) == 0 && found.Count >= newestCount) continue;
+            var newlyCoveredCount = covered.Count(uncovered.Remove);
+            if (newlyCoveredCount == 0 && found.Count >= newestCount) continue;
             ImmutableArray<int> listed = [.. covered.Where((number, index) => index == 0 || numbers.Contains(number))];
             found.Push(new(approval)
             {
