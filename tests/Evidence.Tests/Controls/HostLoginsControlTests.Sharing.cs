@@ -47,12 +47,15 @@ public sealed partial class HostLoginsControlTests
         control.Findings.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Exception);
     }
 
+    private static long GetAgeMs(string loggedInAt) =>
+        (long)(EvidenceFixture.T0.TimeOfDay - TimeSpan.Parse(loggedInAt, CultureInfo.InvariantCulture)).TotalMilliseconds;
+
     private static ImmutableArray<StoredEvent> CreateReusingSession(long id, string loggedInAt) => EvidenceFixture.CreateEventChain(
         id,
         ("session.created", null, CreatedPayload),
         ("policy.decided", 1, AllowDecision),
         ("execution.step.hosts", 1,
-            $$$"""{"hosts":[{"host":"db-1","reused_login":{"session_id":3,"logged_in_at":"2026-03-01T{{{loggedInAt}}}Z"}}]}"""),
+            $$$"""{"hosts":[{"host":"db-1","reused_login":{"session_id":3,"age_ms":{{{GetAgeMs(loggedInAt)}}} }}]}"""),
         ("execution.step.completed", 1, "{}"),
         ("session.completed", null, "{}"));
 }

@@ -28,6 +28,7 @@ public sealed partial class SshConnectionReuseTests
 
         var later = await RunSharedAsync(pool.CreateGrant(2, time: clock));
         (first.Reused, later.Port, later.Reused?.SessionId.Value).ShouldBe((null, first.Port, 1));
+        later.Reused!.AgeMs.ShouldBeGreaterThan(0);
 
         // The second command's lease does not extend the login.
         clock.Advance(TimeSpan.FromSeconds(1));

@@ -100,7 +100,8 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
         .AddTextWithoutNul("detail", h => h.Detail, 0, MaxTextLength)
         .AddObjectList("outputs", h => h.Outputs, PerHostOutputResolver.MaxOutputs, BuildNamedValueConstraints(PerHostOutputResolver.MaxLength))
         .AddObjectList("kept_files", h => h.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints())
-        .AddObject("reused_login", h => h.ReusedLogin, new MemberConstraints<ReusedLogin>().AddNumber("session_id", l => l.SessionId.Value, 1));
+        .AddObject("reused_login", h => h.ReusedLogin, new MemberConstraints<ReusedLogin>()
+            .AddNumber("session_id", l => l.SessionId.Value, 1).AddNumber("age_ms", l => l.AgeMs, 0));
 
     private static MemberConstraints<KeptFile> BuildArtifactConstraints() => new MemberConstraints<KeptFile>()
         .AddTextWithoutNul("name", f => f.Name is { } name && KeptFile.IsValidName(name) ? name : null, 1, KeptFile.MaxNameLength, isRequired: true)

@@ -23,6 +23,6 @@ public sealed record SharedLoginReport(int LoginId, string Host, string HostDige
 
 /// <summary>An SSH login that an earlier command of the same investigation made.</summary>
 /// <param name="SessionId">The ID of the run that logged in.</param>
-/// <param name="LoggedInAt">When that run logged in, according to the worker's clock.</param>
+/// <param name="AgeMs">The age of the login in milliseconds when the command began to use it.</param>
 [GenerateSerializer, Alias("cavra.reused-login"), Immutable]
-public sealed record ReusedLogin(SessionId SessionId, DateTimeOffset LoggedInAt);
+public sealed record ReusedLogin(SessionId SessionId, long AgeMs);

@@ -110,7 +110,7 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
             if (!steps.TryGetValue(command.Step, out var step))
                 continue;
             var until = GetCommandEndTime(session.SessionEvidence.Events, command);
-            var claims = ReusedLoginClaim.ReadForCommand(session, command, until, TimeTolerance);
+            var claims = ReusedLoginClaim.ReadForCommand(session, command, TimeTolerance);
             // A command that reused a login made no login of its own, unless it also ran a preview or collected artifacts.
             var mayLogInAgain = SessionAuditTrail.GetJsonArray(step, "keep").Any()
                 || SessionAuditTrail.GetJsonProperty(step, "preview").ValueKind == JsonValueKind.Object;

@@ -11,14 +11,12 @@ namespace Cavra.Actors.Evidence.Logins;
 internal sealed record ReusedLoginClaim(StoredEvent Event, long OpenedBy, DateTimeOffset LoggedInAt)
 {
     /// <summary>Returns a command's reports by host name. Ignores a report that names a login too old to be reused.</summary>
-    /// <param name="until">When the command ended.</param>
     /// <param name="tolerance">The allowed clock skew.</param>
-    public static Dictionary<string, ReusedLoginClaim> ReadForCommand(
-        SessionAuditTrail session, SentCommand command, DateTimeOffset until, TimeSpan tolerance)
+    public static Dictionary<string, ReusedLoginClaim> ReadForCommand(SessionAuditTrail session, SentCommand command, TimeSpan tolerance)
     {
         var claims = new Dictionary<string, ReusedLoginClaim>(StringComparer.Ordinal);
         var nextCommandId = session.Commands.Find(next => next.Event.EventId > command.Event.EventId)?.Event.EventId ?? long.MaxValue;
-        var earliest = command.Event.CreatedAt - SharedLoginReport.MaxLifetime - tolerance;
+        var maxAge = SharedLoginReport.MaxLifetime + tolerance;
         foreach (var hostsEvent in session.SessionEvidence.Events.Where(e =>
             e.EventId > command.Event.EventId && e.EventId < nextCommandId && e.EventType == EventTypes.StepHosts))
         {
@@ -27,9 +25,12 @@ internal sealed record ReusedLoginClaim(StoredEvent Event, long OpenedBy, DateTi
             {
                 var login = SessionAuditTrail.GetJsonProperty(host, "reused_login");
                 if (SessionAuditTrail.GetJsonProperty(login, "session_id") is { ValueKind: JsonValueKind.Number } id && id.TryGetInt64(out var run)
-                    && SessionAuditTrail.GetJsonProperty(login, "logged_in_at") is { ValueKind: JsonValueKind.String } time
-                    && time.TryGetDateTimeOffset(out var loggedInAt) && loggedInAt >= earliest && loggedInAt <= until + tolerance)
-                    claims[SessionAuditTrail.GetJsonString(host, "host")] = new(hostsEvent, run, loggedInAt);
+                    && SessionAuditTrail.GetJsonProperty(login, "age_ms") is { ValueKind: JsonValueKind.Number } age
+                    && age.TryGetInt32(out var ageMs) && ageMs >= 0 && ageMs <= maxAge.TotalMilliseconds)
+                {
+                    // The worker sends the first report when it measures the age. The host's result repeats the same age later.
+                    claims.TryAdd(SessionAuditTrail.GetJsonString(host, "host"), new(hostsEvent, run, hostsEvent.CreatedAt.AddMilliseconds(-ageMs)));
+                }
             }
         }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
@@ -27,7 +28,10 @@ internal sealed class SharedLoginPool(TimeProvider time, int maxIdleLogins = Sha
     /// <param name="startedAt">The timestamp from which the login's lifetime is measured.</param>
     internal SharedLogin CreateLogin(SharedLoginRequest request, string identity, SshHostConnection connection, long startedAt) => new(
         request.Key, identity, connection, new(Interlocked.Increment(ref _lastLoginId), request.Host, request.HostDigest, request.Tokens),
-        new(request.Grant.Session, time.GetUtcNow()), startedAt, GetLifetime(request.Grant));
+        request.Grant.Session, time.GetTimestamp(), startedAt, GetLifetime(request.Grant));
+
+    /// <summary>Describes a login for the evidence of a later command. It gives an age, because the worker's clock may be wrong.</summary>
+    internal ReusedLogin DescribeReuse(SharedLogin login) => new(login.OpenedBy, (long)time.GetElapsedTime(login.OpenedAt).TotalMilliseconds);
 
     /// <summary>Returns whether a login whose lifetime is measured from the given timestamp can still be shared.</summary>
     internal bool HasRemainingLifetime(LoginSharingGrant grant, long startedAt) => time.GetElapsedTime(startedAt) < GetLifetime(grant);
@@ -141,7 +145,9 @@ internal sealed class SharedLoginPool(TimeProvider time, int maxIdleLogins = Sha
 }
 
 /// <summary>An SSH login that the commands of one investigation use in turn.</summary>
-/// <param name="Origin">The run that logged in, for the evidence of later commands.</param>
+/// <param name="OpenedBy">The run that logged in.</param>
+/// <param name="OpenedAt">The timestamp of the login.</param>
 /// <param name="StartedAt">The timestamp from which <paramref name="Lifetime"/> is measured.</param>
 internal sealed record SharedLogin(
-    string Key, string Identity, SshHostConnection Connection, SharedLoginReport Report, ReusedLogin Origin, long StartedAt, TimeSpan Lifetime);
+    string Key, string Identity, SshHostConnection Connection, SharedLoginReport Report, SessionId OpenedBy, long OpenedAt, long StartedAt,
+    TimeSpan Lifetime);

@@ -202,8 +202,8 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
     {
         var pool = grant.Pool;
         var process = await StartOrCloseAsync(login.Connection, target, _ => pool.ReturnLogin(login), cancellationToken);
-        if (process is not null && login.Origin.SessionId != grant.Session)
-            process.ReusedLogin = login.Origin;
+        if (process is not null && login.OpenedBy != grant.Session)
+            process.ReusedLogin = pool.DescribeReuse(login);
         return process;
     }
 
