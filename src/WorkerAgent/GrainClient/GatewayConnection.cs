@@ -77,7 +77,14 @@ internal sealed class GatewayConnection : IAsyncDisposable
     /// <summary>Closes the socket. Calls that are waiting for a reply fail.</summary>
     public void Abort()
     {
-        if (_closed.TrySetResult()) Volatile.Read(ref _socket)?.Abort();
+        try
+        {
+            if (_closed.TrySetResult()) Volatile.Read(ref _socket)?.Abort();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The silo closed the socket at the same moment, and Orleans has already disposed of it.
+        }
     }
 
     public async ValueTask DisposeAsync()
