@@ -29,7 +29,8 @@ internal static class RunPageCommands
         new("--state") { Description = "Filter by state: " + states, HelpName = "STATE" };
 
     private static Command CreateListCommand(
-        CliContext context, Command command, (Option<string?> Option, string Field)[] filters, Action<CliOutputPrinter, IEnumerable<JsonElement>> print)
+        CliContext context, Command command, (Option<string?> Option, string Field)[] filters,
+        Action<CliOutputPrinter, IEnumerable<JsonElement>> print)
     {
         var id = RunCommands.CreateIdArgument();
         var limit = new Option<int>("--limit", "-n")

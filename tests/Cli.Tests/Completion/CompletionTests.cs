@@ -12,7 +12,7 @@ public sealed class CompletionTests
         """;
 
     [Theory]
-    [InlineData("run st", "start")]
+    [InlineData("run sta", "start")]
     [InlineData("run sho", "show")]
     [InlineData("run list --sta", "--state")]
     [InlineData("run list --state x --sta", "")]

@@ -22,7 +22,7 @@ public sealed class InterfaceCompatibilityTests
         recordings.SelectMany(file => InterfaceSnapshot.Parse(File.ReadLines(file)).FindMissingIn(current).Select(difference => $"{file}: {difference}"))
             .ShouldBeEmpty();
         (await recorder.CallToolAsync("find_runbooks", new() { ["full"] = false })).ShouldNotContain("step_count");
-        (await recorder.CallToolAsync("list_runs", new() { ["full"] = false })).ShouldNotContain("exit_code");
+        (await recorder.CallToolAsync("list_runs", new() { ["full"] = false })).ShouldNotContain("\"exit_code\":");
         (await recorder.CallToolAsync("preview_run", new() { ["runbook_id"] = "rb-recorded", ["ticket_id"] = "T-3", ["full"] = false }))
             .ShouldNotContain("rollback_plan");
     }

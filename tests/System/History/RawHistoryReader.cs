@@ -59,7 +59,7 @@ internal static class RawHistoryReader
             connection,
             """
             SELECT session_id, tenant_id, ticket_id, plan_digest, state, reason, live, worker_id, transport_channel, current_step, last_event_seq, head_hash,
-                assignment_retry_count, started_at, completed_at
+                assignment_retry_count, started_at, completed_at, parent_id IS NOT NULL
             FROM execution_sessions ORDER BY session_id
             """, ReadSessionRow);
 
@@ -88,6 +88,7 @@ internal static class RawHistoryReader
                     AssignmentRetryCount = reader.GetInt32(12),
                     StartedAt = GetNullableTimestamp(reader, 13),
                     CompletedAt = GetNullableTimestamp(reader, 14),
+                    IsAdHocCommand = reader.GetBoolean(15),
                 },
                 Events = [.. events[id].Select(e => e with { Transaction = Math.Max(e.Transaction, firstTransaction) })],
                 Steps = [.. steps[id]],

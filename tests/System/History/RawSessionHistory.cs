@@ -37,6 +37,7 @@ internal sealed record SessionColumns
     public required int AssignmentRetryCount { get; init; }
     public DateTimeOffset? StartedAt { get; init; }
     public DateTimeOffset? CompletedAt { get; init; }
+    public bool IsAdHocCommand { get; init; }
 }
 
 /// <summary>A stored event and the transaction that wrote it.</summary>

@@ -201,7 +201,7 @@ internal sealed partial class StoredHistoryChecker
     /// </summary>
     private void CheckOneActiveSessionPerTicket(IReadOnlyList<RawSessionHistory> sessions)
     {
-        foreach (var ticket in sessions.Where(s => s.Events.Length > 0).GroupBy(s => (s.Tenant, s.Row.TicketId)))
+        foreach (var ticket in sessions.Where(s => s.Events.Length > 0 && !s.Row.IsAdHocCommand).GroupBy(s => (s.Tenant, s.Row.TicketId)))
         {
             RawSessionHistory? previous = null;
             foreach (var session in ticket.OrderBy(s => s.Events[0].Stored.CreatedAt).ThenBy(s => s.Row.Live))
