@@ -99,16 +99,9 @@ root.SetAction(
         return failed == 0 ? 0 : 1;
     }
 );
-var fleet = new Command("fleet", "Measures steps on 1,000 hosts against plain ssh and Ansible; the same as --only fleet fleet-comparison.") { json };
-fleet.SetAction(
-    (arguments, cancellation) =>
-    {
-        string[] selection = ["--only", "fleet", "fleet-comparison"];
-        string[] rootArguments = arguments.GetValue(json) is { } path ? [.. selection, "--json", path] : selection;
-        return root.Parse(rootArguments).InvokeAsync(cancellationToken: cancellation);
-    }
-);
-root.Add(fleet);
+
+// `fleet` is a shorthand rather than a subcommand, because a subcommand would take the name out of a list after --only.
+string[] commandLine = args is ["fleet", .. var rest] ? ["--only", "fleet", "fleet-comparison", .. rest] : args;
 
 // The default of two seconds is too short to stop an installation and would leave its processes running.
-return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+return await root.Parse(commandLine).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
