@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.History;
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing.Ssh;
 
@@ -47,6 +48,7 @@ public sealed class SharedLoginTests(DefaultInstallationFixture fixture)
 
         foreach (var name in new[] { "shared", "shared.moved", "shared.rekeyed" }) await RunCliAsync("host", "remove", name, "--as", "admin");
         await RunCliAsync("investigate", "SHARE-1", "--close", "done");
+        await StoredHistoryChecker.AssertHistoryValidAsync(fixture.Processes.Dev.Database);
     }
 
     private async Task<JsonArray> AuditLoginsAsync(SshHost machine)
