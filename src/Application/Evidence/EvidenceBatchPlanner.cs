@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Application.Evidence;
 
 /// <summary>Consecutive runs of an archive.</summary>
-/// <param name="FitsInMemory">Whether the runs' evidence may be loaded at once. If false, the batch is one large run.</param>
+/// <param name="FitsInMemory">Whether the runs' evidence may be loaded together. If false, the batch is one large run.</param>
 public sealed record EvidenceBatch(IReadOnlyList<SessionView> Sessions, bool FitsInMemory);
 
 /// <summary>Divides the runs of an archive into batches that limit the memory that an export uses.</summary>

@@ -4,7 +4,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Application.Hosts;
 
-/// <summary>Checks which investigations are open. If the database does not respond in time, they count as closed and no login is shared.</summary>
+/// <summary>Checks which investigations are open. If the database does not respond in time, it reports none, so no login is shared.</summary>
 internal sealed class OpenInvestigationFinder(IInvestigationStore investigations, TimeProvider time)
 {
     // Heartbeats and credential requests wait for the check, so a slow database must not delay them for long.

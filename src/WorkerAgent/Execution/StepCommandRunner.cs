@@ -304,7 +304,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         await inputTask;
         var stoppedGracefully = await stopTask;
         await CloseStreamsAsync(process);
-        // Do not warn for Ansible: it can leave processes of its own, such as those of persistent connections.
+        // Do not warn for Ansible: it can leave background processes running, such as persistent SSH connections.
         if (!exit.LeftoverProcesses.IsEmpty && !running.Launch.ReportsPerHostStatus)
             await pump.WriteStatusAsync(FormatLeftoverProcessWarning(step, exit));
 

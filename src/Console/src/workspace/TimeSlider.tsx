@@ -18,7 +18,7 @@ export function TimeSlider({ now, stream, at }: { now: Session; stream: SessionS
   // Where the thumb is while it is dragged; the page follows as soon as it rests for a moment.
   const [held, setHeld] = useState<number>()
   const value = Math.min(last, held ?? at ?? last)
-  // The stream can be ahead of the run that was last fetched. Those events would lie beyond the end of the track.
+  // The stream can be ahead of the run that was last fetched. Those events would be drawn past the end of the track.
   const marks = useMemo(() => landmarks(stream.events).filter((m) => m.event <= last), [stream, stream.version, last])
   useEffect(() => {
     if (held === undefined) return

@@ -18,7 +18,7 @@ public abstract class AuditControl
     /// <summary>The audit question that the control answers.</summary>
     public abstract string Question { get; }
 
-    /// <summary>What the control checks, for command help.</summary>
+    /// <summary>The description shown in CLI help.</summary>
     public virtual string Description => Question;
 
     /// <summary>The findings for the sessions, emergencies and other items that the control applies to.</summary>

@@ -111,7 +111,7 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
                 continue;
             var until = GetCommandEndTime(session.SessionEvidence.Events, command);
             var claims = ReusedLoginClaim.ReadForCommand(session, command, TimeTolerance);
-            // A command that reused a login made no login of its own, unless it also ran a preview or collected artifacts.
+            // A command that reused a login did not log in again, unless it also ran a preview or collected artifacts.
             var mayLogInAgain = SessionAuditTrail.GetJsonArray(step, "keep").Any()
                 || SessionAuditTrail.GetJsonProperty(step, "preview").ValueKind == JsonValueKind.Object;
             foreach (var host in SessionAuditTrail.GetJsonArray(step, "hosts"))
@@ -210,7 +210,7 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
         }
     }
 
-    /// <summary>Adds the command to the one login that best fits the worker's report. That login must still have been open.</summary>
+    /// <summary>Adds the command to the one login that best matches the worker's report. That login must still have been open.</summary>
     private void MatchReusedLogin(
         SessionAuditTrail session, SentCommand command, JsonElement host, DateTimeOffset until, ReusedLoginClaim claim, bool isJumpHost)
     {

@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Evidence;
 
-/// <summary>Estimates the size of runs' evidence without transferring it, so that an export can limit how much it loads at once.</summary>
+/// <summary>Estimates the size of runs' evidence without transferring it, so that an export can limit the size of each batch.</summary>
 internal sealed class EvidenceSizeReader(DatabaseExecutor database)
 {
     private const int MaxMeasuredEvents = 2000;

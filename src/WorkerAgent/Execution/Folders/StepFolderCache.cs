@@ -130,7 +130,7 @@ internal sealed class StepFolderCache
 
     private async Task EvictAfterDelayAsync(TimeSpan delay)
     {
-        // Timers have a resolution of one millisecond, and a shorter delay would complete at once.
+        // Timers have a resolution of one millisecond, and a shorter delay would complete immediately.
         await Task.Delay(delay + TimeSpan.FromMilliseconds(1), _time);
         lock (_lock)
             _isExpiryScheduled = false;
