@@ -8,7 +8,9 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.GrainClient;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
@@ -46,6 +48,23 @@ public sealed class GrainClientWorkerTests(GatewayClusterFixture gateway) : ICla
 
         (await isolated.Cluster.WaitForStateAsync(2, SessionState.Completed)).WorkerId.ShouldBe(new("worker-a"));
         server.Description.ShouldNotBe(killedGateway);
+    }
+
+    [Fact]
+    public async Task Assignment_LargePlan_ArrivesCompressedAndComplete()
+    {
+        await using var client = new GatewayClient(gateway.EnrollWorker("compressing"));
+        await client.RegisterWorkerAsync(Registration with { Capabilities = ["compressing", SessionPlan.CompressedPlanCapability] }, default);
+        var channelId = await client.OpenChannelAsync(default);
+        var plan = Steps(SessionPlan.LongPlanThreshold) with { Requirements = new() { Capabilities = ["compressing"] } };
+
+        await Cluster.StartSessionAsync(1, plan);
+
+        var message = await ClusterTestHarness.Poller.ReadUntilAsync(
+            () => client.ReceiveFramesAsync(channelId, ChannelPingDefaults.Interval, default), bytes => bytes.Length > 0);
+        Encoding.UTF8.GetString(message).ShouldContain("\"compressed_steps\"");
+        FrameCodec.ReadFrames(message, isBatch: true, problem => Assert.Fail(problem)).OfType<AssignFrame>().ShouldHaveSingleItem()
+            .RunbookSteps.Select(step => step.Digest).ShouldBe(plan.Steps.Select(step => step.Digest));
     }
 
     [Fact]
@@ -103,6 +122,27 @@ public sealed class GrainClientWorkerTests(GatewayClusterFixture gateway) : ICla
             var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).GetWorkerViewAsync())));
             return errors.All(error => error is UnauthorizedAccessException);
         });
+    }
+
+    [Fact]
+    public async Task AbortConnection_SocketAlreadyDisposed_DoesNotThrow()
+    {
+        var options = gateway.EnrollWorker("disposed");
+        DisposedSocketFactory sockets = null!;
+        void ConfigureServices(IServiceCollection services)
+        {
+            options.ConfigureServices!(services);
+            var network = services.Last(service => service.IsKeyedService && service.ServiceType == typeof(IConnectionFactory));
+            sockets = new DisposedSocketFactory((IConnectionFactory)network.KeyedImplementationInstance!);
+            services.AddKeyedSingleton<IConnectionFactory>(network.ServiceKey, sockets);
+        }
+
+        var address = new GatewayAddress("127.0.0.1", new IPEndPoint(IPAddress.Loopback, options.Gateways[0].Port));
+        await using var connection = await GatewayConnection.OpenAsync(address, options with { ConfigureServices = ConfigureServices }, default);
+
+        Should.NotThrow(connection.Abort);
+
+        (sockets.HasThrown, connection.Closed.IsCompleted).ShouldBe((true, true));
     }
 
     [Fact]
