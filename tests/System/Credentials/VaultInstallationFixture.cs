@@ -226,7 +226,7 @@ public sealed class VaultInstallationFixture : IAsyncLifetime
         var mayRevoke = RealVaultFixture.CreatePolicyRule("sys/leases/revoke", "update");
         var settings = await Vault.CreateAppRoleAsync(
             mayRevoke + RealVaultFixture.CreatePolicyRule("secret/data/app/db", "read") + RealVaultFixture.CreatePolicyRule("team/shop/db", "read")
-            + RealVaultFixture.CreatePolicyRule("database/creds/*", "read"));
+            + RealVaultFixture.CreatePolicyRule("database/creds/*", "read") + RealVaultFixture.CreatePolicyRule("secret/data/app/ssh", "read"));
         var revoker = await Vault.CreateTokenAsync(mayRevoke + RealVaultFixture.CreatePolicyRule("auth/token/revoke-accessor", "update"));
         var signer = await Vault.EnableSshAsync();
         settings["REVOKER_TOKEN_FILE"] = Vault.WriteTempFile(revoker);
