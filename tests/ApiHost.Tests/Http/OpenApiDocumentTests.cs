@@ -39,6 +39,19 @@ public sealed class OpenApiDocumentTests(ApiFixture fixture)
         document["info"].GetProperty("license").GetProperty("identifier").GetString().ShouldBe("Apache-2.0");
     }
 
+    [Theory]
+    [InlineData("/api/v1/evidence/archive", "X-Cavra-Run-Count")]
+    [InlineData("/api/v1/investigations/{id}/evidence", "X-Cavra-Run-Count")]
+    [InlineData("/api/v1/executions/{id}/steps/{step}/output", "X-Output-Total")]
+    public async Task Document_RouteWithCustomResponseHeader_DescribesIt(string path, string header)
+    {
+        var document = JsonNode.Parse((await fixture.Host.CreateClient(null).GetAsync("/openapi/v1.json")).Text)!;
+
+        var described = document["paths"]![path]!["get"]!["responses"]!["200"]!["headers"]?[header];
+
+        described.ShouldNotBeNull()["schema"]!["type"]!.ToString().ShouldBe("integer");
+    }
+
     [Fact]
     public void WriteDocument_WithPathPrefix_UsesItAsServerUrl()
     {

@@ -21,6 +21,9 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Tim
         new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
     ];
 
+    public static ResponseHeaderDoc RunCountHeader { get; } = new(
+        ArchiveProgressCounter.RunCountHeader, "The number of runs in the archive, if it is known in advance", QueryParameterDoc.IntegerSchema);
+
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/evidence").RequireAuthorization(AccessPolicies.ExportEvidence);
@@ -34,6 +37,7 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Tim
                 + $"a CSV list of the runs and a signed manifest (at most {EvidenceReportBuilder.MaxSessions:N0} runs)")
         {
             ResponseMediaType = "application/zip",
+            ResponseHeaders = [RunCountHeader],
             QueryParameters = FilterParameters,
         });
     }

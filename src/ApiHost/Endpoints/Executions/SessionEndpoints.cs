@@ -236,6 +236,11 @@ internal sealed class SessionEndpoints(
             new RouteDoc("Get a step's redacted output")
             {
                 ResponseMediaType = "text/plain",
+                ResponseHeaders =
+                [
+                    new("X-Output-Offset", "The byte offset of the returned output", QueryParameterDoc.IntegerSchema),
+                    new("X-Output-Total", "The total size of the output in bytes", QueryParameterDoc.IntegerSchema),
+                ],
                 QueryParameters =
                 [
                     new("stream", "The output stream to return", Schema: QueryParameterDoc.CreateEnumSchema("stdout, stderr, all")),

@@ -66,6 +66,7 @@ internal sealed class InvestigationEndpoints(
         group.MapGet("/{id}/evidence", DownloadEvidenceAsync, new RouteDoc("Download signed evidence for all commands in an investigation")
         {
             ResponseMediaType = "application/zip",
+            ResponseHeaders = [EvidenceReportEndpoints.RunCountHeader],
         }).RequireAuthorization(AccessPolicies.ExportEvidence);
     }
 

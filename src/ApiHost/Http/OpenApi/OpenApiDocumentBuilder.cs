@@ -151,6 +151,7 @@ internal static class OpenApiDocumentBuilder
     {
         var success = new JsonObject { ["description"] = doc.Summary };
         if (doc.Status is not (101 or 204)) success["content"] = new JsonObject { [doc.ResponseMediaType] = BuildSuccessContent(doc, schemas) };
+        if (!doc.ResponseHeaders.IsEmpty) success["headers"] = BuildResponseHeaders(doc);
         var responses = new JsonObject { [$"{doc.Status}"] = success };
         var codes = access.IsAnonymous || access.IsWorker ? doc.ErrorCodes.AsEnumerable() : doc.ErrorCodes.Concat(GenericCodes);
         if (doc.Body is not null)
@@ -188,6 +189,9 @@ internal static class OpenApiDocumentBuilder
 
         return responses;
     }
+
+    private static JsonObject BuildResponseHeaders(RouteDoc doc) => new(doc.ResponseHeaders.Select(header => KeyValuePair.Create<string, JsonNode?>(
+        header.Name, new JsonObject { ["description"] = header.Description, ["schema"] = JsonNode.Parse(header.Schema) })));
 
     private const string PlainErrorSchema =
         """{"type":"object","properties":{"code":{"type":"string"},"detail":{"type":"string"}},"required":["code","detail"]}""";

@@ -17,6 +17,9 @@ internal sealed record RouteDoc(string Summary)
     /// <summary>An example response body, as JSON.</summary>
     public string? ResponseExample { get; init; }
 
+    /// <summary>The custom headers of a successful response.</summary>
+    public ImmutableArray<ResponseHeaderDoc> ResponseHeaders { get; init; } = [];
+
     /// <summary>The JSON request body, or null if the request has no body.</summary>
     public RequestBodyDoc? Body { get; init; }
 
@@ -62,6 +65,9 @@ internal sealed record QueryParameterDoc(string Name, string Description, bool R
     public static string CreateEnumSchema(string commaSeparated) =>
         """{"type":"string","enum":[""" + string.Join(',', commaSeparated.Split(", ").Select(w => $"\"{w}\"")) + "]}";
 }
+
+/// <summary>Describes a response header for the OpenAPI document. <paramref name="Schema"/> is JSON Schema text.</summary>
+internal sealed record ResponseHeaderDoc(string Name, string Description, string Schema);
 
 /// <summary>Maps reflection-free request handlers together with their OpenAPI metadata.</summary>
 internal static class DocumentedRouteExtensions
