@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -85,6 +86,12 @@ internal sealed record Session
     /// <summary>The step at which a user last resumed the session, or 0 if it was never resumed.</summary>
     public int ResumedAt { get; init; }
     public required ImmutableArray<StepProgress> Steps { get; init; }
+
+    /// <summary>
+    /// Whether updates overwrite the elements of <see cref="Steps"/> instead of copying the array. Only a replay sets this, because it
+    /// discards every intermediate state. The fold must therefore not read a step from an earlier state after it has updated that step.
+    /// </summary>
+    public bool UpdatesStepsInPlace { get; init; }
     public Run? Run { get; init; }
     public ImmutableArray<Approval> Approvals { get; init; } = [];
     public RollbackProgress? Rollback { get; init; }
@@ -154,15 +161,14 @@ internal sealed record Session
             && (!Placement.HasWorker || Cursor > Steps.Length || approval.Request.IsValidForWorker(Placement.Worker));
 
     /// <summary>Returns a copy of the session with one step updated.</summary>
-    public Session WithStep(int number, Func<StepProgress, StepProgress> change) =>
-        this with { Steps = Steps.SetItem(number - 1, change(Steps[number - 1])) };
+    public Session WithStep(int number, Func<StepProgress, StepProgress> change) => WithSteps([number], change);
 
     /// <summary>Returns a copy of the session with several steps updated in order. The list of steps is copied only once.</summary>
-    public Session WithSteps(ImmutableArray<int> numbers, Func<StepProgress, StepProgress> change)
+    public Session WithSteps(ReadOnlySpan<int> numbers, Func<StepProgress, StepProgress> change)
     {
-        var steps = Steps.ToBuilder();
+        var steps = UpdatesStepsInPlace ? ImmutableCollectionsMarshal.AsArray(Steps)! : Steps.AsSpan().ToArray();
         foreach (var number in numbers) steps[number - 1] = change(steps[number - 1]);
-        return this with { Steps = steps.DrainToImmutable() };
+        return this with { Steps = ImmutableCollectionsMarshal.AsImmutableArray(steps) };
     }
 
     /// <summary>Returns a copy of the session with one approval updated.</summary>

@@ -72,7 +72,7 @@ internal static partial class SessionFold
     private static Session ApplyRejection(Session session, ApprovalResolved e)
     {
         var isFirst = true;
-        return session.WithSteps(e.StepNumbers, s =>
+        return session.WithSteps(e.StepNumbers.AsSpan(), s =>
         {
             if (!s.IsAhead) return s;
             var rejected = isFirst;
@@ -97,5 +97,5 @@ internal static partial class SessionFold
     }
 
     private static Session SetGateStepsState(Session session, GateEvent e, StepState state) =>
-        session.WithSteps(e.StepNumbers, s => s.IsAhead ? s with { State = state } : s);
+        session.WithSteps(e.StepNumbers.AsSpan(), s => s.IsAhead ? s with { State = state } : s);
 }

@@ -32,10 +32,10 @@ public static class SessionHistoryFold
             var sessionEvent = SessionEventSerializer.Deserialize(stored);
             session = session is null
                 ? SessionFold.CreateInitialState(stored.SessionId, history.Tenant, history.Plan, RequireCreatedEvent(stored, sessionEvent))
-                : SessionFold.ApplyEvent(session with { LastSeq = stored.EventId - 1 }, sessionEvent);
+                : SessionFold.ApplyEvent(session with { LastSeq = stored.EventId - 1, UpdatesStepsInPlace = true }, sessionEvent);
         }
 
-        return session;
+        return session is null ? null : session with { UpdatesStepsInPlace = false };
     }
 
     private static SessionCreated RequireCreatedEvent(StoredEvent stored, SessionEvent sessionEvent) =>
