@@ -240,6 +240,29 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(600)]
+    public async Task GetShortOutputTails_StepWasRetried_IncludesFirstAttemptHoweverOld(int eventsBetweenAttempts)
+    {
+        var create = await AppendNewSessionAsync();
+        var commit = CreateNextCommit(create,
+        [
+            CreateStart(step: 2, attempt: 1), CreateOutputEvent(0, 2, "stdout", "first "),
+            .. Enumerable.Repeat(CreateOutputEvent(0, 1, "stdout", "other"), eventsBetweenAttempts),
+            CreateStart(step: 2, attempt: 2), CreateOutputEvent(0, 2, "stdout", "second"),
+            CreateStart(step: 3, attempt: 1), CreateOutputEvent(0, 3, "stdout", "third"),
+        ]);
+        await fixture.Storage.Journal.AppendCommitAsync(commit);
+
+        var tails = await Reader.GetShortOutputTailsAsync(create.Tenant, create.Session, [2, 3], commit.Events[^1].EventId, default);
+
+        tails.Values.Select(t => t.StdoutTail).ShouldBe(["first second", "third"]);
+
+        static StoredEvent CreateStart(int step, int attempt) =>
+            CreateOutputEvent(0, step, "", "") with { EventType = EventTypes.StepStarted, Payload = $$"""{"attempt":{{attempt}}}""" };
+    }
+
     [Fact]
     public async Task GetOutputTails_LongOutput_ReturnsLastEightKibibytes()
     {

@@ -171,7 +171,7 @@ public static class SessionReaderExtensions
         if (view.Summary is not { Complete: false })
             return view with { Outputs = await reader.GetOutputTailsAsync(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) };
         var steps = view.Steps.Where(s => s.StepNumber == latest.StepNumber || s.Reason is not null)
-            .TakeLast(MaxBriefOutputs).Select(s => s.StepNumber).ToArray();
+            .TakeLast(MaxBriefOutputs).Where(s => s.Attempt > 0 || s.StartedAt is not null).Select(s => s.StepNumber).ToArray();
         return view with
         {
             Outputs = await reader.GetShortOutputTailsAsync(view.TenantId, view.SessionId, steps, view.LastEventSeq, cancellationToken),

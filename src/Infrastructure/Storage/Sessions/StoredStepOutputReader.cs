@@ -31,6 +31,20 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
         ORDER BY event_id
         """;
 
+    // Events are not indexed by step. If the first attempts of all requested steps are among the last 500 events, as they usually are,
+    // skip the earlier events.
+    private const string SelectRecentChunksSql = $"""
+        SELECT event_id, step_number, chunk_type, output_bytes FROM execution_events
+        WHERE session_id = $1 AND tenant_id = $2 AND chunk_type IS NOT NULL AND step_number = ANY ($3) AND event_id <= $4
+            AND event_type = '{EventTypes.StepOutput}' AND event_id > (
+                SELECT min(coalesce((
+                    SELECT min(event_id) FROM execution_events
+                    WHERE session_id = $1 AND event_id BETWEEN $4 - 500 AND $4 AND step_number = step
+                        AND event_type = '{EventTypes.StepStarted}' AND payload ->> 'attempt' = '1'), 0))
+                FROM unnest($3::integer[]) AS step)
+        ORDER BY event_id
+        """;
+
     private const string SelectPayloadsSql =
         "SELECT event_id, payload FROM execution_events WHERE session_id = $1 AND tenant_id = $2 AND event_id = ANY ($3) ORDER BY event_id";
 
@@ -39,7 +53,11 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
         TenantId tenant, SessionId session, int[]? onlySteps, long upTo, CancellationToken cancellationToken)
     {
         var maxBytes = onlySteps is null ? TailBytes : ShortTailBytes;
-        var steps = (await ListChunksAsync(tenant, session, onlySteps, null, upTo, cancellationToken)).GroupBy(c => c.Step).ToList();
+        var chunks = onlySteps is null
+            ? await ListChunksAsync(tenant, session, null, null, upTo, cancellationToken)
+            : await QueryChunksAsync(
+                tenant, DatabaseExecutor.CreateCommand(SelectRecentChunksSql, session.Value, tenant.Value, onlySteps, upTo), cancellationToken);
+        var steps = chunks.GroupBy(c => c.Step).ToList();
         if (steps.Count == 0)
             return ImmutableSortedDictionary<int, StepOutputView>.Empty;
         var needed = steps.SelectMany(s =>
@@ -97,10 +115,16 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
 
     private Task<List<OutputChunkInfo>> ListChunksAsync(
         TenantId tenant, SessionId session, int[]? steps, string? host, long upTo, CancellationToken cancellationToken)
-        => database.QueryAsTenantAsync(
+        => QueryChunksAsync(
             tenant,
             DatabaseExecutor.CreateCommand(
                 SelectChunksSql, session.Value, tenant.Value, new NpgsqlParameter<int[]?> { TypedValue = steps }, upTo, host),
+            cancellationToken);
+
+    private Task<List<OutputChunkInfo>> QueryChunksAsync(TenantId tenant, NpgsqlBatchCommand command, CancellationToken cancellationToken)
+        => database.QueryAsTenantAsync(
+            tenant,
+            command,
             async (reader, token) =>
             {
                 var chunks = new List<OutputChunkInfo>();
