@@ -11,8 +11,11 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
     // With these values, following gives up after about five minutes without a connection.
     private const int MaxReconnectAttempts = 60;
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(5);
+
+    private const int StepPageSize = 200;
     private readonly OutputLineAssembler _lines = new();
     private readonly Dictionary<string, string> _stepNames = session.GetItems("steps").ToDictionary(s => s.GetText("step_number"), s => s.GetText("name"));
+    private readonly bool _isLargeRun = BriefResponseReader.IsExcerpt(session);
     private (int Step, string Heading)? _section;
     private bool _hasRemovedOutput;
 
@@ -31,8 +34,9 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var session = await call.Api.GetAsync(RunCommands.GetSessionPath(call.GetValue(id)), call.CancellationToken);
-            if (call.GetValue(step) is { } number && !session.GetItems("steps").Any(s => s.GetInt64OrNull("step_number") == number))
+            var session = await BriefResponseReader.GetRunAsync(call, call.GetValue(id));
+            var stepCount = session.GetInt64OrNull("summary.step_count") ?? session.GetItems("steps").Count();
+            if (call.GetValue(step) is { } number && (number < 1 || number > stepCount))
                 throw new CliFailureException($"run {call.GetValue(id)} has no step {number}.", ExitCodes.Usage);
             await new RunLogsCommand(call, session, call.GetValue(step), call.GetValue(host))
                 .PrintLogsAsync(call.GetValue(id), call.GetValue(follow));
@@ -42,12 +46,18 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
 
     private async Task PrintLogsAsync(long id, bool follow)
     {
+        // The server cannot combine the step filter with waiting.
+        var options = follow ? "&wait=25" : _isLargeRun && stepFilter is not null ? $"&step={stepFilter}" : "";
         try
         {
             for (long since = 0; ;)
             {
-                var page = await GetEventsAsync(RunCommands.GetSessionPath(id, $"/events?since={since}&limit=1000{(follow ? "&wait=25" : "")}"), follow);
-                foreach (var envelope in page.GetItems("events")) HandleEvent(envelope, id, follow && since > 0);
+                var page = await GetWithReconnectAsync(RunCommands.GetSessionPath(id, $"/events?since={since}&limit=1000{options}"), follow);
+                foreach (var envelope in page.GetItems("events"))
+                {
+                    if (GetStepToPrint(envelope) is { } step) await LoadStepNameAsync(id, step, follow);
+                    HandleEvent(envelope, id, follow && since > 0);
+                }
                 since = page.GetInt64OrNull("next") ?? since;
                 if (page.IsTrue("end") || (!follow && (!page.GetItems("events").Any() || since >= session.GetInt64OrNull("last_event_seq")))) break;
                 if (follow && since == session.GetInt64OrNull("last_event_seq") && page.GetItems("events").Any() && RunShowCommand.IsWaitingForPerson(session))
@@ -63,7 +73,16 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         else if (_section is null && !call.Printer.IsJson) call.Printer.PrintStatus("no output");
     }
 
-    private async Task<JsonElement> GetEventsAsync(string path, bool follow)
+    /// <summary>Loads the name of a step that the brief form omitted, together with the other names on its page.</summary>
+    private async Task LoadStepNameAsync(long id, int step, bool follow)
+    {
+        if (!_isLargeRun || call.Printer.IsJson || _stepNames.ContainsKey(step.ToString(CultureInfo.InvariantCulture))) return;
+        var limit = stepFilter is null && hostFilter is null ? StepPageSize : 1;
+        var page = await GetWithReconnectAsync(RunCommands.GetSessionPath(id, $"/steps?from={step - ((step - 1) % limit)}&limit={limit}"), follow);
+        foreach (var item in page.GetItems("items")) _stepNames[item.GetText("step_number")] = item.GetText("name");
+    }
+
+    private async Task<JsonElement> GetWithReconnectAsync(string path, bool follow)
     {
         for (var attempts = 0; ; attempts++)
         {
@@ -85,11 +104,17 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         if (kind is "execution.step.completed" or "execution.step.failed" or "execution.rollback.completed") FlushSection();
         if (isLive && kind == "session.paused" && envelope.GetInt64OrNull("event_id") > session.GetInt64OrNull("last_event_seq"))
             PrintWaitingStatus(id, "paused");
-        if (kind != "execution.step.output" || (int?)envelope.GetInt64OrNull("step_number") is not { } step) return;
-        if ((stepFilter ?? step) != step || (hostFilter is not null && payload.GetText("host") != hostFilter)) return;
+        if (GetStepToPrint(envelope) is not { } step) return;
         if (payload.GetByPath("data").ValueKind != JsonValueKind.String) _hasRemovedOutput = true;
         else if (call.Printer.IsJson) call.Printer.PrintJson(envelope, indented: false);
         else PrintChunk(step, payload);
+    }
+
+    /// <summary>Returns the step number of an output event that matches the filters, or null for any other event.</summary>
+    private int? GetStepToPrint(JsonElement envelope)
+    {
+        if (envelope.GetText("event") != "execution.step.output" || (int?)envelope.GetInt64OrNull("step_number") is not { } step) return null;
+        return (stepFilter ?? step) == step && (hostFilter is null || envelope.GetText("payload.host") == hostFilter) ? step : null;
     }
 
     private void PrintWaitingStatus(long id, string state) => call.Printer.PrintStatus($"run {id} is {state}; to stop following, press Ctrl-C");

@@ -79,6 +79,44 @@ public sealed class LargeRunOutputTests
     }
 
     [Fact]
+    public async Task RunWatch_PastEventsOnTerminal_PrintsAllWithoutRedrawingForEach()
+    {
+        const int Steps = 300;
+        var run = BriefRun.Replace("\"last_event_seq\":2", $"\"last_event_seq\":{Steps + 1}", StringComparison.Ordinal);
+        await using var api = (await StandInApi.StartAsync()).AddResponse(GetRunRoute, run).AddEventScript(async connection =>
+        {
+            for (var n = 1; n <= Steps; n++) await connection.SendAsync(ApiResponseSamples.BuildEvent(n, "execution.step.started", step: n));
+            await connection.SendAsync(ApiResponseSamples.BuildEvent(Steps + 1, "session.failed", """{"to":"failed"}"""));
+            await connection.CloseAsync(1000);
+        });
+        using var cli = new CliTestHarness(api) { IsTerminal = true };
+
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
+
+        cli.Out.AsSpan().Count(": started").ShouldBe(Steps);
+        cli.Out.ShouldContain($"run 7 failed, step {Steps} of 10000");
+        cli.Out.AsSpan().Count(" of 10000").ShouldBeLessThan(20);
+    }
+
+    [Theory]
+    [InlineData("", "/steps?from=4801&limit=200")]
+    [InlineData("&step=4950", "/steps?from=4950&limit=1", "--step", "4950")]
+    public async Task RunLogs_OutputOfOmittedStep_LoadsOnlyItsName(string eventFilter, string stepsPath, params string[] options)
+    {
+        var output = ApiResponseSamples.BuildEvent(2, "execution.step.output", """{"chunk_type":"stdout","data":"done\n"}""", step: 4950);
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse(GetRunRoute, BriefRun)
+            .AddResponse($"{GetRunRoute}/events?since=0&limit=1000{eventFilter}", $$"""{"events":[{{output}}],"next":2}""")
+            .AddResponse(GetRunRoute + stepsPath, """{"items":[{"step_number":4950,"name":"Restart (web-495)"}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync(["run", "logs", "7", .. options])).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldBe("==> step 4950: Restart (web-495)\ndone\n");
+        api.Requests.Select(r => r.IsBrief).ShouldBe([true, false, false]);
+    }
+
+    [Fact]
     public async Task RunHosts_ServerWithoutRoute_ExplainsAlternative()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse(GetRunRoute, ApiResponseSamples.BuildSession("completed", lastEvent: 7));

@@ -5,13 +5,17 @@ using Spectre.Console;
 namespace Cavra.Actors.Cli.Runs.Watching;
 
 /// <summary>
-/// Shows a session on a terminal. Output and events scroll, while the step list stays at the bottom and is redrawn on each event.
+/// Shows a session on a terminal. Output and events scroll, while the step list stays at the bottom and is redrawn on each event. The past
+/// events of a large run are written in batches, because redrawing the list for each of them would take minutes.
 /// </summary>
 internal sealed class LiveTerminalWatchView : SessionWatchView
 {
     /// <summary>The minimum terminal height for the live display. Pseudo-terminals on CI machines often report a height of 0 or 1.</summary>
     internal const int MinHeight = 5;
 
+    private const int BatchLength = 32 * 1024;
+
+    private readonly StringBuilder _pendingText = new();
     private readonly IAnsiConsole _console;
     private readonly WatchedSession _run;
     private readonly PlainTextWatchView _textView;
@@ -19,13 +23,14 @@ internal sealed class LiveTerminalWatchView : SessionWatchView
     private readonly Task _display;
     private LiveDisplayContext? _live;
     private int _currentStep;
+    private bool _isListOutdated;
 
     internal LiveTerminalWatchView(ApiCommandContext call, WatchedSession run)
     {
         _console = call.Printer.Console;
         _run = run;
         _currentStep = run.Steps.FirstOrDefault(s => s.State is not ("succeeded" or "skipped"))?.Number ?? 1;
-        _textView = new PlainTextWatchView(PrintAboveLiveDisplay, PrintAboveLiveDisplay, run);
+        _textView = new PlainTextWatchView(AppendLine, AppendLine, run);
         _display = _console.Live(BuildStepList()).Overflow(VerticalOverflow.Ellipsis).StartAsync(async context =>
         {
             _live = context;
@@ -34,33 +39,56 @@ internal sealed class LiveTerminalWatchView : SessionWatchView
         });
     }
 
-    internal override void PrintStatus(string text) => PrintAboveLiveDisplay(text);
+    internal override void PrintStatus(string text)
+    {
+        AppendLine(text);
+        WritePendingText();
+    }
 
-    internal override void PrintGuidance(string text) => PrintAboveLiveDisplay(text);
+    internal override void PrintGuidance(string text) => PrintStatus(text);
 
     internal override void PrintEvent(JsonElement envelope)
     {
         _textView.PrintEvent(envelope);
         _currentStep = (int)(envelope.GetInt64OrNull("step_number") ?? _currentStep);
-        if (envelope.GetText("event") != "execution.step.output") _live?.UpdateTarget(BuildStepList());
+        _isListOutdated |= envelope.GetText("event") != "execution.step.output";
+        if (_run.IsCatchingUp && _pendingText.Length < BatchLength) return;
+        WritePendingText();
+        if (_isListOutdated) _live?.UpdateTarget(BuildStepList());
+        _isListOutdated = false;
     }
 
     internal override async Task CloseAsync()
     {
         if (_closed.Task.IsCompleted) return;
         await _textView.CloseAsync();
+        WritePendingText();
         _live?.UpdateTarget(BuildStepList());
         _closed.TrySetResult();
         await _display;
     }
 
-    // Prints text above the live display. Spectre moves the display down but overwrites its first lines without clearing them, and loses
-    // text that it wraps itself. So wrap each line here and pad it to the full width.
-    private void PrintAboveLiveDisplay(string text)
+    // When text is written above the live display, Spectre moves the display down but overwrites its first lines without clearing them.
+    // It also loses text that it wraps itself. So wrap each line here and pad it to the full width.
+    private void AppendLine(string text)
     {
         var width = Math.Max(_console.Profile.Width - 1, 1);
-        foreach (var row in TerminalLineWrapper.WrapLine(TerminalTextEscaper.EscapeLine(text), width))
-            _console.WriteLine(row + new string(' ', Math.Max(width - TerminalLineWrapper.GetDisplayWidth(row), 0)));
+        var rows = TerminalLineWrapper.WrapLine(TerminalTextEscaper.EscapeLine(text), width);
+        // A status message can arrive from another thread.
+        lock (_pendingText)
+        {
+            foreach (var row in rows)
+                _pendingText.Append(row).Append(' ', Math.Max(width - TerminalLineWrapper.GetDisplayWidth(row), 0)).Append('\n');
+        }
+    }
+
+    private void WritePendingText()
+    {
+        lock (_pendingText)
+        {
+            if (_pendingText.Length > 0) _console.Write(new Text(_pendingText.ToString()));
+            _pendingText.Clear();
+        }
     }
 
     private Rows BuildStepList()

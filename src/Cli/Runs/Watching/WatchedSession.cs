@@ -71,6 +71,7 @@ internal sealed class WatchedSession
 {
     private readonly SortedDictionary<int, WatchedStep> _steps = [];
     private readonly bool _isReplaying;
+    private readonly long _lastPastEventId;
     private bool _awaitsManualRollback;
 
     // The step counts of a large run's latest snapshot. Undefined once a later event has been applied.
@@ -82,6 +83,7 @@ internal sealed class WatchedSession
         LastEventId = since;
         LoadSnapshot(session);
         _isReplaying = (session.GetInt64OrNull("last_event_seq") ?? long.MaxValue) > since;
+        _lastPastEventId = session.GetInt64OrNull("last_event_seq") ?? 0;
         if (_isReplaying) ResetForReplay();
     }
 
@@ -109,6 +111,9 @@ internal sealed class WatchedSession
 
     /// <summary>Whether the last snapshot omitted some steps or hosts.</summary>
     internal bool IsExcerpt { get; private set; }
+
+    /// <summary>Whether a large run has more events that occurred before the watch started.</summary>
+    internal bool IsCatchingUp => IsExcerpt && LastEventId < _lastPastEventId;
 
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
 
