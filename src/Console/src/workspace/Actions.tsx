@@ -3,7 +3,6 @@ import { Link, useNavigate } from '@tanstack/react-router'
 import { isExcerpt } from '../api/brief'
 import { live, useRunbook } from '../api/queries'
 import { useCommands } from '../api/commands'
-import { get } from '../api/request'
 import type { Session, Why } from '../api/shapes'
 import { useMe } from '../api/session'
 import { Menu } from '../design/Menu'
@@ -12,6 +11,7 @@ import { useOffered } from '../shell/doing'
 import { toast } from '../shell/toasts'
 import { OpenHolder } from './Holder'
 import { findRerunHosts, hostOverviewOf, totalOf, type StepTarget } from './hosts'
+import { fetchRemainingHosts } from './remainingHosts'
 import { actionsOf } from './runActions'
 
 /** What an operator most likely does next to the run in its present state; the rest is in a menu. */
@@ -54,7 +54,7 @@ function AgainOnSome({ session }: { session: Session }) {
   const runbook = useRunbook(isPartial ? session.runbook_id : undefined).data?.runbook
   if (!isPartial || runbook?.inputs?.filter((i) => i.type === 'hosts').length !== 1) return null
   const sections = Object.values(runbook).filter(Array.isArray).flat() as StepTarget[]
-  if (isExcerpt(session)) return <RerunLargeRun id={session.session_id} sections={sections} />
+  if (isExcerpt(session)) return <RerunLargeRun run={session} sections={sections} />
   const { all, failed, remaining } = findRerunHosts(session, sections)
   if (all.length < 2 || remaining.length === 0) return null
   return (
@@ -64,15 +64,14 @@ function AgainOnSome({ session }: { session: Session }) {
   )
 }
 
-/** Finding the remaining hosts takes every step's results, so the full run is fetched only when the user clicks. */
-function RerunLargeRun({ id, sections }: { id: number; sections: readonly StepTarget[] }) {
+/** The brief form does not list all remaining hosts, so they are fetched when the user clicks. */
+function RerunLargeRun({ run, sections }: { run: Session; sections: readonly StepTarget[] }) {
   const navigate = useNavigate()
   const rerun = useMutation({
     mutationFn: async () => {
-      const run = await get('/api/v1/executions/{id}', { params: { path: { id } } })
-      const { remaining } = findRerunHosts(run, sections)
+      const remaining = await fetchRemainingHosts(run, sections)
       if (remaining.length === 0) throw new Error('The run completed on all of its hosts.')
-      await navigate({ to: '/executions/new', search: { again: id, runbook: run.runbook_id, hosts: remaining.join(', ') } })
+      await navigate({ to: '/executions/new', search: { again: run.session_id, runbook: run.runbook_id, hosts: remaining.join(', ') } })
     },
     onError: (error) => toast('wait', 'info', error.message),
   })

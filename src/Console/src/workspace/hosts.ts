@@ -156,7 +156,7 @@ export interface StepTarget {
 }
 
 /** Names of the steps that act on hosts which the runbook names itself, such as a load balancer. */
-const findFixedSteps = (steps: readonly StepTarget[]): string[] =>
+export const findFixedSteps = (steps: readonly StepTarget[]): string[] =>
   steps.flatMap((s) => [...(s.name && s.hosts && !JSON.stringify(s.hosts).includes('{{') ? [s.name] : []), ...findFixedSteps(s.steps ?? [])])
 
 /**

@@ -1,7 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi, Link } from '@tanstack/react-router'
+import { useState } from 'react'
+import { countSteps } from '../../api/brief'
 import { useRunbook, useSessions } from '../../api/queries'
-import { get } from '../../api/request'
 import type { Session } from '../../api/shapes'
 import { Empty, Mark } from '../../design/Mark'
 import { lookOf, sessionLooks } from '../../design/states'
@@ -13,21 +14,18 @@ import { UserText } from '../../workspace/UserText'
 import { factsOf, inputPairs, split, stepPairs, stepText, type Pair, type StepPair } from './differences'
 import { Lines } from './Lines'
 import { mostOutput, mostSteps, outputPairs } from './outputs'
+import { initialStepCount, useComparedRun } from './useComparedRun'
 import './compare.css'
 
 const route = getRouteApi('/executions/compare')
 
-const useRun = (id: number | undefined) =>
-  useQuery({
-    queryKey: ['session', id, 'full'],
-    queryFn: ({ signal }) => get('/api/v1/executions/{id}', { params: { path: { id: id! } }, signal }),
-    enabled: id !== undefined,
-  })
-
 /** Two runs side by side: what was different, and folded what was not. */
 export function ComparePage() {
   const { a, b } = route.useSearch()
-  const [one, other] = [useRun(a), useRun(b)]
+  // The pair of runs for which the user asked to compare all steps.
+  const [expandedPair, setExpandedPair] = useState<string>()
+  const pair = `${a}-${b}`
+  const [one, other] = [useComparedRun(a, expandedPair === pair), useComparedRun(b, expandedPair === pair)]
   const problem = one.error ?? other.error
   if (problem) return <PageProblem error={problem} reset={() => void Promise.all([one.refetch(), other.refetch()])} />
   return (
@@ -44,7 +42,7 @@ export function ComparePage() {
           <p>You can also select Compare on a run’s page to compare it with the runbook’s last completed run.</p>
         </Empty>
       ) : (
-        one.data?.session_id === a && other.data?.session_id === b && <Differences key={`${a}-${b}`} a={one.data} b={other.data} />
+        one.data?.session_id === a && other.data?.session_id === b && <Differences key={pair} a={one.data} b={other.data} isExpanded={expandedPair === pair} onExpand={() => setExpandedPair(pair)} />
       )}
     </div>
   )
@@ -86,8 +84,9 @@ function Run({ which, id, run, like }: { which: 'a' | 'b'; id: number | undefine
   )
 }
 
-function Differences({ a, b }: { a: Session; b: Session }) {
-  const steps = stepPairs(a, b)
+function Differences({ a, b, isExpanded, onExpand }: { a: Session; b: Session; isExpanded: boolean; onExpand: () => void }) {
+  const isPartial = [a, b].some((run) => run.steps.length < countSteps(run))
+  const steps = stepPairs(a, b).slice(0, isPartial ? initialStepCount : undefined)
   const [changed, same] = [steps.filter((s) => s.different), steps.filter((s) => !s.different)]
   return (
     <>
@@ -97,6 +96,14 @@ function Differences({ a, b }: { a: Session; b: Session }) {
         <header>
           <h2>Steps</h2>
         </header>
+        {isPartial && (
+          <p className="inside">
+            Only the first {initialStepCount} steps are compared.{' '}
+            <button type="button" className="link" disabled={isExpanded} onClick={onExpand}>
+              {isExpanded ? 'Loading…' : `Compare all ${count(Math.max(countSteps(a), countSteps(b)), 'step')}`}
+            </button>
+          </p>
+        )}
         {changed.length > 0 && <Steps steps={changed} a={a} b={b} />}
         {same.length > 0 && (
           <details className="inside">
