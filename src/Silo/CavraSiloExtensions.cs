@@ -148,9 +148,7 @@ public static class CavraSiloExtensions
     private static void AddStores(this IServiceCollection services)
     {
         services.AddSingleton<ISessionJournal>(s => new CheckpointedJournal(
-            s.GetRequiredService<SiloStorage>().Storage.Journal,
-            s.GetRequiredService<EvidenceCheckpointService>()
-        ));
+            s.GetRequiredService<SiloStorage>().Storage.Journal, s.GetRequiredService<EvidenceCheckpointService>()));
         services.AddStore(s => s.Evidence);
         services.AddStore(s => s.Targets);
         services.AddStore<ITargetActionReader>(s => s.Targets);
@@ -164,6 +162,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Investigations);
         services.AddStore(s => s.FeatureFlags);
         services.AddStore(s => s.Sessions);
+        services.AddStore(s => s.SessionOverviews);
         services.AddStore(s => s.ApprovalReader);
         services.AddStore(s => s.Audit);
         services.AddStore(s => s.AuditSearch);

@@ -10,9 +10,11 @@ internal sealed partial class ExecutionSession : ISessionViewer
     public async Task<SessionView?> GetViewAsync() =>
         await GetLastKnownSessionAsync() is { } session ? SessionViewBuilder.BuildSessionView(session) : null;
 
-    public async Task<SessionView?> GetBriefViewAsync(TenantId tenant) => (await GetSnapshotAsync(tenant))?.BuildBriefView();
+    public async Task<SessionView?> GetBriefViewAsync(TenantId tenant) =>
+        await ReadOverviewAsync(tenant, overview => overview.View) ?? (await GetSnapshotAsync(tenant))?.BuildBriefView();
 
-    public async Task<StepPage?> ListStepsAsync(TenantId tenant, RunPageQuery query) => (await GetSnapshotAsync(tenant))?.ListSteps(query);
+    public async Task<StepPage?> ListStepsAsync(TenantId tenant, RunPageQuery query) =>
+        await ReadOverviewAsync(tenant, overview => overview.FindPage(query)) ?? (await GetSnapshotAsync(tenant))?.ListSteps(query);
 
     public async Task<RunHostPage?> ListHostsAsync(TenantId tenant, RunPageQuery query) => (await GetSnapshotAsync(tenant))?.ListHosts(query);
 
@@ -40,6 +42,9 @@ internal sealed partial class ExecutionSession : ISessionViewer
             // The session is still active. The caller reads its current state.
         }
     }
+
+    private ValueTask<T?> ReadOverviewAsync<T>(TenantId tenant, Func<SessionOverview, T?> select)
+        where T : class => _overview?.ReadOrLoadSessionAsync(tenant, select) ?? default;
 
     private async ValueTask<SessionSnapshot?> GetSnapshotAsync(TenantId tenant) =>
         await GetLastKnownSessionAsync() is { } session && session.Tenant == tenant ? new(session) : null;

@@ -22,6 +22,7 @@ using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
+using Orleans.Serialization;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -44,6 +45,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     private readonly SessionCommandHandler _commands;
     private readonly SessionVoteHandler _voting;
     private readonly SessionEventBroadcaster _followers;
+    private readonly SessionOverviewCache? _overview;
     private readonly IClusterFormat? _format;
     private readonly IEventPublisher? _publisher;
     private InboxFollowerRegistry? _inboxes;
@@ -64,7 +66,9 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         IChangeRecordReader? changeRecords = null,
         IRegistryDirectory<InventoryHost>? hosts = null,
         IEventPublisher? publisher = null,
-        ShellStateProtector? protector = null
+        ShellStateProtector? protector = null,
+        ISessionOverviewStore? overviews = null,
+        Serializer? serializer = null
     )
     {
         (_format, _publisher) = (format, publisher);
@@ -81,6 +85,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         _commands = new(_context, _stored, _effects, _dispatch, _targets, auditLog);
         _voting = new(_context, _stored, _effects, _deadlines, _targets, approvals, _commands);
         _followers = new(e => SessionLog.LogFollowerRemoved(log, e, _context.Id));
+        _overview = overviews is null || serializer is null ? null : new(_context, _stored, overviews, serializer);
     }
 
     public async Task<SessionReply> ExecuteCommandAsync(SessionCommand command)
@@ -279,6 +284,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     {
         ReleaseWaitersIfEnded();
         _effects.ResetAfterLoad();
+        _overview?.ScheduleSave();
         if (isFirstLoad && _stored.Current is not null) _deadlines.ScheduleImmediateTick();
     }
 
@@ -289,6 +295,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         _effects.HandleCommit(before, after);
         _inboxes?.RemoveExpired();
         _followers.PublishEvents(events);
+        _overview?.ScheduleSave();
         ReleaseWaitersIfEnded();
     }
 

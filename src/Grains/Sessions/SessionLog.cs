@@ -31,4 +31,7 @@ internal static partial class SessionLog
 
     [LoggerMessage(2047, LogLevel.Warning, "Run {SessionId}: a follow-up action was postponed: {Why}")]
     public static partial void LogEffectPostponed(ILogger log, SessionId sessionId, string why);
+
+    [LoggerMessage(2048, LogLevel.Warning, "Run {SessionId}: could not save the run's overview, so the run may take longer to open")]
+    public static partial void LogOverviewNotSaved(ILogger log, Exception e, SessionId sessionId);
 }

@@ -50,12 +50,13 @@ internal sealed partial class StoredSession(
     }
 
     /// <summary>Loads the session if the in-memory state is stale. Returns false if the store cannot be read.</summary>
-    public ValueTask<bool> TryEnsureLoadedAsync()
+    /// <param name="loadHistory">Loads the history in place of the journal.</param>
+    public ValueTask<bool> TryEnsureLoadedAsync(Func<Task<SessionHistory>>? loadHistory = null)
     {
         if (!IsStale) return new(true);
         if (_loading is { } pending)
             return new(pending);
-        var loading = LoadFromJournalAsync();
+        var loading = LoadFromJournalAsync(loadHistory);
         if (!loading.IsCompleted) _loading = loading;
         return new(loading);
     }
@@ -106,11 +107,11 @@ internal sealed partial class StoredSession(
         new(timestamp.UtcTicks - (timestamp.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
 
     // Reads can interleave with a turn, so all callers share a single load. Otherwise a slow load could overwrite newer state.
-    private async Task<bool> LoadFromJournalAsync()
+    private async Task<bool> LoadFromJournalAsync(Func<Task<SessionHistory>>? loadHistory)
     {
         try
         {
-            var history = await journal.LoadHistoryAsync(context.Id);
+            var history = loadHistory is null ? await journal.LoadHistoryAsync(context.Id) : await loadHistory();
             Current = history is null ? null : SessionHistoryFold.ReplayEvents(history);
             _lastHash = history is null ? default : history.Events[^1].Hash;
             IsStale = false;

@@ -78,6 +78,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         var histories = new SessionHistoryLoader(Database, plans, connections.Options.DecryptHistory);
         _sessionIds = new SessionIdAllocator(Database, _sessionIdLock, time);
         Journal = new SessionJournal(_groupCommit, histories, plans);
+        SessionOverviews = new SessionOverviewStore(Database, histories);
         Sessions = new SessionReader(Database, histories, plans, replay);
         Recovery = new RecoveryReader(Database);
         ChainVerifier = new(Database);
@@ -110,8 +111,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         KeptFiles = new ArtifactStore(Database, time);
         SavedObjects = new SavedObjectStore(Database);
         Retention = new RetentionStore(Database);
-        var breakGlass = new BreakGlassStore(Database);
-        (BreakGlass, BreakGlassReader) = (breakGlass, breakGlass);
+        BreakGlass = new BreakGlassStore(Database);
         Notifications = new NotificationOutboxStore(Database);
         NotificationLog = new NotificationHistoryStore(Database, connections.Options.IdempotencyLifetime, time);
         CredentialLeases = new CredentialLedger(Database);
@@ -124,6 +124,8 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     /// <summary>The session event journal. A session change is committed once it is appended here.</summary>
     public ISessionJournal Journal { get; }
+
+    public ISessionOverviewStore SessionOverviews { get; }
 
     /// <summary>Reads sessions on behalf of one tenant.</summary>
     public ISessionReader Sessions { get; }
@@ -222,7 +224,7 @@ public sealed class PostgresStorage : IAsyncDisposable
     /// <summary>Stores break-glass requests for the break-glass grain.</summary>
     public IBreakGlassStore BreakGlass { get; }
 
-    public IBreakGlassReader BreakGlassReader { get; }
+    public IBreakGlassReader BreakGlassReader => (BreakGlassStore)BreakGlass;
 
     /// <summary>The notification outbox, as used by the sender.</summary>
     public INotificationStore Notifications { get; }

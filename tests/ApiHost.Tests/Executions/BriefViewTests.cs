@@ -1,6 +1,9 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Core.Internal;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
@@ -106,6 +109,40 @@ public sealed class BriefViewTests(ApiFixture fixture)
         (page["total"].GetInt32(), page["items"].GetArrayLength(), page["next_cursor"].GetString()).ShouldBe((500, 100, null));
         (await CallToolAsync(tenant, "list_run_hosts", new { run = id, state = "failed", cursor = "600" })).ShouldContain("web-0600");
         (await tenant.Viewer.GetAsync($"{BasePath}/{id}/steps/1/output?host={LargeRolloutSeeder.GetHostName(600)}")).Status.ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task OpenRun_LargeRunIsNotInMemory_RespondsWithoutReplayingEvents()
+    {
+        var tenant = fixture.CreateTenant();
+        await LargeRolloutSeeder.ImportHostsAsync(tenant.Admin.Http, hostCount: 70);
+        await LargeRolloutSeeder.SaveRolloutAsync(tenant.Admin.Http, stepsPerHost: 3);
+        await using var worker = await ConnectSshWorkerAsync(tenant);
+        var id = await tenant.StartSessionAsync(LargeRolloutSeeder.RunbookId);
+        await worker.AcceptNextAssignmentAsync();
+        await tenant.Viewer.WaitForEventAsync(id, "approval.notified");
+        await tenant.Operator.PostAsync($"{BasePath}/{id}/cancel", new { reason = "test" });
+        await tenant.Viewer.WaitForStateAsync(id, "cancelled");
+        string[] paths = [$"{BasePath}/{id}?view=brief", $"{BasePath}/{id}/steps?from=1&limit=20"];
+        var expected = await Task.WhenAll(paths.Select(path => tenant.Viewer.GetAsync(path)));
+        var isSavedSql =
+            $"SELECT count(*)::text FROM session_overviews JOIN execution_sessions USING (session_id, last_event_seq) WHERE session_id = {id}";
+        await new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(20))
+            .UntilAsync(async () => await tenant.Host.QueryScalarAsync(isSavedSql) == "1", "the overview to be saved");
+
+        await tenant.Host.Api.Services.GetRequiredService<IGrainFactory>().GetGrain<ISessionViewer>(id)
+            .AsReference<IGrainManagementExtension>().DeactivateOnIdle();
+        // Any replay fails while the first event has an unknown type.
+        await SetFirstEventTypeAsync("unreadable");
+        var actual = await Task.WhenAll(paths.Select(path => tenant.Viewer.GetAsync(path)));
+        await SetFirstEventTypeAsync(EventTypes.SessionCreated);
+
+        actual.Select(r => r.Text).ShouldBe(expected.Select(r => r.Text));
+        foreach (var path in paths) (await fixture.CreateTenant().Viewer.GetAsync(path)).Status.ShouldBe(404, path);
+        (await tenant.Viewer.GetAsync(paths[1] + "&text=web-0070"))["total"].GetInt32().ShouldBe(3);
+
+        Task SetFirstEventTypeAsync(string type) =>
+            tenant.Host.ExecuteSqlAsync($"UPDATE execution_events SET event_type = '{type}' WHERE session_id = {id} AND event_id = 1");
     }
 
     private static async Task AssertWaitingRolloutAsync(TestTenant tenant, long id)

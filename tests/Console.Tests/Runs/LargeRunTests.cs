@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Microsoft.Playwright;
 
@@ -39,12 +40,30 @@ public sealed class LargeRunTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Region, new() { Name = "Hosts in this run" }).GetByText("300 pending").WaitForAsync();
 
         sizes.Sum(s => s.Bytes).ShouldBeInRange(1, MaxBytes, string.Join('\n', sizes));
+        // Any other request for steps or hosts would make the server replay a run that is not in memory.
+        sizes.Select(s => new Uri(s.Source)).Where(url => url.AbsolutePath.Split('/')[^1] is "steps" or "hosts").Select(url => url.PathAndQuery)
+            .Where(path => path.StartsWith("/api/v1/executions/", StringComparison.Ordinal)).Distinct()
+            .ShouldBe([$"/api/v1/executions/{id}/steps?from=1&limit={SessionOverview.PageSize}"]);
         await page.GetByRole(AriaRole.Button, new() { Name = "Next steps" }).ClickAsync();
         await page.Locator(".step[data-step='40']").WaitForAsync();
         await page.GetByLabel("Find a step by name or host").FillAsync("web-0300");
         await page.GetByText("10 matching steps").WaitForAsync();
         await page.Locator(".step[data-step='3000'] > button").ClickAsync();
         await page.Locator(".step-detail").GetByText("touch /tmp/part-10").WaitForAsync();
+        await AssertComparisonLoadsAllStepsOnDemandAsync(page, id);
+    }
+
+    private static async Task AssertComparisonLoadsAllStepsOnDemandAsync(IPage page, long id)
+    {
+        var fullRequestCount = 0;
+        page.Request += (_, request) => fullRequestCount += request.Url.EndsWith($"/api/v1/executions/{id}", StringComparison.Ordinal) ? 1 : 0;
+
+        await page.GotoAsync($"/executions/compare?a={id}&b={id}");
+        await page.GetByText("200 identical steps").WaitForAsync();
+
+        fullRequestCount.ShouldBe(0);
+        await page.GetByRole(AriaRole.Button, new() { Name = "Compare all 3,000 steps" }).ClickAsync();
+        await page.GetByText("3,000 identical steps").WaitForAsync();
     }
 
     private async Task<long> StartLargeRunAsync(string token)

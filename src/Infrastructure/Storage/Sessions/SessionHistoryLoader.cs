@@ -28,10 +28,9 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         sandbox_profile, idempotency_key, requested_by, created_at
         """;
 
-    private const string SelectStaticRowSql = $"""
-        SELECT {StaticRowColumns}
-        FROM execution_sessions WHERE session_id = $1 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
-        """;
+    internal const string HasEventsSql = "coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')";
+
+    private const string SelectStaticRowSql = $"SELECT {StaticRowColumns} FROM execution_sessions WHERE session_id = $1 AND {HasEventsSql}";
 
     /// <summary>
     /// Loads a session's history up to the given event. Returns null if the session does not exist or retention deleted its events.
@@ -42,6 +41,12 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         if (await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectStaticRowSql, session.Value), ReadStaticRowAsync) is not var (tenant, row))
             return null;
+        return await LoadHistoryAsync(session, tenant, row, upTo);
+    }
+
+    /// <summary>Loads the history of a session whose row has already been read.</summary>
+    internal async Task<SessionHistory> LoadHistoryAsync(SessionId session, TenantId tenant, SessionStaticRow row, long upTo = long.MaxValue)
+    {
         var plan = await plans.GetPlanAsync(tenant, row.PlanDigest);
         var events = await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectEventsSql, session.Value, upTo),

@@ -21,10 +21,13 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
 
     private static readonly StepState[] SummaryHostStates = [StepState.Failed, StepState.Running, StepState.Pending];
 
+    /// <summary>Returns whether the brief form omits some of the plan's steps or hosts.</summary>
+    public static bool IsLargeRun(SessionPlan plan) =>
+        plan.Steps.Length > MaxCompleteSteps || plan.Steps.Sum(s => s.Hosts.IsDefault ? 0 : s.Hosts.Length) > MaxCompleteHostResults;
+
     public SessionView BuildBriefView()
     {
-        var isComplete = session.Steps.Length <= MaxCompleteSteps
-            && session.Plan.Steps.Sum(s => s.Hosts.IsDefault ? 0 : s.Hosts.Length) <= MaxCompleteHostResults;
+        var isComplete = !IsLargeRun(session.Plan);
         var view = isComplete ? SessionViewBuilder.BuildSessionView(session) : BuildExcerpt();
         return view with { Summary = BuildSummary(isComplete) };
     }
