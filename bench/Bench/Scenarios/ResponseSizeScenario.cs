@@ -7,7 +7,8 @@ namespace Cavra.Actors.Bench.Scenarios;
 /// <summary>
 /// The <c>responses</c> scenario: compares the size of the full and the brief form of a rolling update with 10 steps on each of 1,000 hosts.
 /// The worker reports success without running commands. To save time, the run that is measured half done and finished skips nine of each
-/// host's ten steps. Each size is the whole response body; an MCP result contains its JSON twice.
+/// host's ten steps. Each size is the whole response body; an MCP result contains its JSON twice. The scenario ends with
+/// <see cref="FirstOpenMeasurement"/>.
 /// </summary>
 internal sealed class ResponseSizeScenario : IScenario
 {
@@ -44,6 +45,10 @@ internal sealed class ResponseSizeScenario : IScenario
         var finished = await api.SendDirectiveAsync(runs[1], "resume", expectedState: "completed");
         if (RunClient.CountSucceededSteps(finished) != HostCount) throw new InvalidOperationException($"run {runs[1]} did not update every host");
         await MeasureAsync(context, api, "finished", runs[1]);
+
+        // A restarted server would reload the waiting runs in the background.
+        foreach (var run in runs[2..]) await api.CancelAsync(run);
+        await FirstOpenMeasurement.MeasureAsync(context, Name, installation, largeRun: runs[1], warmUpRun: runs[0], cancellationToken);
     }
 
     private async Task MeasureAsync(BenchContext context, RunClient api, string state, long run)
@@ -104,6 +109,12 @@ internal sealed class ResponseSizeScenario : IScenario
         {
             await PostAsync(_operator, $"/{id}/directive", new { directive, reason = "bench" });
             return await WaitForStateAsync(id, expectedState);
+        }
+
+        public async Task CancelAsync(long id)
+        {
+            await PostAsync(_operator, $"/{id}/cancel", new { reason = "bench" });
+            await WaitForStateAsync(id, "cancelled");
         }
 
         public async Task<byte[]> CallToolAsync(string name, object arguments)
