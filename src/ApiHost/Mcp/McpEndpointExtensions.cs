@@ -40,9 +40,8 @@ internal static class McpEndpointExtensions
             .WithTools<RunPageTools>()
             .WithTools<HostTools>()
             .WithTools<InvestigationTools>()
-            .WithMessageFilters(filters => filters.AddOutgoingFilter(LargeToolResultWriter.CreateOutgoingFilter))
             .WithRequestFilters(filters =>
-                filters.AddCallToolFilter(LargeToolResultWriter.CreateToolCallFilter)
+                filters.AddCallToolFilter(LargeToolResultStream.CreateToolCallFilter)
                     .AddCallToolFilter(ToolResultRedactor.CreateToolCallFilter).AddCallToolFilter(ToolSchemaValidator.CreateToolCallFilter)
                     .AddCallToolFilter(AiAgentCallAuditor.CreateToolCallFilter));
         services.PostConfigure<McpServerOptions>(ToolSchemaValidator.CompleteToolSchemas);

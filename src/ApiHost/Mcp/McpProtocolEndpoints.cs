@@ -29,7 +29,7 @@ internal sealed class McpProtocolEndpoints(ApiSettings settings, AiAgentSignInEn
             // Check the origin, so that a page on another site cannot reach this endpoint through a browser on this network (DNS
             // rebinding).
             endpoint.RequestDelegate = context => SocketHandshakeParser.IsAllowedOrigin(context.Request, settings)
-                ? next(context)
+                ? LargeToolResultStream.InvokeAsync(context, next)
                 : ProblemResponseWriter.WriteAsync(context, ApiError.OriginNotAllowed,
                     "Browser requests are allowed only from this server's own origin and configured origins.");
         });
