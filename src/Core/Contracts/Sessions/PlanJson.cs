@@ -39,13 +39,10 @@ public static class PlanJson
     }
 
     /// <summary>Returns the JSON array of the steps, compressed with Brotli.</summary>
-    public static byte[] CompressSteps(ImmutableArray<PlannedStep> steps)
-    {
-        using var compressed = new MemoryStream();
-        using (var brotli = new BrotliStream(compressed, new BrotliCompressionOptions { Quality = BrotliQuality }, leaveOpen: true))
-            JsonSerializer.Serialize(brotli, steps, WireJson.Options);
-        return compressed.ToArray();
-    }
+    public static byte[] CompressSteps(ImmutableArray<PlannedStep> steps) => CompressJson(steps);
+
+    /// <summary>Returns the JSON of the plan, compressed with Brotli.</summary>
+    public static byte[] CompressPlan(SessionPlan plan) => CompressJson(plan);
 
     /// <summary>Reads the result of <see cref="CompressSteps"/>.</summary>
     /// <exception cref="JsonException">The data is damaged, or its JSON is larger than <paramref name="maxBytes"/>.</exception>
@@ -54,7 +51,7 @@ public static class PlanJson
         CurrentInterner.Value = new();
         try
         {
-            EnsureDecompressedSize(compressed, maxBytes);
+            _ = GetDecompressedSize(compressed, maxBytes);
             using var json = new BrotliStream(new MemoryStream(compressed), CompressionMode.Decompress);
             return JsonSerializer.Deserialize<ImmutableArray<PlannedStep>>(json, InterningOptions);
         }
@@ -68,15 +65,28 @@ public static class PlanJson
         }
     }
 
-    private static void EnsureDecompressedSize(byte[] compressed, int maxBytes)
+    /// <summary>Returns the size of compressed JSON after decompression.</summary>
+    /// <exception cref="JsonException">The JSON is larger than <paramref name="maxBytes"/>.</exception>
+    public static long GetDecompressedSize(byte[] compressed, long maxBytes)
     {
         using var json = new BrotliStream(new MemoryStream(compressed), CompressionMode.Decompress);
         var buffer = new byte[16 * 1024];
-        for (var total = 0L; json.Read(buffer) is > 0 and var count;)
+        var total = 0L;
+        while (json.Read(buffer) is > 0 and var count)
         {
             total += count;
             if (total > maxBytes) throw new JsonException($"The steps of the plan are larger than {maxBytes} bytes after decompression.");
         }
+
+        return total;
+    }
+
+    private static byte[] CompressJson<T>(T value)
+    {
+        using var compressed = new MemoryStream();
+        using (var brotli = new BrotliStream(compressed, new BrotliCompressionOptions { Quality = BrotliQuality }, leaveOpen: true))
+            JsonSerializer.Serialize(brotli, value, WireJson.Options);
+        return compressed.ToArray();
     }
 
     private sealed class InterningStepConverter : JsonConverter<PlannedStep>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Wire;
+using Npgsql;
 
 namespace Cavra.Actors.Storage.Approvals;
 
@@ -8,6 +9,7 @@ internal static class ApprovalJsonSerializer
 {
     internal static string Serialize(Approval approval) => JsonSerializer.Serialize(approval, WireJson.Options);
 
-    // The overload for strings would rent a buffer of three times the length, and an approval of 10,000 steps is about 1 MB.
-    internal static Approval Deserialize(string json) => JsonSerializer.Deserialize<Approval>(Encoding.UTF8.GetBytes(json), WireJson.Options)!;
+    // Read the column as UTF-8. An approval of 10,000 steps is about 1 MB, and a string would take five times as much temporary memory.
+    internal static Approval ReadColumn(NpgsqlDataReader reader, int ordinal) =>
+        JsonSerializer.Deserialize<Approval>(reader.GetFieldValue<byte[]>(ordinal), WireJson.Options)!;
 }

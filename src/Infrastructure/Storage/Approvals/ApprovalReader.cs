@@ -76,7 +76,7 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
     {
         var items = new List<ApprovalItem>();
         while (await reader.ReadAsync(cancellationToken))
-            items.Add(new(ApprovalJsonSerializer.Deserialize(reader.GetString(0)), reader.GetStringOrNull(1) is { } id ? new ApprovalId(id) : null));
+            items.Add(new(ApprovalJsonSerializer.ReadColumn(reader, 0), reader.GetStringOrNull(1) is { } id ? new ApprovalId(id) : null));
         return items;
     }
 }

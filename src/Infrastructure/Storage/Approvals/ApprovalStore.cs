@@ -30,7 +30,7 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
     public Task<Approval?> LoadApprovalAsync(ApprovalId id)
         => database.QueryAsSystemAsync(DatabaseExecutor.CreateCommand("SELECT task FROM approval_tasks WHERE approval_id = $1", id.Value),
             async (reader, token)
-            => await reader.ReadAsync(token) ? ApprovalJsonSerializer.Deserialize(reader.GetString(0)) : null);
+            => await reader.ReadAsync(token) ? ApprovalJsonSerializer.ReadColumn(reader, 0) : null);
 
     public ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Npgsql;
@@ -17,6 +16,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
     private readonly PlanRowSet _plans = new();
     private readonly PlanStepRowSet _planSteps = new();
     private readonly List<(string Tenant, string Digest)> _newPlans = [];
+    private readonly List<(string Tenant, string Digest, LargePlanStream Json)> _largePlans = [];
 
     /// <summary>Commits the group and returns the IDs of the sessions whose appends are now durable.</summary>
     internal async Task<HashSet<long>> SendBatchAsync(
@@ -29,7 +29,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
         await using var batch = new NpgsqlBatch(connection);
         AddKeyExpiryCommand(batch, _changes.IdempotencyKeys);
         AddKeyExpiryCommand(batch, _creates.IdempotencyKeys);
-        if (_plans.Count > 0) AddPlanCommands(batch);
+        if (_newPlans.Count > 0) AddPlanCommands(batch);
         // Send updates before inserts, so that a ticket released by one session can be claimed by a new session in the same transaction.
         if (!_changes.IsEmpty) batch.BatchCommands.Add(_changes.BuildCommand());
         if (!_creates.IsEmpty) batch.BatchCommands.Add(_creates.BuildCommand());
@@ -46,8 +46,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
         }
         foreach (var plan in _newPlans) knownPlans.Add(plan);
         // Release the rows of a large plan now, because the lane may stay idle.
-        _plans.Clear();
-        _planSteps.Clear();
+        ClearPlans();
         return committedIds;
     }
 
@@ -55,9 +54,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
     {
         _changes.Clear();
         _creates.Clear();
-        _plans.Clear();
-        _planSteps.Clear();
-        _newPlans.Clear();
+        ClearPlans();
         foreach (var item in pending)
         {
             (item.IsCreate ? _creates : _changes).AddCommit(item);
@@ -69,21 +66,39 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
     {
         if (knownPlans.Contains((tenant, digest)) || _newPlans.Contains((tenant, digest))) return;
         _newPlans.Add((tenant, digest));
-        _plans.Add((tenant, digest, SerializePlan(plan)));
+        if (SessionPlan.IsLarge(plan.Steps)) _largePlans.Add((tenant, digest, new LargePlanStream(plan)));
+        else _plans.Add((tenant, digest, JsonSerializer.SerializeToUtf8Bytes(plan, WireJson.Options)));
         foreach (var step in plan.Steps) _planSteps.Add((tenant, digest, step));
     }
 
-    private static byte[] SerializePlan(SessionPlan plan) => SessionPlan.IsLarge(plan.Steps)
-        ? LargeJsonSerializer.SerializeToUtf8Bytes(plan, (JsonTypeInfo<SessionPlan>)WireJson.Options.GetTypeInfo(typeof(SessionPlan)))
-        : JsonSerializer.SerializeToUtf8Bytes(plan, WireJson.Options);
+    private void ClearPlans()
+    {
+        foreach (var plan in _largePlans) plan.Json.Dispose();
+        _largePlans.Clear();
+        _plans.Clear();
+        _planSteps.Clear();
+        _newPlans.Clear();
+    }
 
     private void AddPlanCommands(NpgsqlBatch batch)
     {
+        foreach (var (tenant, digest, json) in _largePlans)
+        {
+            batch.BatchCommands.Add(new NpgsqlBatchCommand(CommitSqlBuilder.InsertLargePlanSql)
+            {
+                Parameters = { new() { Value = tenant }, new() { Value = digest }, new() { Value = json, NpgsqlDbType = NpgsqlDbType.Bytea } },
+            });
+        }
+
         var nextParameter = 1;
-        var plans = new NpgsqlBatchCommand(
-            CommitSqlBuilder.InsertPlansSql.Replace("{0}", _plans.BuildUnnestSql("p", ref nextParameter), StringComparison.Ordinal));
-        _plans.AddParameters(plans.Parameters);
-        batch.BatchCommands.Add(plans);
+        if (_plans.Count > 0)
+        {
+            var plans = new NpgsqlBatchCommand(
+                CommitSqlBuilder.InsertPlansSql.Replace("{0}", _plans.BuildUnnestSql("p", ref nextParameter), StringComparison.Ordinal));
+            _plans.AddParameters(plans.Parameters);
+            batch.BatchCommands.Add(plans);
+        }
+
         nextParameter = 1;
         var steps = new NpgsqlBatchCommand(
             CommitSqlBuilder.InsertPlanStepsSql.Replace("{0}", _planSteps.BuildUnnestSql("p", ref nextParameter), StringComparison.Ordinal));

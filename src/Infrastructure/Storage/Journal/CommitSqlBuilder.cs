@@ -30,6 +30,10 @@ internal static class CommitSqlBuilder
         SELECT p.tenant_id, p.plan_digest, convert_from(p.plan, 'UTF8')::json FROM {0} ON CONFLICT DO NOTHING
         """;
 
+    internal const string InsertLargePlanSql = """
+        INSERT INTO session_plans (tenant_id, plan_digest, plan) VALUES ($1, $2, convert_from($3, 'UTF8')::json) ON CONFLICT DO NOTHING
+        """;
+
     internal const string InsertPlanStepsSql = """
         INSERT INTO session_plan_steps (tenant_id, plan_digest, step_number, name, phase, sandbox_profile, blast_radius, approval_policy,
             command_payload, rollback_payload)

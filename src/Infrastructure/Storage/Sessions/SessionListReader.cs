@@ -175,7 +175,7 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
     {
         var rows = new List<(long Session, ApprovalView View)>();
         while (await reader.ReadAsync(cancellationToken))
-            rows.Add((reader.GetInt64(0), new ApprovalView(ApprovalJsonSerializer.Deserialize(reader.GetString(1)))));
+            rows.Add((reader.GetInt64(0), new ApprovalView(ApprovalJsonSerializer.ReadColumn(reader, 1))));
         return rows.ToLookup(r => r.Session, r => r.View);
     }
 }
