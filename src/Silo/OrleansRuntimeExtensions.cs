@@ -23,6 +23,9 @@ internal static class OrleansRuntimeExtensions
 
     private const int MaxConnections = 10;
 
+    // Orleans allocates the cache's tables at startup, which takes 19 MB for the default of one million entries.
+    private const int MaxCachedGrainLocations = 100_000;
+
     // Orleans declares a silo dead after this many consecutive unanswered probes.
     private const int MaxMissedProbes = 3;
 
@@ -55,6 +58,7 @@ internal static class OrleansRuntimeExtensions
         if (settings.TracesGrainCalls) silo.AddActivityPropagation();
         // Register after Orleans' providers: the last one to set a property wins.
         silo.Services.AddSingleton<Orleans.Metadata.IGrainPropertiesProvider, ReleasedGrainNameProvider>();
+        silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = MaxCachedGrainLocations);
         if (cluster.IsShared)
         {
             silo.Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = (cluster.Id, cluster.Id));
