@@ -24,7 +24,9 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
     /// <summary>Starts the SSH server and an installation, runs the measurements, and stops both.</summary>
     internal static async Task UseAsync(Func<BenchFleet, Task> measure, CancellationToken cancellationToken)
     {
-        await using var machine = await SshHostFixture.StartAsync(new SshHostOptions(MachineName));
+        // A test host starts two processes for each log line, and the baseline logs more lines than Cavra, which would favor Cavra.
+        var machineOptions = new SshHostOptions(MachineName) { ExtraSshdConfig = "LogLevel ERROR" };
+        await using var machine = await SshHostFixture.StartAsync(machineOptions);
         var addresses = await machine.AddAddressesAsync(MachineName, AddressCount);
         var folder = Directory.CreateTempSubdirectory("cavra-bench-fleet-").FullName;
         try
