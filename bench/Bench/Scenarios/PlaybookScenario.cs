@@ -17,7 +17,8 @@ internal sealed class PlaybookScenario : IScenario
 {
     private const int HostCount = 3;
     private const int TaskCount = 8;
-    private const int Rounds = 5;
+    private const int ColdRounds = 3;
+    private const int Rounds = 7;
     private const int LargeFolderFileCount = 5000;
     private const int LargeFolderFileBytes = 8 * 1024;
     private const double TargetRatio = 1.1;
@@ -49,31 +50,55 @@ internal sealed class PlaybookScenario : IScenario
     private async Task CompareAsync(
         BenchContext context, RunningInstallation installation, SshHostFixture hosts, string folder, CancellationToken cancellationToken)
     {
-        var (bare, small, large) = (new LatencySamples(), new LatencySamples(), new LatencySamples());
-        var (smallRatios, largeRatios) = (new LatencySamples(), new LatencySamples());
-        // The first round warms up the JIT compiler, the page cache and the worker's folder cache.
-        for (var round = -1; round < Rounds; round++)
-        {
-            var smallTime = await MeasureSessionAsync(installation, "small", cancellationToken);
-            var bareTime = await MeasureAnsibleAsync(hosts, folder, cancellationToken);
-            var largeTime = await MeasureSessionAsync(installation, "large", cancellationToken);
-            if (round < 0) continue;
-            bare.Add([bareTime.TotalMilliseconds]);
-            small.Add([smallTime.TotalMilliseconds]);
-            large.Add([largeTime.TotalMilliseconds]);
-            smallRatios.Add([smallTime / bareTime]);
-            largeRatios.Add([largeTime / bareTime]);
-        }
+        // The first round fills the page cache and the worker's folder cache.
+        await MeasureRoundsAsync(1);
+        var cold = await MeasureRoundsAsync(ColdRounds);
+        await WarmUpAsync(installation, context.WarmUpDuration, cancellationToken);
+        var warm = await MeasureRoundsAsync(Rounds);
 
-        const int ExpectedTasks = (Rounds + 1) * 3 * TaskCount;
+        const int ExpectedTasks = (1 + ColdRounds + Rounds) * 3 * TaskCount;
         if (hosts.All.FirstOrDefault(host => Directory.GetFiles(Path.Combine(host.Root, "tmp"), "task-*").Length != ExpectedTasks) is { } skipped)
             throw new InvalidOperationException($"{skipped.Name} did not run exactly {ExpectedTasks} tasks");
-        var (ratio, largeRatio) = (smallRatios.GetPercentile(50), largeRatios.GetPercentile(50));
-        context.AddMeasurement(Name, "ansible-playbook, median", bare.GetPercentile(50), "ms");
-        context.AddMeasurement(Name, "Cavra, median", small.GetPercentile(50), "ms");
+        var ratio = GetMedian(warm, round => round.Small / round.Bare);
+        context.AddMeasurement(Name, "ansible-playbook, median", GetMedian(warm, round => round.Bare.TotalMilliseconds), "ms");
+        context.AddMeasurement(Name, "Cavra, median", GetMedian(warm, round => round.Small.TotalMilliseconds), "ms");
         context.AddMeasurement(Name, "time over ansible-playbook", ratio, "x", "<= 1.1", ratio <= TargetRatio);
-        context.AddMeasurement(Name, "folder of 5,000 files, median", large.GetPercentile(50), "ms");
-        context.AddMeasurement(Name, "folder of 5,000 files, time over ansible-playbook", largeRatio, "x");
+        context.AddMeasurement(Name, "on a server that has just started, time over ansible-playbook", GetMedian(cold, r => r.Small / r.Bare), "x");
+        context.AddMeasurement(Name, "folder of 5,000 files, median", GetMedian(warm, round => round.Large.TotalMilliseconds), "ms");
+        context.AddMeasurement(Name, "folder of 5,000 files, time over ansible-playbook", GetMedian(warm, round => round.Large / round.Bare), "x");
+
+        async Task<List<RoundTimes>> MeasureRoundsAsync(int count)
+        {
+            var rounds = new List<RoundTimes>();
+            while (rounds.Count < count)
+            {
+                rounds.Add(new(
+                    await MeasureSessionAsync(installation, "small", cancellationToken),
+                    await MeasureAnsibleAsync(hosts, folder, cancellationToken),
+                    await MeasureSessionAsync(installation, "large", cancellationToken)));
+            }
+
+            return rounds;
+        }
+    }
+
+    /// <summary>Runs other work first, as the other scenarios do, because a new server spends much of its time on JIT compilation.</summary>
+    private static async Task WarmUpAsync(RunningInstallation installation, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        await BenchInstallation.PutRunbookAsync(
+            installation, "rb-bench-warm-up", LiveEventsScenario.BuildSingleStepRunbook("rb-bench-warm-up", """["/usr/bin/uname"]"""));
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration;)
+        {
+            var session = await BenchSessionClient.StartSessionAsync(installation, "rb-bench-warm-up", cancellationToken: cancellationToken);
+            await BenchSessionClient.WaitForSessionEndAsync(installation, session, cancellationToken);
+        }
+    }
+
+    private static double GetMedian(List<RoundTimes> rounds, Func<RoundTimes, double> getValue)
+    {
+        var samples = new LatencySamples();
+        samples.Add([.. rounds.Select(getValue)]);
+        return samples.GetPercentile(50);
     }
 
     private static async Task<TimeSpan> MeasureSessionAsync(RunningInstallation installation, string name, CancellationToken cancellationToken)
@@ -190,4 +215,6 @@ internal sealed class PlaybookScenario : IScenario
         if (process.ExitCode != 0)
             throw new InvalidOperationException($"{program} exited with code {process.ExitCode}: {await error}{await output}");
     }
+
+    private sealed record RoundTimes(TimeSpan Small, TimeSpan Bare, TimeSpan Large);
 }

@@ -12,7 +12,6 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal sealed class RepeatedCommandScenario : IScenario
 {
     private const int ColdIterations = 11;
-    private const int WarmUpDurationFactor = 10;
     private const int Iterations = 30;
     private const double MaxRatio = 0.4;
     private const string HostName = "web-1";
@@ -35,7 +34,7 @@ internal sealed class RepeatedCommandScenario : IScenario
         var (coldTimes, coldSshTimes) = await CompareAsync(cavra, ssh, ColdIterations, cancellationToken);
         // Just-in-time compilation dominates a new server's first commands, so warm it up as the other scenarios do.
         var commandCount = ColdIterations + Iterations;
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < context.Duration * WarmUpDurationFactor; commandCount++)
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < context.WarmUpDuration; commandCount++)
             await RunProgramAsync(cavra, cancellationToken);
         var (cavraTimes, sshTimes) = await CompareAsync(cavra, ssh, Iterations, cancellationToken);
 
