@@ -11,7 +11,8 @@ namespace Cavra.Actors.Bench.Scenarios;
 /// </summary>
 internal sealed class BuildComparisonScenario(string checkout) : IScenario
 {
-    private const int Rounds = 4;
+    private const int ThroughputRounds = 10;
+    private const int RestartRounds = 4;
 
     // The current output directory, then the one used by older builds that had two runtimes.
     private static readonly string[] BuildDirectories = ["artifacts/bin", "artifacts/embedded/bin"];
@@ -40,9 +41,11 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
             await BenchInstallation.WaitForWorkersAsync(side.Installation, 1);
         }
 
-        foreach (var side in sides)
-            await NoopSessionLoadGenerator.MeasureThroughputAsync(side.Installation, 64, context.WarmUpDuration, cancellationToken);
-        for (var n = 0; n < Rounds; n++)
+        // Alternate during the warm-up too. A server unloads its runs two minutes after they end, and both builds must be equally busy with that.
+        for (var n = 0; n < context.WarmUpDuration / context.Duration; n++)
+            foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
+                await NoopSessionLoadGenerator.MeasureThroughputAsync(side.Installation, 64, context.Duration, cancellationToken);
+        for (var n = 0; n < ThroughputRounds; n++)
             foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
                 await side.MeasureThroughputAsync(context.Duration, cancellationToken);
         RecordComparison(context, "sessions/s at 64", sides, s => s.Sessions / s.Seconds, "1/s", ">= 0.93", ratio => ratio >= 0.93);
@@ -52,7 +55,7 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
         RecordComparison(context, "of it PostgreSQL", sides, s => s.Cpu.Postgres / s.Sessions, "us");
         RecordComparison(context, "p50 at 1", sides, s => s.SingleClientLatencies.GetPercentile(50), "ms");
 
-        for (var n = 0; n < Rounds; n++)
+        for (var n = 0; n < RestartRounds; n++)
             foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
                 await side.MeasureRestartAsync(cancellationToken);
         RecordComparison(context, "API ready after a restart", sides, s => s.StartupTimes.GetPercentile(50), "s");
