@@ -31,6 +31,7 @@ internal static class ApiProgram
 
             var apiSettings = ApiSettings.Read(configuration, Environment.CurrentDirectory);
             settings = apiSettings;
+            NativeHeap.ReleaseLargeBlocksOnFree();
             using var idleMemory = IdleMemoryTrimmer.Start();
             await using var server = await ApiServer.StartAsync(apiSettings, configuration);
             await server.WaitForShutdownAsync();

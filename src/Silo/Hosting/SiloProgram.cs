@@ -74,6 +74,7 @@ public static class SiloProgram
             return;
         }
 
+        NativeHeap.ReleaseLargeBlocksOnFree();
         using var idleMemory = IdleMemoryTrimmer.Start();
         await using var server = new ServerHost(settings, configuration);
         await server.StartWithoutApiAsync(server.CreateBuilder(serviceName));
