@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 
@@ -17,6 +18,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
     private readonly Dictionary<string, string> _stepNames = session.GetItems("steps").ToDictionary(s => s.GetText("step_number"), s => s.GetText("name"));
     private readonly bool _isLargeRun = BriefResponseReader.IsExcerpt(session);
     private (int Step, string Heading)? _section;
+    private bool _canLoadStepNames = BriefResponseReader.IsExcerpt(session) && !call.Printer.IsJson;
     private bool _hasRemovedOutput;
 
     internal static Command Create(CliContext context)
@@ -76,10 +78,21 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
     /// <summary>Loads the name of a step that the brief form omitted, together with the other names on its page.</summary>
     private async Task LoadStepNameAsync(long id, int step, bool follow)
     {
-        if (!_isLargeRun || call.Printer.IsJson || _stepNames.ContainsKey(step.ToString(CultureInfo.InvariantCulture))) return;
-        var limit = stepFilter is null && hostFilter is null ? StepPageSize : 1;
-        var page = await GetWithReconnectAsync(RunCommands.GetSessionPath(id, $"/steps?from={step - ((step - 1) % limit)}&limit={limit}"), follow);
-        foreach (var item in page.GetItems("items")) _stepNames[item.GetText("step_number")] = item.GetText("name");
+        if (!_canLoadStepNames || _stepNames.ContainsKey(step.ToString(CultureInfo.InvariantCulture))) return;
+        var query = stepFilter is not null ? $"from={step}&limit=1"
+            : hostFilter is not null ? $"from={step}&limit={StepPageSize}&host={Uri.EscapeDataString(hostFilter)}"
+            : $"from={step - ((step - 1) % StepPageSize)}&limit={StepPageSize}";
+        try
+        {
+            var page = await GetWithReconnectAsync(RunCommands.GetSessionPath(id, $"/steps?{query}"), follow);
+            foreach (var item in page.GetItems("items")) _stepNames[item.GetText("step_number")] = item.GetText("name");
+            _stepNames.TryAdd(step.ToString(CultureInfo.InvariantCulture), "");
+        }
+        catch (CliFailureException e) when (e is not LoginRequiredException)
+        {
+            // During an upgrade, a server of the previous release lacks this route. Print the remaining logs without the missing names.
+            _canLoadStepNames = false;
+        }
     }
 
     private async Task<JsonElement> GetWithReconnectAsync(string path, bool follow)
@@ -122,7 +135,8 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
     private void PrintChunk(int step, JsonElement payload)
     {
         var suffix = payload.IsTrue("is_rollback") ? " (rollback)" : payload.GetInt64OrNull("attempt") is > 1 and var n ? $" (attempt {n})" : "";
-        var heading = $"==> step {step}: {_stepNames.GetValueOrDefault(step.ToString(CultureInfo.InvariantCulture))}{suffix}";
+        var name = _stepNames.GetValueOrDefault(step.ToString(CultureInfo.InvariantCulture));
+        var heading = $"==> step {step}{(string.IsNullOrEmpty(name) ? "" : $": {name}")}{suffix}";
         if (_section?.Heading != heading)
         {
             FlushSection();

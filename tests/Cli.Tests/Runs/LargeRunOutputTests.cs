@@ -101,9 +101,10 @@ public sealed class LargeRunOutputTests
     [Theory]
     [InlineData("", "/steps?from=4801&limit=200")]
     [InlineData("&step=4950", "/steps?from=4950&limit=1", "--step", "4950")]
+    [InlineData("", "/steps?from=4950&limit=200&host=web-495", "--host", "web-495")]
     public async Task RunLogs_OutputOfOmittedStep_LoadsOnlyItsName(string eventFilter, string stepsPath, params string[] options)
     {
-        var output = ApiResponseSamples.BuildEvent(2, "execution.step.output", """{"chunk_type":"stdout","data":"done\n"}""", step: 4950);
+        var output = BuildOutputEvent(2, step: 4950);
         await using var api = (await StandInApi.StartAsync())
             .AddResponse(GetRunRoute, BriefRun)
             .AddResponse($"{GetRunRoute}/events?since=0&limit=1000{eventFilter}", $$"""{"events":[{{output}}],"next":2}""")
@@ -112,8 +113,22 @@ public sealed class LargeRunOutputTests
 
         (await cli.RunAsync(["run", "logs", "7", .. options])).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldBe("==> step 4950: Restart (web-495)\ndone\n");
+        cli.Out.ShouldBe($"==> step 4950: Restart (web-495)\n{(options.Contains("--host") ? "" : "web-495 | ")}done\n");
         api.Requests.Select(r => r.IsBrief).ShouldBe([true, false, false]);
+    }
+
+    [Fact]
+    public async Task RunLogs_ServerWithoutStepsRoute_PrintsLogsWithoutNames()
+    {
+        var events = $$"""{"events":[{{BuildOutputEvent(1, step: 4950)}},{{BuildOutputEvent(2, step: 6000)}}],"next":2}""";
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse(GetRunRoute, BriefRun).AddResponse($"{GetRunRoute}/events?since=0&limit=1000", events);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "logs", "7")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldBe("==> step 4950\nweb-495 | done\n==> step 6000\nweb-495 | done\n");
+        api.Requests.Count.ShouldBe(3);
     }
 
     [Fact]
@@ -127,4 +142,7 @@ public sealed class LargeRunOutputTests
         api.GetSingleRequest("GET", "/api/v1/executions/7/hosts?limit=50&state=failed");
         cli.Error.ShouldContain("the server is too old for this command");
     }
+
+    private static string BuildOutputEvent(int id, int step) =>
+        ApiResponseSamples.BuildEvent(id, "execution.step.output", """{"chunk_type":"stdout","data":"done\n","host":"web-495"}""", step: step);
 }
