@@ -44,7 +44,7 @@ internal sealed partial class ExecutionSession : ISessionViewer
     }
 
     private ValueTask<T?> ReadOverviewAsync<T>(TenantId tenant, Func<SessionOverview, T?> select)
-        where T : class => _overview?.ReadOrLoadSessionAsync(tenant, select) ?? default;
+        where T : class => _overview?.ReadOverviewOrLoadSessionAsync(tenant, select) ?? default;
 
     private async ValueTask<SessionSnapshot?> GetSnapshotAsync(TenantId tenant) =>
         await GetLastKnownSessionAsync() is { } session && session.Tenant == tenant ? new(session) : null;

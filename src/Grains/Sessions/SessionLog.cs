@@ -34,4 +34,7 @@ internal static partial class SessionLog
 
     [LoggerMessage(2048, LogLevel.Warning, "Run {SessionId}: could not save the run's overview, so the run may take longer to open")]
     public static partial void LogOverviewNotSaved(ILogger log, Exception e, SessionId sessionId);
+
+    [LoggerMessage(2049, LogLevel.Warning, "Run {SessionId}: could not read the run's stored overview, so its events are replayed instead")]
+    public static partial void LogOverviewUnreadable(ILogger log, Exception e, SessionId sessionId);
 }

@@ -17,12 +17,13 @@ internal sealed class SessionOverviewCache(SessionContext context, StoredSession
     /// Reads a part of the overview if the session is not in memory. Returns null if the caller must read the session instead. In that case,
     /// this method loads the session from the row that it has just read, so that a session without an overview costs no extra query.
     /// </summary>
-    public async ValueTask<T?> ReadOrLoadSessionAsync<T>(TenantId tenant, Func<SessionOverview, T?> select)
+    public async ValueTask<T?> ReadOverviewOrLoadSessionAsync<T>(TenantId tenant, Func<SessionOverview, T?> select)
         where T : class
     {
         if (stored is not { Current: null, IsStale: true }) return null;
         if (await store.FindSessionAsync(context.Id, SessionOverviewBuilder.BuildId) is not { } lookup) return null;
-        var overview = lookup.Tenant == tenant && lookup.Overview is { } content ? serializer.Deserialize<SessionOverview>(content) : null;
+        var overview = lookup.Tenant == tenant && lookup.Overview is { } content ? DeserializeOrNull(content) : null;
+        if (overview is not null) _savedSeq = overview.View.LastEventSeq;
         if (overview is not null && select(overview) is { } result) return result;
         return await stored.TryEnsureLoadedAsync(() => store.LoadHistoryAsync(lookup)) ? null : throw new StoreUnavailableException();
     }
@@ -31,6 +32,20 @@ internal sealed class SessionOverviewCache(SessionContext context, StoredSession
     public void ScheduleSave()
     {
         if (!_isSaving && stored.Current is { } session && SessionPlan.IsLarge(session.Plan.Steps)) _ = SaveAsync();
+    }
+
+    // An overview is only a cache, so a damaged one must not prevent reading the session. The next save replaces it.
+    private SessionOverview? DeserializeOrNull(byte[] content)
+    {
+        try
+        {
+            return serializer.Deserialize<SessionOverview>(content);
+        }
+        catch (Exception e)
+        {
+            SessionLog.LogOverviewUnreadable(context.Log, e, context.Id);
+            return null;
+        }
     }
 
     // Saves again if the session changes during a save.

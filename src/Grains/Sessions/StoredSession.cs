@@ -50,7 +50,7 @@ internal sealed partial class StoredSession(
     }
 
     /// <summary>Loads the session if the in-memory state is stale. Returns false if the store cannot be read.</summary>
-    /// <param name="loadHistory">Loads the history in place of the journal.</param>
+    /// <param name="loadHistory">An optional loader to use instead of the journal.</param>
     public ValueTask<bool> TryEnsureLoadedAsync(Func<Task<SessionHistory>>? loadHistory = null)
     {
         if (!IsStale) return new(true);

@@ -130,8 +130,7 @@ public sealed class BriefViewTests(ApiFixture fixture)
         await new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(20))
             .UntilAsync(async () => await tenant.Host.QueryScalarAsync(isSavedSql) == "1", "the overview to be saved");
 
-        await tenant.Host.Api.Services.GetRequiredService<IGrainFactory>().GetGrain<ISessionViewer>(id)
-            .AsReference<IGrainManagementExtension>().DeactivateOnIdle();
+        await UnloadSessionAsync();
         // Any replay fails while the first event has an unknown type.
         await SetFirstEventTypeAsync("unreadable");
         var actual = await Task.WhenAll(paths.Select(path => tenant.Viewer.GetAsync(path)));
@@ -140,6 +139,16 @@ public sealed class BriefViewTests(ApiFixture fixture)
         actual.Select(r => r.Text).ShouldBe(expected.Select(r => r.Text));
         foreach (var path in paths) (await fixture.CreateTenant().Viewer.GetAsync(path)).Status.ShouldBe(404, path);
         (await tenant.Viewer.GetAsync(paths[1] + "&text=web-0070"))["total"].GetInt32().ShouldBe(3);
+
+        // A damaged overview is ignored and replaced.
+        await UnloadSessionAsync();
+        await tenant.Host.ExecuteSqlAsync($"UPDATE session_overviews SET content = substring(content FOR 20) WHERE session_id = {id}");
+        (await tenant.Viewer.GetAsync(paths[0])).Text.ShouldBe(expected[0].Text);
+        await new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(20))
+            .UntilAsync(async () => await tenant.Host.QueryScalarAsync(isSavedSql + " AND length(content) > 20") == "1", "a new overview");
+
+        ValueTask UnloadSessionAsync() => tenant.Host.Api.Services.GetRequiredService<IGrainFactory>().GetGrain<ISessionViewer>(id)
+            .AsReference<IGrainManagementExtension>().DeactivateOnIdle();
 
         Task SetFirstEventTypeAsync(string type) =>
             tenant.Host.ExecuteSqlAsync($"UPDATE execution_events SET event_type = '{type}' WHERE session_id = {id} AND event_id = 1");

@@ -24,7 +24,7 @@ public sealed class LargeSessionTests
     }
 
     [Fact]
-    public void ShouldStore_OnlyLargeIdleSessionWithoutShellState_ReturnsTrue()
+    public void ShouldStore_VariousSessions_AcceptsOnlyLargeIdleOnesWithoutShellState()
     {
         var idle = new SessionScenario(Steps(201));
         var shellPlan = idle.Current.Plan with { Steps = idle.Current.Plan.Steps.SetItem(0, Step(1) with { Terminal = new() }) };

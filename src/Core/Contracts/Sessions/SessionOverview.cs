@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What the console requests when it opens a large run. It is stored so that these requests need not replay the run.</summary>
+/// <summary>The responses that the console needs to open a large run. They are stored to avoid a replay.</summary>
 /// <param name="View">The brief form of the run.</param>
 /// <param name="Pages">Unfiltered pages of steps.</param>
 [GenerateSerializer, Alias("cavra.session-overview"), Immutable]

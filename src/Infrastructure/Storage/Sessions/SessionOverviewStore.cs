@@ -19,7 +19,7 @@ internal sealed class SessionOverviewStore(DatabaseExecutor database, SessionHis
         SELECT session_id, last_event_seq, $3, $4 FROM execution_sessions
         WHERE session_id = $1 AND last_event_seq = $2 AND {SessionHistoryLoader.HasEventsSql} FOR SHARE
         ON CONFLICT (session_id) DO UPDATE SET last_event_seq = excluded.last_event_seq, build_id = excluded.build_id, content = excluded.content
-        WHERE (o.last_event_seq, o.build_id) <> (excluded.last_event_seq, excluded.build_id)
+        WHERE (o.last_event_seq, o.build_id, o.content) <> (excluded.last_event_seq, excluded.build_id, excluded.content)
         """;
 
     public Task<SessionLookup?> FindSessionAsync(SessionId session, string buildId) => database.QueryAsSystemAsync(

@@ -3,7 +3,7 @@ import { getBriefRun, isExcerpt } from '../../api/brief'
 import { get } from '../../api/request'
 import type { Session } from '../../api/shapes'
 
-/** The number of steps of a large run that are compared until the user asks for all. It is the most that a small run can have. */
+/** The number of steps compared by default. It equals the step limit of a small run on the server. */
 export const initialStepCount = 200
 
 async function getRunWithFirstSteps(id: number, signal: AbortSignal): Promise<Session> {
