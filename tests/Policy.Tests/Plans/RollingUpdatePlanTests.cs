@@ -1,5 +1,5 @@
+using System.IO.Compression;
 using System.Security.Cryptography;
-using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
@@ -268,8 +268,8 @@ public sealed class RollingUpdatePlanTests
         plan.Digest.ShouldBe(Convert.ToHexStringLower(SHA256.HashData(hashed)));
         foreach (var copy in new[] { plan, stored, sent })
         {
-            LargeJsonSerializer.SerializeToUtf8Bytes(copy, (JsonTypeInfo<SessionPlan>)WireJson.Options.GetTypeInfo(typeof(SessionPlan)))
-                .AsSpan().SequenceEqual(json).ShouldBeTrue();
+            using var decompressed = new BrotliStream(new MemoryStream(PlanJson.CompressPlan(copy)), CompressionMode.Decompress);
+            SHA256.HashData(decompressed).ShouldBe(SHA256.HashData(json));
             var (firstRestart, secondRestart) = (copy.Steps[2], copy.Steps[5]);
             secondRestart.Command.ShouldBeSameAs(firstRestart.Command);
             secondRestart.Rollback.ShouldBeSameAs(firstRestart.Rollback);
