@@ -101,12 +101,17 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
     /// <summary>Masks the secrets in a complete text.</summary>
     public string MaskText(string text)
     {
+        if (text.Length == 0) return text;
         var stream = Interlocked.Exchange(ref _cachedStream, null) ?? OpenStream();
         try
         {
-            var masked = Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(text))) + Encoding.UTF8.GetString(stream.Complete());
+            var bytes = Encoding.UTF8.GetBytes(text);
+            var head = stream.Append(bytes);
+            // Most texts contain no secret. Until something is masked, the output equals the input and does not need to be decoded.
+            var (headLength, maskedHead) = (head.Length, stream.HasMasked ? Encoding.UTF8.GetString(head) : null);
+            var tail = stream.Complete();
             // Return the original text if nothing was masked, so that lone surrogates are preserved.
-            return stream.HasMasked ? masked : text;
+            return stream.HasMasked ? (maskedHead ?? Encoding.UTF8.GetString(bytes, 0, headLength)) + Encoding.UTF8.GetString(tail) : text;
         }
         finally
         {

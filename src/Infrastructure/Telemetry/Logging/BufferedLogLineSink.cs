@@ -5,7 +5,7 @@ namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
 /// Writes log lines in batches on a dedicated thread, so that callers never block on a disk or on standard output. Lines are flushed within
-/// 10 ms. If the destination cannot keep up, lines are dropped and a warning reports how many.
+/// 50 ms. If the destination cannot keep up, lines are dropped and a warning reports how many.
 /// </summary>
 public sealed class BufferedLogLineSink : IDisposable
 {
@@ -14,7 +14,7 @@ public sealed class BufferedLogLineSink : IDisposable
 
     private const int InitialBufferSize = 64 * 1024;
     private const int MaxRetainedBufferSize = 1024 * 1024;
-    private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
     private readonly object _lock = new();
     private readonly Action<ReadOnlySpan<byte>> _write;

@@ -13,13 +13,13 @@ internal sealed record LogFieldName(string Text, bool IsSecret)
     private static readonly string[] SecretSuffixes =
         ["password", "passphrase", "secret", "token", "api_key", "private_key", "authorization", "connection_string"];
 
-    internal static LogFieldName FromPropertyName(string property)
+    internal static LogFieldName FromPropertyName(string property) => Cache.TryGetValue(property, out var name) ? name : CreateAndCache(property);
+
+    private static LogFieldName CreateAndCache(string property)
     {
-        if (Cache.TryGetValue(property, out var name))
-            return name;
         var text = JsonNamingPolicy.SnakeCaseLower.ConvertName(property);
         // Libraries use names such as {Message}, and many JSON readers reject an object with a duplicate member.
-        name = new(
+        var name = new LogFieldName(
             text is "timestamp" or "level" or "message" or "exception" ? "given_" + text : text,
             SecretSuffixes.Any(suffix => text.EndsWith(suffix, StringComparison.Ordinal)));
         if (Cache.Count < MaxCachedNames) Cache[property] = name;

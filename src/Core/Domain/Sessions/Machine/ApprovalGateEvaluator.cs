@@ -96,7 +96,7 @@ internal static class ApprovalGateEvaluator
     /// </summary>
     public static string ComputeApprovalDigest(Session session, ImmutableArray<int> steps, ImmutableArray<int> attempts, string? worker)
     {
-        var text = new StringBuilder(160 + (steps.Length * 80)).Append(
+        var text = new StringBuilder(320 + (steps.Length * 80)).Append(
             CultureInfo.InvariantCulture,
             $"cavra.gate.v2\n{session.Tenant.Value}\n{session.Id.Value}\n{worker}\n{session.Plan.PolicyRevision}\n{session.Plan.RunbookId} {session.Plan.RunbookVersion} {session.Plan.RunbookDigest}\n"
         );

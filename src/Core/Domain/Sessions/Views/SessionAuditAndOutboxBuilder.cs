@@ -115,7 +115,7 @@ internal static class SessionAuditAndOutboxBuilder
 
     private static string BuildPayloadJson(Session session, long seq, SessionEvent sessionEvent, string? type = null, OpenQuestion? open = null)
     {
-        var buffer = new ArrayBufferWriter<byte>(256);
+        var buffer = new ArrayBufferWriter<byte>(1024);
         using (var json = new Utf8JsonWriter(buffer))
         {
             json.WriteStartObject();
