@@ -8,6 +8,7 @@ using Cavra.Actors.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
@@ -29,7 +30,9 @@ internal sealed class MemoryUsageScenario : IScenario
         File.SetUnixFileMode(folder, File.GetUnixFileMode(folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton(TimeProvider.System);
-        builder.Services.AddCavraSilo(new ConfigurationBuilder().Build(), folder);
+        var configuration = new ConfigurationBuilder().Build();
+        var storage = CavraSiloExtensions.OpenStorage(configuration, folder, "bench", TimeProvider.System, NullLoggerFactory.Instance);
+        builder.Services.AddCavraSilo(configuration, folder, storage);
         using (var host = builder.Build())
         {
             await host.StartAsync(cancellationToken);
