@@ -86,7 +86,13 @@ public class SessionGrainTimeoutTests
         await using var host = await StartAsync();
         var command = await host.RunToFirstCommandAsync(Steps(1));
         host.StandIns.IsCommandQueued = true;
-        AdvanceMinutes(host, 10);
+        for (var minute = 0; minute < 10; minute++)
+        {
+            // Let each timer tick finish, so that the time does not change while the grain sets its next timer.
+            AdvanceMinutes(host, 1);
+            await host.Session.ExplainWaitAsync();
+        }
+
         var explanation = (await host.Session.ExplainWaitAsync())!;
         (explanation.WaitingFor, explanation.Workers.ShouldHaveSingleItem().Rule).ShouldBe(("a free slot for step 1 on worker worker-a", "full"));
 
