@@ -5,8 +5,13 @@ using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
+/// <summary>These tests run alone because one of them measures the memory of the whole process.</summary>
+[CollectionDefinition(CollectionName, DisableParallelization = true)]
+[Collection(CollectionName)]
 public sealed class StepOutputPumpTests
 {
+    private const string CollectionName = "output pump";
+
     [Fact]
     public async Task E06_PumpStream_HundredMegabyteLine_TruncatesWithBoundedMemory()
     {
