@@ -27,8 +27,11 @@ public static class FormatLevel
     /// <summary>Steps and events carry the additional data that the read-only, approval and rollback checks need.</summary>
     public const int Seventh = 7;
 
+    /// <summary>Runs and steps carry the data that binds an approval to what happens when the step runs.</summary>
+    public const int Eighth = 8;
+
     /// <summary>The newest level that this release supports.</summary>
-    public const int Newest = Seventh;
+    public const int Newest = Eighth;
 
     /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";
