@@ -144,6 +144,7 @@ internal sealed class SessionPlanner(
             request.Actor.Person,
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true },
+            IsScheduled: request.Origin?.Source == SessionSource.Schedule,
             CanDeferReadChecks: format is null or { Level: >= FormatLevel.Seventh }
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
@@ -162,6 +163,7 @@ internal sealed class SessionPlanner(
             Mode = request.ValidationMode,
             ApproveOnce = request.ApproveOnce,
             IsReadOnly = request.OnlyReads,
+            IsScheduled = key.IsScheduled,
             CanDeferReadChecks = key.CanDeferReadChecks,
             InputsJson = request.InputsJson,
             SharedTerminal = request.Command?.Block?.Terminal,

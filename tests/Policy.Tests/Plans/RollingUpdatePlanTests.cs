@@ -132,6 +132,27 @@ public sealed class RollingUpdatePlanTests
         plan.Steps[7].Rollout.ShouldBe(new Rollout(2, 2, 0));
     }
 
+    [Theory]
+    [InlineData("1", OnFailure.Fail)]
+    [InlineData("1, stop_after: 2", OnFailure.Pause)]
+    public void Compile_ScheduledGroupThatStartsWithRead_FailsOnlyIfNoOtherHostChangesFirst(string rollout, OnFailure expected)
+    {
+        var runbook = RunbookSamples.LoadValid($$"""
+            runbook_id: rb-rolling
+            title: Rolling restart
+            steps:
+              - name: Restart
+                hosts: role=web
+                rollout: {at_once: {{rollout}} }
+                steps:
+                  - {name: Look, command: [df]}
+                  - {name: Restart, command: [service, web, restart], irreversible: true}
+            """);
+
+        PlanFixture.CompilePlan(CreateRequest(runbook, EnvironmentProfile.StagingStandard) with { IsScheduled = true })
+            .Steps[0].OnFailure.ShouldBe(expected);
+    }
+
     /// <summary>Uses a typical rolling update, with steps that refer to the current host. Approvers see each repeated step only once.</summary>
     [Theory]
     [InlineData("1", 3001, 1)]

@@ -56,5 +56,6 @@ internal readonly record struct PlanReplyCacheKey(
     string Requester,
     long DirectoryVersion,
     bool IsSigned,
+    bool IsScheduled,
     bool CanDeferReadChecks = true
 );

@@ -42,6 +42,9 @@ public sealed record CompileRequest
     /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Whether a schedule starts the run. See <see cref="UnchangedRunRule"/>.</summary>
+    public bool IsScheduled { get; init; }
+
     /// <summary>Whether every server and worker checks a step's <see cref="PlannedStep.ReadAssumption"/>, so that the plan can rely on it.</summary>
     public bool CanDeferReadChecks { get; init; } = true;
 
@@ -92,7 +95,7 @@ public sealed record CompileRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
-        return digest.WriteBoolean(CanDeferReadChecks).WriteString(Requirements?.CacheKey).ComputeDigest();
+        return digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }
 

@@ -42,6 +42,7 @@ public static class PlanCompiler
             .Select((s, i) => (Planned: interner.InternStep(planner.PlanStep(i + 1, s.Phase, s.Step)), s.Step)).ToList();
         steps = [.. RepeatedStepMerger.MarkRepeatedSteps(
             steps.Select(s => (interner.InternStep(planner.ApplyPolicyDecision(s.Planned, s.Step)), s.Step)))];
+        UnchangedRunRule.Apply(request, steps);
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in wavePlanner.Problems)

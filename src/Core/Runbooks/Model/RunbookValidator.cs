@@ -127,13 +127,16 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
                 .Any(s => s.Step is { Rollback: not null } or { Use: not null })
         )
             AddError(path + ".on_failure", "on_failure: rollback requires a rollback on this step or an earlier one.");
-        // Reject this only if the author listed prod explicitly. Otherwise the prod profile overrides the setting (see StepFailureRules).
+        // Reject this only if the author listed prod explicitly and declared a change. Otherwise the plan decides (see UnchangedRunRule).
         // Canonical JSON always lists the environments, so skip it.
         if (!isStored && step.OnFailure == OnFailure.Fail && FindNode("environments") is not null
-            && runbook.Environments.Contains(TargetEnvironment.Prod))
+            && runbook.Environments.Contains(TargetEnvironment.Prod)
+            && runbook.EnumerateAllSteps().Select(s => s.Step).TakeWhile(s => !ReferenceEquals(s, step)).Append(step)
+                .FirstOrDefault(s => s is { Rollback: not null } or { Irreversible: true } or { Destructive: true } or { Ask: not null })
+                is { } change)
             AddError(
                 path + ".on_failure",
-                "on_failure: fail is not allowed in prod, where rollback is mandatory. Use 'pause' or 'rollback', or remove prod from 'environments'."
+                $"on_failure: fail is not allowed in prod at or after a step that can make changes ('{change.Name}'), because rollback is mandatory. Use 'pause' or 'rollback', or remove prod from 'environments'."
             );
     }
 
