@@ -12,6 +12,9 @@ internal sealed record ModelSession
 
     public required string RequestedBy { get; init; }
 
+    /// <summary>Whether a schedule started the session.</summary>
+    public bool IsScheduled { get; init; }
+
     public string State { get; init; } = "queued";
 
     public string? Reason { get; init; }

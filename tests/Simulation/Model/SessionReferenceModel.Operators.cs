@@ -155,6 +155,10 @@ internal static partial class SessionReferenceModel
             return MoveToTerminalState(session, e, "failed", "failed_assignment");
         }
 
+        // A scheduled check fails instead of waiting for a review. The model does not analyze commands, so it allows both.
+        if (session is { IsScheduled: true, FollowUp: { Kind: "pause", Reason: "step_failed" } }
+            && session.Steps.Any(s => s.Outcome == "unknown" && session.Plan.Steps[s.Number - 1].OnFailure == "fail"))
+            return MoveToTerminalState(session, e, "failed", "step_failed");
         return MoveToTerminalState(session, e, "failed", RequireFollowUp(session, e, "fail").Reason);
     }
 

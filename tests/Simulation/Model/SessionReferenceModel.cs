@@ -34,6 +34,7 @@ internal static partial class SessionReferenceModel
             Id = id,
             Plan = plan,
             RequestedBy = e.Actor,
+            IsScheduled = e.Payload.TryGetProperty("origin", out var origin) && origin.GetProperty("source").ValueEquals("schedule"),
             LastEventId = 1,
             LastEventAt = e.At,
             Steps = [.. plan.Steps.Select(s => new ModelStep(s.Number))],

@@ -5,11 +5,12 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Summarizes a finished rollback: which steps were rolled back, which changes remain, and which outcomes are unknown.</summary>
 internal static class RollbackSummaryFormatter
 {
-    internal static string FormatSummary(Session session)
+    internal static string FormatSummary(SessionTurn turn)
     {
+        var session = turn.Session;
         var remaining = FormatMatchingSteps(
-            session, s => s.MayHaveActed && s.Outcome != StepOutcome.Unknown && !session.Plan.Steps[s.Number - 1].EnforceReadOnly);
-        var unknown = FormatMatchingSteps(session, s => s.Outcome == StepOutcome.Unknown);
+            session, s => s.MayHaveActed && s.Outcome != StepOutcome.Unknown && RunChangeAnalyzer.CanMakeChanges(turn, s.Number));
+        var unknown = FormatMatchingSteps(session, s => s.Outcome == StepOutcome.Unknown && RunChangeAnalyzer.CanMakeChanges(turn, s.Number));
         return $"rolled back {FormatMatchingSteps(session, s => s.State == StepState.RolledBack)}"
             + (remaining is null ? "" : $"; changes made by {remaining} remain")
             + (unknown is null ? "" : $"; the effects of {unknown} are unknown");

@@ -139,7 +139,7 @@ internal static partial class SessionMachine
         // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
-            PauseForUnknownOutcome(turn, number);
+            HandleUnknownOutcome(turn, number, isStopRequested: stop is not null);
         else if (stop is { Pauses: false })
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
         else if (verdict.Reason is null)

@@ -155,9 +155,10 @@ internal static partial class SessionMachine
         var automatic = canBeConfirmed
             ? $". If the worker restarts within {window.TotalMinutes:0} minutes and confirms that the step has stopped, the rollback starts automatically"
             : "";
+        var risk = RunChangeAnalyzer.CanMakeChanges(turn, step.Number) ? "take effect" : "be running";
         turn.EmitEvent(pause with
         {
-            Detail = $"{pause.Detail}; the step may still take effect, so the rollback has not started. Check that {check}, "
+            Detail = $"{pause.Detail}; the step may still {risk}, so the rollback has not started. Check that {check}, "
                 + $"then run 'cavra run rollback {session.Id}{stepOption} --reason TEXT'{automatic}",
             RollbackIfStoppedBy = canBeConfirmed ? turn.Now + window : null,
         });
@@ -181,13 +182,23 @@ internal static partial class SessionMachine
 
     /// <summary>
     /// Pauses for an operator when the worker's processes exited but the outcome of their remote work is unknown. That work may still be
-    /// running, so a rollback or retry could race with it.
+    /// running, so a rollback or retry could race with it. A scheduled check has nothing to race with, and fails so that the next one runs.
     /// </summary>
-    private static void PauseForUnknownOutcome(SessionTurn turn, int number) => turn.EmitEvent(new SessionPaused
+    private static void HandleUnknownOutcome(SessionTurn turn, int number, bool isStopRequested)
     {
-        To = SessionState.Paused,
-        Reason = SessionReason.StepFailed,
-        Detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + "; check its effects before you retry it"
-            + (RollbackStepSelector.CanRollBack(turn.Session, number) ? ", roll it back or resume the run" : " or resume the run"),
-    });
+        var detail = WorkerLossMessages.FormatUnknownStepOutcome(number);
+        if (!isStopRequested && RunChangeAnalyzer.IsScheduledCheck(turn, number))
+        {
+            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = SessionReason.StepFailed, Detail = detail + "; it only reads" });
+            return;
+        }
+
+        detail += RunChangeAnalyzer.CanMakeChanges(turn, number) ? "; check its effects before you retry it" : "; it only reads, so you can retry it";
+        turn.EmitEvent(new SessionPaused
+        {
+            To = SessionState.Paused,
+            Reason = SessionReason.StepFailed,
+            Detail = detail + (RollbackStepSelector.CanRollBack(turn.Session, number) ? ", roll it back or resume the run" : " or resume the run"),
+        });
+    }
 }

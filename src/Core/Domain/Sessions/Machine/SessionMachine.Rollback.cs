@@ -24,15 +24,14 @@ internal static partial class SessionMachine
                     {
                         To = SessionState.Failed,
                         Reason = SessionReason.RolledBack,
-                        Detail = RollbackSummaryFormatter.FormatSummary(
-                        turn.Session)
+                        Detail = RollbackSummaryFormatter.FormatSummary(turn),
                     });
             else
                 turn.EmitEvent(new SessionPaused
                 {
                     To = SessionState.Paused,
                     Reason = progress.Cause,
-                    Detail = RollbackSummaryFormatter.FormatSummary(turn.Session) + "; waiting for an operator",
+                    Detail = RollbackSummaryFormatter.FormatSummary(turn) + "; waiting for an operator",
                 });
             return;
         }
