@@ -51,14 +51,14 @@ internal static class ApiJsonExtensions
     internal static IEnumerable<JsonElement> GetItems(this JsonElement element, string path) => EnumerateArrayOrEmpty(element.GetByPath(path));
 
     /// <summary>
-    /// Returns the command at a path as display text: an argument array as a quoted command line, or a shell script unchanged.
+    /// Returns the command at a path as display text: an argument array as a quoted command line, or a shell script with its values.
     /// </summary>
     internal static string GetCommandText(this JsonElement element, string path)
     {
         var command = element.GetByPath(path);
         return command.ValueKind == JsonValueKind.Array
             ? ShellQuoting.FormatCommand(EnumerateArrayOrEmpty(command).Select(ToDisplayString))
-            : ToDisplayString(command);
+            : ScriptInputFormatter.ShowValues(ToDisplayString(command));
     }
 
     /// <summary>Returns the command at a path as one short line, with an ellipsis if it was truncated.</summary>

@@ -1,3 +1,5 @@
+import { showInputValues } from './scriptInputs'
+
 /**
  * Text from outside, shown as what it is. Characters that change how others are drawn (direction marks, invisible ones, controls) could make a command look like
  * another one to the person who approves it; each becomes its number.
@@ -19,7 +21,7 @@ const odd = /[\u0000-\u0008\u000B-\u001F\u007F-\u009F\u00AD\u034F\u061C\u115F\u1
 
 /** A command as one could type it: arguments quoted where a shell would need it, so that where each begins and ends can be seen. */
 export function commandLine(command: string | readonly string[]): string {
-  if (typeof command === 'string') return command
+  if (typeof command === 'string') return showInputValues(command)
   return command.map((word, index) => (needsQuotes(word, index) ? `'${word.replaceAll("'", `'\\''`)}'` : word)).join(' ')
 }
 

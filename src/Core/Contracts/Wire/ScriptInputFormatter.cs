@@ -1,0 +1,53 @@
+using System.Text.RegularExpressions;
+
+namespace Cavra.Actors.Wire;
+
+/// <summary>
+/// Shows a script with its input values in place. The script that runs assigns them to generated variables first, which makes it hard to
+/// read. The console's <c>showInputValues</c> produces the same text; both are tested against <c>script-inputs.json</c>.
+/// </summary>
+public static partial class ScriptInputFormatter
+{
+    private const string VariablePrefix = "cavra_input_";
+    private const int MaxValueLength = 1000;
+
+    /// <summary>
+    /// Returns an equivalent script without the generated variables, for display only. Returns the script unchanged if a value is long or
+    /// has several lines, or if a variable is used in a way that Cavra does not generate.
+    /// </summary>
+    public static string ShowValues(string script)
+    {
+        if (!script.Contains(VariablePrefix, StringComparison.Ordinal)) return script;
+        var shebangLength = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
+        var values = new Dictionary<string, string>(StringComparer.Ordinal);
+        var bodyStart = shebangLength;
+        while (Assignment.Match(script, bodyStart) is { Success: true } assignment)
+        {
+            values[assignment.Groups["name"].Value] = assignment.Groups["value"].Value.Replace("'\\''", "'", StringComparison.Ordinal);
+            bodyStart += assignment.Length;
+        }
+
+        if (values.Values.Any(value => value.Length > MaxValueLength)) return script;
+        var parts = script[bodyStart..].Split("${" + VariablePrefix);
+        if (Array.Exists(parts, part => part.Contains(VariablePrefix, StringComparison.Ordinal))) return script;
+        var text = new StringBuilder(script[..shebangLength]).Append(parts[0]);
+        for (var i = 1; i < parts.Length; i++)
+        {
+            var end = parts[i].IndexOf('}', StringComparison.Ordinal);
+            if (end < 0 || parts[i - 1].EndsWith('\\') || !values.TryGetValue(parts[i][..end], out var value)) return script;
+            // Without the empty quotes, the value would read as part of the preceding variable's name.
+            if (parts[i - 1].TrimEnd(NameCharacters).EndsWith('$')) text.Append("\"\"");
+            text.Append(DoubleQuoteSyntax.Replace(value, "\\$0")).Append(parts[i].AsSpan(end + 1));
+        }
+
+        return text.ToString();
+    }
+
+    private static char[] NameCharacters { get; } = [.. "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"];
+
+    [GeneratedRegex(@"\Gcavra_input_(?<name>[A-Za-z0-9_]+)='(?<value>(?:[^'\n]|'\\'')*)'\n", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Assignment { get; }
+
+    [GeneratedRegex(@"[\\""$`]", RegexOptions.None, 1000)]
+    private static partial Regex DoubleQuoteSyntax { get; }
+}

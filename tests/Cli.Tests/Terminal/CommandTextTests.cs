@@ -1,0 +1,11 @@
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Tests.Terminal;
+
+public sealed class CommandTextTests
+{
+    [Fact]
+    public void GetCommandSummary_ScriptWithInputs_ShowsTheCommandWithItsValues() =>
+        JsonElement.Parse("""{"command":"cavra_input_size='20'\necho \"pool_size = ${cavra_input_size}\" > app.conf"}""")
+            .GetCommandSummary("command").ShouldBe("echo \"pool_size = 20\" > app.conf");
+}
