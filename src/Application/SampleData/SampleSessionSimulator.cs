@@ -103,7 +103,7 @@ internal sealed partial class SampleSessionSimulator(SessionId id, SampleSession
     private bool ApplyFrame(SessionFrame frame) => ApplyInput(new SessionInput.FrameReceived(spec.Worker, frame), "worker:" + spec.Worker.Value);
 
     private bool ApplyCommand(SessionCommand command) =>
-        ApplyInput(new SessionInput.CommandReceived(command), command.Actor.Subject, SessionAuditAndOutboxBuilder.GetAuditAction(command));
+        ApplyInput(new SessionInput.CommandReceived(command), command.Actor.Subject, SessionAuditBuilder.GetAuditAction(command));
 
     private bool ApplyInput(SessionInput input, string subject, string? action = null)
     {
@@ -114,7 +114,7 @@ internal sealed partial class SampleSessionSimulator(SessionId id, SampleSession
         _session = accepted.Session;
         if (accepted.Events.Count == 0) return true;
         _events.AddRange(accepted.Events);
-        _audit.AddRange(SessionAuditAndOutboxBuilder.BuildAuditEntries(Current, subject, _now, TraceId, action, accepted.Events));
+        _audit.AddRange(SessionAuditBuilder.BuildAuditEntries(Current, subject, _now, TraceId, action, accepted.Events));
         foreach (var row in SessionRowBuilder.BuildChangedAssignmentRows(before, Current, _now)) _assignments[row.AssignmentId] = row;
         foreach (var row in SessionRowBuilder.BuildChangedHostRows(before, Current, _now))
             _hosts[(row.StepNumber, row.Attempt, row.Progress.Host)] = row;

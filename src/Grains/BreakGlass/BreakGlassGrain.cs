@@ -2,6 +2,7 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
@@ -13,7 +14,8 @@ namespace Cavra.Actors.Grains.BreakGlass;
 /// messages are stored in one transaction before the grain updates its state and replies. A durable reminder expires requests.
 /// </summary>
 [GrainType("breakglass")]
-internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log)
+internal sealed partial class BreakGlassGrain(
+    IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log, IClusterFormat? format = null)
     : Grain,
         IBreakGlass,
         IRemindable
@@ -124,7 +126,8 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
             traceId,
             BreakGlassProjection.FormatAuditDetail(updated, change)
         );
-        var outcome = await store.SaveItemAsync(new(updated, version), [auditEntry], BreakGlassProjection.BuildOutboxRows(updated, change));
+        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change, canResolve: format is null or { Level: >= FormatLevel.Eighth });
+        var outcome = await store.SaveItemAsync(new(updated, version), [auditEntry], outbox);
         if (outcome != AppendOutcome.Committed)
         {
             // The write may or may not have committed. Deactivate so that the next activation reloads the row.

@@ -1,5 +1,4 @@
 using Cavra.Actors.Application.Sessions;
-using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -78,8 +77,8 @@ internal sealed partial class ScheduleGrain
         var paused = WithUpdateMetadata(schedule with { Paused = new(system.Subject, now, reason) }, system, now, stored.RowVersion + 1);
         LogSchedulePaused(schedule.Name, objection);
         var audit = CreateAuditEntry(system, "schedule.pause", reason, null, now);
-        return await TrySaveStateAsync(
-            stored with { Schedule = paused }, [audit], ScheduleRecordFactory.CreatePausedNotification(stored.Tenant, paused, objection));
+        var next = stored with { Schedule = paused };
+        return await TrySaveStateAsync(next, [audit], ScheduleNotificationBuilder.CreatePausedRow(next, objection));
     }
 
     /// <summary>
@@ -106,12 +105,8 @@ internal sealed partial class ScheduleGrain
             ScheduleOutcome.Refused => schedule with { LastRun = entry, RefusedInARow = schedule.RefusedInARow + 1 },
             _ => schedule,
         };
-        // A read-only schedule exists to detect problems, so it notifies on the first refusal.
-        var shouldNotify = entry.Outcome == ScheduleOutcome.Refused
-            && updated.RefusedInARow == (schedule.OnlyReads ? 1 : ScheduleRecordFactory.RefusalNotificationThreshold);
-        OutboxRow[] notices = shouldNotify ? [ScheduleRecordFactory.CreateRefusedNotification(stored.Tenant, updated, entry)] : [];
         return await TrySaveWithHistoryAsync(
-            stored with { StartingOccurrence = null, Schedule = updated }, [entry], [CreateHistoryAuditEntry(entry)], notices);
+            stored with { StartingOccurrence = null, Schedule = updated }, [entry], [CreateHistoryAuditEntry(entry)]);
     }
 
     private async Task<ScheduleRun?> StartScheduledSessionAsync(Schedule schedule, DateTimeOffset due, ScheduleRun entry)
@@ -140,10 +135,9 @@ internal sealed partial class ScheduleGrain
         return null;
     }
 
-    private async Task<bool> TrySaveWithHistoryAsync(
-        StoredSchedule next, List<ScheduleRun> entries, IReadOnlyList<AuditEntry> audit, params IReadOnlyList<OutboxRow> outbox)
+    private async Task<bool> TrySaveWithHistoryAsync(StoredSchedule next, List<ScheduleRun> entries, IReadOnlyList<AuditEntry> audit)
     {
-        if (!await TrySaveStateAsync(next.WithHistoryEntries(entries), audit, outbox)) return false;
+        if (!await TrySaveStateAsync(next.WithHistoryEntries(entries), audit)) return false;
         entries.ForEach(line => metrics?.RecordOutcome(line));
         return true;
     }

@@ -4,6 +4,7 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
@@ -23,13 +24,17 @@ internal sealed partial class ScheduleGrain(
     WallClock clock,
     ILogger<ScheduleGrain> log,
     IScheduleOwnerValidator owners,
-    ScheduleMetrics? metrics = null)
+    ScheduleMetrics? metrics = null,
+    IClusterFormat? format = null)
     : Grain, ISchedule, IRemindable
 {
     private const string Route = "schedule";
     private StoredSchedule? _stored;
 
     private (TenantId Tenant, string Name) Key => ScheduleGrainKey.Parse(this.GetPrimaryKeyString());
+
+    // A server of an earlier release would open an incident for the notification that resolves one.
+    private bool CanResolveIncidents => format is null or { Level: >= FormatLevel.Eighth };
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken) => _stored = await store.LoadScheduleAsync(Key.Tenant, Key.Name);
 
@@ -67,7 +72,8 @@ internal sealed partial class ScheduleGrain(
         var conflict = CheckVersionConflict(stored, version);
         if (conflict is not null) return conflict;
         var entry = CreateAuditEntry(actor, "schedule.remove", stored.Schedule.RunbookId, traceId, GetTruncatedUtcNow());
-        if (await store.DeleteScheduleAsync(stored, entry) != AppendOutcome.Committed) return CreateSaveFailedReply();
+        var notices = ResolveIncidentIf(ScheduleNotificationBuilder.HasProblem(stored), stored, entry.At);
+        if (await store.DeleteScheduleAsync(stored, entry, notices) != AppendOutcome.Committed) return CreateSaveFailedReply();
         _stored = null;
         await CancelReminderAsync();
         return new(stored.Schedule);
@@ -103,7 +109,8 @@ internal sealed partial class ScheduleGrain(
         var resumed = WithUpdateMetadata(stored.Schedule with { Paused = null, RefusedInARow = 0, Owner = owner }, actor, now, stored.RowVersion + 1);
         var next = stored.WithHistoryEntries(missed) with { Schedule = resumed, ProcessedThrough = now };
         var newOwner = owner == stored.Schedule.Owner ? null : $"new owner: {owner}";
-        if (await SaveUserChangeAsync(next, CreateAuditEntry(actor, "schedule.resume", newOwner, traceId, now)) is { } failure)
+        var notices = ResolveIncidentIf(ScheduleNotificationBuilder.IsPausedAutomatically(stored), stored, now);
+        if (await SaveUserChangeAsync(next, CreateAuditEntry(actor, "schedule.resume", newOwner, traceId, now), notices) is { } failure)
             return failure;
         missed.ForEach(line => metrics?.RecordOutcome(line));
         return new(resumed);
@@ -148,10 +155,10 @@ internal sealed partial class ScheduleGrain(
     /// Saves a user's change. Returns null on success, or the failure reply. The reminder is set first, so that run times are evaluated
     /// even if the outcome of the write is unknown.
     /// </summary>
-    private async Task<ScheduleReply?> SaveUserChangeAsync(StoredSchedule next, AuditEntry audit)
+    private async Task<ScheduleReply?> SaveUserChangeAsync(StoredSchedule next, AuditEntry audit, params IReadOnlyList<OutboxRow> outbox)
     {
         if (!await TrySetReminderAsync(RetryInterval)) return CreateSaveFailedReply();
-        if (!await TrySaveStateAsync(next, [audit])) return CreateSaveFailedReply();
+        if (!await TrySaveStateAsync(next, [audit], outbox)) return CreateSaveFailedReply();
         await UpdateReminderAsync();
         return null;
     }
@@ -160,6 +167,7 @@ internal sealed partial class ScheduleGrain(
     {
         var expectedVersion = _stored?.RowVersion ?? 0;
         next = next with { RowVersion = expectedVersion == 0 ? next.RowVersion : expectedVersion + 1 };
+        if (_stored is not null) outbox = [.. outbox, .. ScheduleNotificationBuilder.BuildHistoryRows(_stored, next, CanResolveIncidents)];
         var outcome = await store.SaveScheduleAsync(next, expectedVersion, audit, outbox);
         if (outcome == AppendOutcome.Committed)
         {
@@ -172,6 +180,9 @@ internal sealed partial class ScheduleGrain(
         DeactivateOnIdle();
         return false;
     }
+
+    private OutboxRow[] ResolveIncidentIf(bool isOpen, StoredSchedule stored, DateTimeOffset now) =>
+        isOpen && CanResolveIncidents ? [ScheduleNotificationBuilder.CreateResolvedRow(stored, now)] : [];
 
     private static Schedule WithUpdateMetadata(Schedule schedule, Actor actor, DateTimeOffset now, long version) =>
         schedule with { Version = version, UpdatedAt = now, UpdatedBy = actor.Subject };

@@ -79,7 +79,7 @@ internal sealed class ReportedFrameBatch(Session session, WorkerId worker, Decis
             : frame is PreflightFrame ? "agent.preflight"
             : "agent.ack";
         AuditEntries = AuditEntries.Add(
-            SessionAuditAndOutboxBuilder.CreateRefusalAuditEntry(
+            SessionAuditBuilder.CreateRefusalAuditEntry(
                 Session.Id,
                 Session.Tenant,
                 decisionContext.ActorSubject,

@@ -68,7 +68,7 @@ internal sealed class SessionCommandHandler(
                 var extras = new SessionCommitContext
                 {
                     By = command.Actor.Subject,
-                    Action = SessionAuditAndOutboxBuilder.GetAuditAction(
+                    Action = SessionAuditBuilder.GetAuditAction(
                     command),
                     Command = command
                 };
@@ -136,13 +136,13 @@ internal sealed class SessionCommandHandler(
     /// <summary>Writes an audit entry for the refused command and returns the refusal.</summary>
     private async Task<SessionReply> RefuseCommandAsync(SessionCommand command, Refusal refusal)
     {
-        var entry = SessionAuditAndOutboxBuilder.CreateRefusalAuditEntry(
+        var entry = SessionAuditBuilder.CreateRefusalAuditEntry(
             context.Id,
             command.Actor.Tenant,
             command.Actor.Subject,
             stored.CreateDecisionContext("").Now,
             command.TraceId,
-            SessionAuditAndOutboxBuilder.GetAuditAction(command),
+            SessionAuditBuilder.GetAuditAction(command),
             refusal.Code,
             refusal.Detail,
             command.Actor.Ip

@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -137,10 +138,11 @@ internal sealed partial class StoredSession
             IdempotentStatus = extras.Command switch { CreateSession => 201, RollBackSession => 202, _ => 200 },
             Audit =
             [
-                .. SessionAuditAndOutboxBuilder.BuildAuditEntries(after, extras.By, now, traceId, extras.Action, events, extras.Command?.Actor.Ip),
+                .. SessionAuditBuilder.BuildAuditEntries(after, extras.By, now, traceId, extras.Action, events, extras.Command?.Actor.Ip),
                 .. extras.Audit,
             ],
-            Outbox = SessionAuditAndOutboxBuilder.BuildOutboxRows(after, stored[0].EventId, events, context.Options.QuestionReminderDelays),
+            Outbox = SessionNotificationBuilder.BuildOutboxRows(
+                before, after, events, context.Options.QuestionReminderDelays, canTrackWaits: format is null or { Level: >= FormatLevel.Eighth }),
         };
     }
 }

@@ -147,7 +147,8 @@ internal sealed partial class SourceFollowerGrain(
             Hosts = hostCount,
             PolicyProposal = proposal,
         };
-        var update = SourceSyncUpdate.ForAppliedCommit(source, state, result, content.IsHistoryRewritten, time.GetUtcNow());
+        var update = SourceSyncUpdate.ForAppliedCommit(
+            source, state, result, content.IsHistoryRewritten, time.GetUtcNow(), canResolve: format.Level >= FormatLevel.Eighth);
         await store.SaveSyncStateAsync(source, update.State, update.Audit, update.Notifications);
         LogCommitImported(source.Name, source.Tenant.Value, content.Commit.Id, result.Stored.Length, result.Retired.Length);
     }

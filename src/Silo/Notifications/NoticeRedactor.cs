@@ -1,5 +1,6 @@
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Notifications;
 
@@ -21,8 +22,11 @@ internal sealed class NoticeRedactor(RedactionRules rules) : IDisposable
     private ApprovalNotificationDetails RedactDetails(ApprovalNotificationDetails details) => details with
     {
         Reason = _redactor.MaskText(details.Reason),
-        Steps = [.. details.Steps.Select(s => s with { Name = _redactor.MaskText(s.Name), Command = _redactor.MaskText(s.Command) })],
+        Steps = [.. details.Steps.Select(s => s with { Name = _redactor.MaskText(s.Name), Command = FormatCommand(s.Command) })],
         PriorStepOutputs =
             [.. details.PriorStepOutputs.Select(f => f with { Summary = _redactor.MaskText(f.Summary), Output = _redactor.MaskText(f.Output) })],
     };
+
+    // A secret can be recognized by its input's name or by its position in the command, so both forms are masked.
+    private string FormatCommand(string command) => _redactor.MaskText(ScriptInputFormatter.ShowValues(_redactor.MaskText(command)));
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
@@ -19,7 +20,7 @@ internal sealed partial class NotificationSender(
     Func<INotificationStore> getStore,
     Func<IApprovalStore> getApprovals,
     Func<IApprovalReader> getApprovalReader,
-    Func<ISessionReader> getSessions,
+    RunWaitChecker waits,
     PublicUrlProvider address,
     NoticeRedactor redactor,
     TimeProvider time,
@@ -152,7 +153,8 @@ internal sealed partial class NotificationSender(
     {
         try
         {
-            var outcome = await AttemptDeliveryAsync(provider, kind, sender, notification, cancellationToken);
+            if (await PrepareNotificationAsync(kind, notification, cancellationToken) is not { } prepared) return;
+            var outcome = await AttemptDeliveryAsync(provider, kind, sender, prepared, cancellationToken);
             await RecordOutcomeAsync(provider, pace, notification, outcome);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -166,6 +168,23 @@ internal sealed partial class NotificationSender(
         }
     }
 
+    /// <summary>Returns the notification to send, or null if it was dropped or postponed because the run does not need a person now.</summary>
+    private async Task<DueNotification?> PrepareNotificationAsync(
+        INotificationProvider kind, DueNotification notification, CancellationToken cancellationToken)
+    {
+        var isQueuedRun = notification.EventType == NotificationEventTypes.SessionQueued;
+        if (await waits.IsOutdatedAsync(notification, kind.TracksIncidents, cancellationToken))
+        {
+            await (isQueuedRun ? getStore().DiscardAsync(notification) : getStore().MarkDeliveredAsync(notification, null, time.GetUtcNow()));
+            return null;
+        }
+
+        if (!isQueuedRun) return notification;
+        if (await waits.AddQueueObstacleAsync(notification) is { } payload) return notification with { PayloadJson = payload };
+        await getStore().PostponeAsync(notification, time.GetUtcNow() + QueuedRunExplainer.NotificationDelay);
+        return null;
+    }
+
     private async Task<DeliveryOutcome> AttemptDeliveryAsync(
         NotificationProviderSettings provider,
         INotificationProvider kind,
@@ -175,9 +194,6 @@ internal sealed partial class NotificationSender(
     )
     {
         using var payload = JsonDocument.Parse(notification.PayloadJson);
-        var isReminder = notification.EventType == NotificationEventTypes.QuestionReminder;
-        if (isReminder && !await OpenQuestionChecker.IsQuestionOpenAsync(getSessions(), notification.Tenant, payload.RootElement, cancellationToken))
-            return new DeliveryOutcome(true, null, null, MayRetry: false);
         var path = payload.RootElement.TryGetProperty("link", out var linkElement) ? linkElement.GetString() : "/";
         var notice = new NotificationContent(
             string.Create(CultureInfo.InvariantCulture, $"ntf-{notification.Id}"), notification.EventType, payload.RootElement, sender.BaseUrl + path)

@@ -28,7 +28,7 @@ internal static class NotificationServiceExtensions
             s.GetRequiredService<INotificationStore>,
             s.GetRequiredService<IApprovalStore>,
             s.GetRequiredService<IApprovalReader>,
-            s.GetRequiredService<ISessionReader>,
+            new RunWaitChecker(s.GetRequiredService<ISessionReader>, s.GetRequiredService<IGrainFactory>()),
             s.GetRequiredService<PublicUrlProvider>(),
             s.GetRequiredService<NoticeRedactor>(),
             s.GetRequiredService<TimeProvider>(),

@@ -42,7 +42,10 @@ public sealed record NotificationSettings
     /// <summary>Builds the map from each event type to the providers that subscribe to it.</summary>
     public NotificationRoutingTable BuildRouting() =>
         new(NotificationEventTypes.All.ToImmutableDictionary(
-            e => e, e => SubscribedProviders.Where(c => c.Events.Contains(e)).Select(c => c.Name).ToImmutableArray()));
+            e => e, e => SubscribedProviders.Where(c => c.Events.Contains(e)).Select(c => c.Name).ToImmutableArray()))
+        {
+            IncidentTrackers = [.. SubscribedProviders.Where(c => c.Provider.TracksIncidents).Select(c => c.Name)],
+        };
 
     /// <summary>Reads and validates the notification settings.</summary>
     /// <exception cref="SettingException">A setting is invalid.</exception>

@@ -6,7 +6,7 @@ using Cavra.Actors.Testing.Receivers;
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
 /// <summary>Tests the outbox and its sender on a real server, against stand-ins that validate requests as Slack and PagerDuty do.</summary>
-public sealed class NotificationDeliveryTests(NotificationServerFixture fixture) : IClassFixture<NotificationServerFixture>
+public sealed partial class NotificationDeliveryTests(NotificationServerFixture fixture) : IClassFixture<NotificationServerFixture>
 {
     private const string BasePath = "/api/v1/notifications";
 

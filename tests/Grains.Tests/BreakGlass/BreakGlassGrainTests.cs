@@ -32,7 +32,7 @@ public class BreakGlassGrainTests
         (await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "fine", null)).Refusal.ShouldBeNull();
         (await host.BreakGlass.RequestGrantAsync(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal.ShouldBeNull();
         host.Stores.Outbox.Select(o => o.EventType).ShouldBe(
-            ["break_glass.requested", "break_glass.activated", "break_glass.expired", "break_glass.review_due", "break_glass.requested"]);
+            ["break_glass.requested", "break_glass.activated", "break_glass.expired", "break_glass.review_due", "incident.resolved", "break_glass.requested"]);
         host.Stores.Audit.ShouldContain(a => a.Action == "break_glass.confirm" && a.Outcome == "self_confirm" && a.Actor == "ada");
     }
 

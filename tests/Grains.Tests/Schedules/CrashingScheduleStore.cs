@@ -36,7 +36,11 @@ internal sealed class CrashingScheduleStore(IScheduleStore store) : IScheduleSto
         return await CallWithCrashPointsAsync(() => store.SaveScheduleAsync(schedule, expectedVersion, audit, outbox).AsTask());
     }
 
-    public ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit) => store.DeleteScheduleAsync(schedule, audit);
+    public ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit, params IReadOnlyList<OutboxRow> outbox)
+    {
+        Notifications.AddRange(outbox);
+        return store.DeleteScheduleAsync(schedule, audit, outbox);
+    }
 
     public Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string name) =>
         CallWithCrashPointsAsync(() => store.FindActiveSessionAsync(tenant, name));

@@ -92,6 +92,7 @@ public class ScheduleGrainTests
         var run = (await host.WaitForHistoryAsync(2))[^1];
         run.Outcome.ShouldBe(ScheduleOutcome.Started);
         host.Plans.LastRequest!.Actor.Owner.ShouldBe("olga");
+        host.Store.Notifications.Select(row => row.EventType).ShouldBe(["schedule.paused", "incident.resolved"]);
     }
 
     [Fact]

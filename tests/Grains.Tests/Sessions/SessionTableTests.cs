@@ -11,7 +11,7 @@ namespace Cavra.Actors.Grains.Sessions;
 
 public class SessionTableTests
 {
-    private static IEnumerable<(string Name, Func<SessionScenario> Make)> Situations =>
+    internal static IEnumerable<(string Name, Func<SessionScenario> Make)> Situations =>
         [
             ("queued", () => new(Steps(3, WithRollback))),
             ("queued, after a failed assignment", () =>
@@ -55,7 +55,7 @@ public class SessionTableTests
             ("cancelled", () => ApplyAction(new SessionScenario(Steps(1)).AssignWorker(), p => p.ExecuteCommand(new CancelSession("x") { Actor = Operator }))),
         ];
 
-    private static IEnumerable<(string Name, Func<SessionScenario, SessionInput> Make)> Inputs =>
+    internal static IEnumerable<(string Name, Func<SessionScenario, SessionInput> Make)> Inputs =>
     [
         ("create", p => new SessionInput.CommandReceived(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = p.Current.Plan })),
         ("vote on step 2", _ => new SessionInput.CommandReceived(new DecideStep { Actor = Operator, StepNumber = 2, Approved = true })),
@@ -167,7 +167,7 @@ public class SessionTableTests
     private static string ToWireName<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
-    private static SessionInput AdvanceClockIfNeeded(SessionScenario scenario, string name, SessionInput input)
+    internal static SessionInput AdvanceClockIfNeeded(SessionScenario scenario, string name, SessionInput input)
     {
         if (name.StartsWith("an hour", StringComparison.Ordinal)) scenario.Now += TimeSpan.FromHours(1);
         return input;

@@ -42,7 +42,7 @@ public class StaleAnswerTests
     {
         var scenario = new SessionScenario(Plan(AsManualStep(Step(1))));
 
-        var notification = SessionAuditAndOutboxBuilder.BuildOutboxRows(scenario.Current, 1, scenario.Events, []).ShouldHaveSingleItem();
+        var notification = SessionNotificationBuilder.BuildOutboxRows(null, scenario.Current, scenario.Events, []).ShouldHaveSingleItem();
 
         using var payload = JsonDocument.Parse(notification.PayloadJson);
         payload.RootElement.GetProperty("link").GetString().ShouldBe($"/executions/7?step=1&question={SessionViewBuilder.BuildSessionView(scenario.Current).QuestionId}");

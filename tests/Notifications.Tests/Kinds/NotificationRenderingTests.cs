@@ -24,6 +24,11 @@ public sealed class NotificationRenderingTests
         ["break_glass.expired"] = BreakGlassPayload,
         ["break_glass.review_due"] = BreakGlassPayload,
         ["schedule.refused"] = SchedulePayload,
+        ["schedule.skipping"] = SchedulePayload,
+        ["source.refused"] = """{"event":"source.refused","tenant_id":"demo","source":"ops","commit":"abc1234","author":"ada","problems":["p"]}""",
+        ["session.paused"] = PausePayload,
+        ["session.queued"] = SessionPayload,
+        ["incident.resolved"] = SessionPayload,
         ["question.asked"] = QuestionPayload,
         ["question.reminder"] = QuestionPayload,
     };
@@ -36,6 +41,12 @@ public sealed class NotificationRenderingTests
     private const string SessionPayload = """
         {"event":"session.failed","event_id":9,"session_id":7,"tenant_id":"demo","ticket_id":"INC-1","runbook_id":"rb-a","title":"T","environment":"prod","state":"failed","reason":"step_failed",
          "worker_id":"w1","at":"2026-01-31T12:00:00.000Z","link":"/executions/7"}
+        """;
+
+    private const string PausePayload = """
+        {"event":"session.paused","event_id":9,"session_id":7,"tenant_id":"demo","ticket_id":"INC-1","runbook_id":"rb-a","title":"T","environment":"prod","state":"paused",
+         "reason":"step_failed","detail":"step 2 (Check) failed","directives":["retry","cancel"],"failed_steps":[{"step_number":2,"name":"Check","exit_code":3}],
+         "next_command":"cavra run show 7","at":"2026-01-31T12:00:00.000Z","link":"/executions/7"}
         """;
 
     private const string QuestionPayload = """
@@ -121,13 +132,45 @@ public sealed class NotificationRenderingTests
         var body = RenderRequestBody(new PagerDutyNotificationProvider(), type);
         PagerDutyEventValidator.Validate(body, JsonHeaders).ShouldBeNull();
         var root = JsonDocument.Parse(body).RootElement;
-        root.GetProperty("event_action").GetString().ShouldBe(type is "session.completed" or "session.cancelled" ? "resolve" : "trigger");
+        root.GetProperty("event_action").GetString().ShouldBe(
+            type is "session.completed" or "session.cancelled" or "incident.resolved" ? "resolve" : "trigger");
         root.GetProperty("dedup_key").GetString().ShouldBe("cavra:i-1:demo:" + type.Split('.')[0] switch
         {
             "break_glass" => "break-glass:bg-1",
             "schedule" => "schedule:nightly",
+            "source" => "source:ops",
             _ => "session:7",
         });
+    }
+
+    [Fact]
+    public void BuildRequest_PausedRun_EveryProviderGivesReasonAndNextCommand()
+    {
+        var content = CreateContent("session.paused", PausePayload);
+        var mail = new MailSettings("mail", 25, false, null, null, "cavra@example.com", ["ops@example.com"]);
+        foreach (var type in NotificationProviderRegistry.TypeNames)
+        {
+            var settings = new NotificationProviderSettings { Name = "c", Type = type, Url = new Uri("https://x"), Token = "t", Mail = mail };
+            var bytes = NotificationProviderRegistry.FindProvider(type)!.BuildRequest(settings, content)!.Body;
+            var body = type == "email" ? MimeKit.MimeMessage.Load(new MemoryStream(bytes)).TextBody! : Encoding.UTF8.GetString(bytes);
+
+            body.ShouldContain("step_failed", Case.Sensitive, type);
+            body.Split("step 2 (Check) failed").Length.ShouldBe(2, type);
+            body.Split("cavra run show 7").Length.ShouldBe(2, type);
+        }
+    }
+
+    [Theory]
+    [InlineData("session.paused", """ "reason":"step_failed" """, "critical", "Paused (step_failed): run 7 for INC-1 in prod")]
+    [InlineData("session.paused", """ "reason":"rejected" """, "warning", "Paused (rejected): run 7 for INC-1 in prod")]
+    [InlineData("session.paused", """ "paused_by":"olga" """, "info", "Paused by olga: run 7 for INC-1 in prod")]
+    [InlineData("session.queued", """ "state":"queued" """, "warning", "No worker can take run 7 for INC-1 in prod")]
+    [InlineData("schedule.skipping", """ "schedule":"nightly","skipped_in_a_row":3,"reason":"overlap" """, "warning", "Schedule nightly: 3 consecutive runs were skipped (overlap)")]
+    [InlineData("proposal.opened", """ "proposed_by":"ada" """, "info", "Review requested: ada proposes a change to the policy")]
+    public void Headline_WaitingState_SaysWhatWaitsAndHowUrgentItIs(string type, string fields, string severity, string headline)
+    {
+        var content = CreateContent(type, $$"""{"session_id":7,"ticket_id":"INC-1","environment":"prod",{{fields}} }""");
+        (content.Severity, content.Headline).ShouldBe((severity, headline));
     }
 
     [Fact]

@@ -8,6 +8,12 @@ namespace Cavra.Actors.Domain.BreakGlass;
 /// <summary>Builds audit log text and outbox notifications for break-glass changes.</summary>
 internal static class BreakGlassProjection
 {
+    private static readonly ImmutableArray<string> IncidentEventTypes =
+    [
+        NotificationEventTypes.BreakGlassRequested, NotificationEventTypes.BreakGlassActivated, NotificationEventTypes.BreakGlassExpired,
+        NotificationEventTypes.BreakGlassReviewDue, NotificationEventTypes.EmergencyDeclared,
+    ];
+
     public static string GetAuditAction(BreakGlassChange change) => change switch
     {
         BreakGlassChange.Declared => "emergency.declare",
@@ -33,8 +39,11 @@ internal static class BreakGlassProjection
         _ => item.TicketId,
     };
 
-    public static IReadOnlyList<OutboxRow> BuildOutboxRows(BreakGlassItem item, BreakGlassChange change)
+    /// <param name="canResolve">Whether every server can send the notification that resolves an incident.</param>
+    public static IReadOnlyList<OutboxRow> BuildOutboxRows(BreakGlassItem item, BreakGlassChange change, bool canResolve = true)
     {
+        if (canResolve && (item.State == BreakGlassState.Reviewed || (change == BreakGlassChange.Expired && !item.IsAwaitingReview)))
+            return [CreateRow(NotificationEventTypes.IncidentResolved, item) with { Resolves = IncidentEventTypes }];
         var type = change switch
         {
             BreakGlassChange.Requested => NotificationEventTypes.BreakGlassRequested,
@@ -44,8 +53,10 @@ internal static class BreakGlassProjection
             BreakGlassChange.Declared => NotificationEventTypes.EmergencyDeclared,
             _ => null,
         };
-        return type is null ? [] : [new OutboxRow(type, $"{type}:{item.BreakGlassId}", BuildPayloadJson(type, item))];
+        return type is null ? [] : [CreateRow(type, item)];
     }
+
+    private static OutboxRow CreateRow(string type, BreakGlassItem item) => new(type, $"{type}:{item.BreakGlassId}", BuildPayloadJson(type, item));
 
     private static string BuildPayloadJson(string type, BreakGlassItem item)
     {

@@ -21,6 +21,12 @@ public interface INotificationStore
     Task MarkFailedAsync(
         DueNotification notification, int? status, string error, DateTimeOffset? nextAttempt, DateTimeOffset failedAt, string? progress = null);
 
+    /// <summary>Releases a claimed notification without counting the attempt. It becomes due again at the given time.</summary>
+    Task PostponeAsync(DueNotification notification, DateTimeOffset dueAt);
+
+    /// <summary>Deletes a claimed notification whose condition ended before it was sent.</summary>
+    Task DiscardAsync(DueNotification notification);
+
     /// <summary>Returns the unique ID that all servers of this installation share.</summary>
     Task<string> GetInstallationIdAsync();
 

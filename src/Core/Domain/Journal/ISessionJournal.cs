@@ -158,6 +158,12 @@ public sealed record OutboxRow(string EventType, string Key, string PayloadJson)
 {
     /// <summary>The earliest delivery time, or null to deliver immediately.</summary>
     public DateTimeOffset? DueAt { get; init; }
+
+    /// <summary>Another event type whose subscribers also receive the notification, or null.</summary>
+    public string? AlsoSentAs { get; init; }
+
+    /// <summary>The event types whose incident the notification resolves. Their subscribers receive it if they keep incidents open.</summary>
+    public ImmutableArray<string> Resolves { get; init; } = [];
 }
 
 /// <summary>The stored plan and events from which a session is rebuilt.</summary>

@@ -20,6 +20,12 @@ public static class NotificationEventTypes
     /// <summary>A manual step is still waiting for an answer.</summary>
     public const string QuestionReminder = "question.reminder";
 
+    /// <summary>A session paused and is waiting for an operator. Pauses for a manual step send <see cref="QuestionAsked"/> instead.</summary>
+    public const string SessionPaused = EventTypes.SessionPaused;
+
+    /// <summary>A session is still queued, and no worker can take it.</summary>
+    public const string SessionQueued = EventTypes.SessionQueued;
+
     public const string SessionFailed = EventTypes.SessionFailed;
 
     public const string SessionCompleted = EventTypes.SessionCompleted;
@@ -51,6 +57,17 @@ public static class NotificationEventTypes
     /// <summary>A schedule was paused automatically because its owner can no longer start sessions.</summary>
     public const string SchedulePaused = "schedule.paused";
 
+    /// <summary>A schedule skipped several consecutive runs, because its previous run is still active or they could not start on time.</summary>
+    public const string ScheduleSkipping = "schedule.skipping";
+
+    /// <summary>A runbook or policy proposal is waiting for an admin's review.</summary>
+    public const string ProposalOpened = "proposal.opened";
+
+    /// <summary>
+    /// An incident's subject no longer needs a person. Providers cannot subscribe to it: it goes to those that keep an incident open.
+    /// </summary>
+    public const string IncidentResolved = "incident.resolved";
+
     /// <summary>A commit in a synced repository was rejected, so its runbooks were not applied.</summary>
     public const string SourceRefused = "source.refused";
 
@@ -62,6 +79,6 @@ public static class NotificationEventTypes
     [
         ApprovalRequested, ApprovalReminder, ApprovalExpired, SessionFailed, SessionCompleted, SessionCancelled, WorkerLost,
         BreakGlassRequested, BreakGlassActivated, BreakGlassExpired, BreakGlassReviewDue, EmergencyDeclared, ScheduleRefused, SchedulePaused,
-        SourceRefused, QuestionAsked, QuestionReminder,
+        SourceRefused, QuestionAsked, QuestionReminder, SessionPaused, SessionQueued, ScheduleSkipping, ProposalOpened,
     ];
 }

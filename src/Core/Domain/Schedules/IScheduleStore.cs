@@ -22,7 +22,7 @@ public interface IScheduleStore
         StoredSchedule schedule, long expectedVersion, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 
     /// <summary>Deletes a schedule if its stored version is unchanged.</summary>
-    ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit);
+    ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit, params IReadOnlyList<OutboxRow> outbox);
 
     /// <summary>Returns an active session of the schedule, or null if there is none.</summary>
     Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string name);

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
@@ -9,14 +7,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Schedules;
 
-/// <summary>Creates a schedule's plan requests, history entries, audit entries and notifications.</summary>
+/// <summary>Creates a schedule's plan requests, history entries and audit entries.</summary>
 public static class ScheduleRecordFactory
 {
-    /// <summary>
-    /// The number of consecutive refused starts that triggers a notification. It is not sent again until a start has succeeded.
-    /// </summary>
-    public const int RefusalNotificationThreshold = 3;
-
     private const int MaxDetailLength = 500;
 
     /// <summary>
@@ -96,39 +89,9 @@ public static class ScheduleRecordFactory
         return new(entry.At, "schedule:" + name, tenant, action, "schedule:" + name, entry.Code ?? "ok", null, null, detail);
     }
 
-    internal static OutboxRow CreateRefusedNotification(TenantId tenant, Schedule schedule, ScheduleRun refused) => new(
-        NotificationEventTypes.ScheduleRefused,
-        $"{NotificationEventTypes.ScheduleRefused}:{tenant.Value}:{schedule.Name}:{refused.At.ToUnixTimeMilliseconds()}",
-        new JsonObject
-        {
-            ["event"] = NotificationEventTypes.ScheduleRefused,
-            ["tenant_id"] = tenant.Value,
-            ["schedule"] = schedule.Name,
-            ["runbook_id"] = schedule.RunbookId,
-            ["refused_in_a_row"] = schedule.RefusedInARow,
-            ["reason"] = refused.Code,
-            ["at"] = FormatTime(refused.At),
-            ["link"] = $"/schedules?name={schedule.Name}",
-        }.ToJsonString());
-
     /// <summary>Formats the reason for an automatic pause, including how to resume the schedule.</summary>
     internal static string FormatPauseReason(string denialReason) =>
         $"{char.ToUpperInvariant(denialReason[0])}{denialReason[1..]}. The user who resumes the schedule becomes its owner.";
-
-    internal static OutboxRow CreatePausedNotification(TenantId tenant, Schedule schedule, string denialReason) => new(
-        NotificationEventTypes.SchedulePaused,
-        $"{NotificationEventTypes.SchedulePaused}:{tenant.Value}:{schedule.Name}:{schedule.Paused!.At.ToUnixTimeMilliseconds()}",
-        new JsonObject
-        {
-            ["event"] = NotificationEventTypes.SchedulePaused,
-            ["tenant_id"] = tenant.Value,
-            ["schedule"] = schedule.Name,
-            ["runbook_id"] = schedule.RunbookId,
-            ["owner"] = schedule.Owner,
-            ["reason"] = denialReason,
-            ["at"] = FormatTime(schedule.Paused.At),
-            ["link"] = $"/schedules?name={schedule.Name}",
-        }.ToJsonString());
 
     private static string? FormatTime(DateTimeOffset? time) => time is { } value ? WireTimeFormatter.FormatTimestamp(value) : null;
 }

@@ -19,12 +19,15 @@ public sealed record SourceSyncUpdate(SourceState State, AuditEntry Audit, IRead
     /// <param name="state">The sync state that includes the commit.</param>
     /// <param name="changes">The runbooks that the commit saved or archived.</param>
     /// <param name="isRewritten">Whether the previous commit is no longer in the Git history.</param>
+    /// <param name="canResolve">Whether every server can send the notification that resolves an incident.</param>
     public static SourceSyncUpdate ForAppliedCommit(
-        RunbookSource source, SourceState state, TakenRunbooks changes, bool isRewritten, DateTimeOffset now)
+        RunbookSource source, SourceState state, TakenRunbooks changes, bool isRewritten, DateTimeOffset now, bool canResolve)
     {
         var detail = $"{state.Commit!.Id}: {changes.Stored.Length} saved, {changes.Retired.Length} archived"
             + (changes.RestoredCount > 0 ? $", {changes.RestoredCount} restored" : "") + DescribeRefChange(source.State, state, isRewritten);
-        return new(state with { SourceVersion = source.Version, TakenAt = now }, CreateAuditEntry(source, "source.take", detail, now), []);
+        return new(
+            state with { SourceVersion = source.Version, TakenAt = now }, CreateAuditEntry(source, "source.take", detail, now),
+            canResolve && source.State?.Problem is not null ? [CreateResolvedNotification(source, now)] : []);
     }
 
     /// <summary>
@@ -65,6 +68,16 @@ public sealed record SourceSyncUpdate(SourceState State, AuditEntry Audit, IRead
 
     private static AuditEntry CreateAuditEntry(RunbookSource source, string action, string detail, DateTimeOffset now) =>
         new(now, GetSourceSubject(source.Name), source.Tenant, action, GetSourceSubject(source.Name), "ok", null, null, detail);
+
+    private static OutboxRow CreateResolvedNotification(RunbookSource source, DateTimeOffset now)
+    {
+        const string Type = NotificationEventTypes.IncidentResolved;
+        var payload = new JsonObject { ["event"] = Type, ["tenant_id"] = source.Tenant.Value, ["source"] = source.Name };
+        return new(Type, $"{Type}:{source.Tenant.Value}:source:{source.Name}:{now.ToUnixTimeMilliseconds()}", payload.ToJsonString())
+        {
+            Resolves = [NotificationEventTypes.SourceRefused],
+        };
+    }
 
     private static OutboxRow CreateRefusedNotification(RunbookSource source, SourceProblem problem) => new(
         NotificationEventTypes.SourceRefused,

@@ -24,6 +24,9 @@ public interface INotificationProvider
     /// <summary>The event types to send when the settings list none, or null for all events.</summary>
     IReadOnlyList<string>? DefaultEvents => null;
 
+    /// <summary>Whether a notification opens an incident that stays open until a later notification resolves it.</summary>
+    bool TracksIncidents => false;
+
     /// <summary>The header that carries the API key when the settings name none.</summary>
     string ApiKeyHeader => "X-Api-Key";
 

@@ -9,6 +9,7 @@ namespace Cavra.Actors.Notifications.Kinds;
 public sealed record NotificationContent(string Id, string EventType, JsonElement Payload, string Link)
 {
     private const int MaxTextLength = 200;
+    private const int MaxDetailLength = 600;
     private const int MaxFacts = 30;
     private const int MaxSteps = 5;
 
@@ -57,6 +58,9 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
                 "question.reminder" =>
                     $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
+                "session.paused" when GetFieldText("paused_by") is { Length: > 0 } person => $"Paused by {person}: {sessionLabel}",
+                "session.paused" => $"Paused ({GetFieldText("reason")}): {sessionLabel}",
+                "session.queued" => $"No worker can take {sessionLabel}",
                 "session.failed" => $"Failed ({GetFieldText("reason")}): {sessionLabel}",
                 "session.completed" => $"Completed: {sessionLabel}",
                 "session.cancelled" => $"Cancelled: {sessionLabel}",
@@ -74,12 +78,16 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                     $"The emergency change in run {id} was not reviewed in time",
                 "break_glass.review_due" => $"Break-glass access for {GetFieldText("ticket_id")} was not reviewed in time",
                 "schedule.refused" => $"Schedule {GetFieldText("schedule")}: {GetFieldText("refused_in_a_row")} consecutive runs could not start ({GetFieldText("reason")})",
+                "schedule.skipping" => $"Schedule {GetFieldText("schedule")}: {GetFieldText("skipped_in_a_row")} consecutive runs were skipped ({GetFieldText("reason")})",
+                "proposal.opened" => $"Review requested: {GetFieldText("proposed_by")} proposes a change to {ProposalSubject}",
                 "schedule.paused" => $"Schedule {GetFieldText("schedule")} (owner: {GetFieldText("owner")}) is paused: {GetFieldText("reason")}",
                 "source.refused" => $"Repository {GetFieldText("source")}: commit {GetFieldText("commit")} by {GetFieldText("author")} was rejected: {GetFieldText("problems")}",
                 _ => GetFieldText("title") is { Length: > 0 } title ? title : EventType,
             };
         }
     }
+
+    private string ProposalSubject => GetFieldText("runbook_id") is { Length: > 0 } runbook ? $"runbook {runbook}" : "the policy";
 
     private string RespondentSuffix => GetFieldText("answered_by") is { Length: > 0 } respondent ? $" for {respondent}" : "";
 
@@ -110,6 +118,14 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         "healthy" => "info",
         _ => EventType switch
         {
+            "session.paused" => GetFieldText("reason") switch
+            {
+                "" => "info",
+                "rejected" or "rolled_back" => "warning",
+                _ => "critical",
+            },
+            "session.queued" or "schedule.skipping" => "warning",
+            "question.asked" when GetFieldText("reason") is not ("" or "rolled_back") => "critical",
             "approval.expired" or "session.failed" or "worker.lost" => "critical",
             "approval.reminder" or "question.reminder" or "break_glass.activated" or "break_glass.review_due" => "warning",
             "schedule.refused" or "schedule.paused" or "source.refused" => "warning",
@@ -124,19 +140,21 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         if (Payload.TryGetProperty("summary", out var summary) && summary.ValueKind == JsonValueKind.Object)
             fields = [.. fields, .. summary.EnumerateObject()];
         return fields
-            .Where(f => f.Name is not ("link" or "product") && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
+            .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command")
+                && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
             .Select(f => KeyValuePair.Create(f.Name.Replace('_', ' '), SanitizeText(f.Value.ToString(), MaxTextLength)))
             .Where(f => f.Value.Length > 0)
             .Take(MaxFacts);
     }
 
     /// <summary>
-    /// Returns the messages of an assurance alert or, for a finished run, one line each for the steps that failed, were rolled back or
-    /// failed to roll back.
+    /// Returns the lines that follow the headline: an assurance alert's messages, the reason for a wait, the steps that failed, were rolled
+    /// back or failed to roll back, and the command to run next.
     /// </summary>
     public IEnumerable<string> GetOutcomeLines()
     {
         foreach (var alert in GetAlertMessages()) yield return alert;
+        if (Payload.TryGetProperty("detail", out var detail)) yield return "Why: " + SanitizeText(detail.ToString(), MaxDetailLength);
         foreach (
             var (field, label) in new[]
             {
@@ -152,6 +170,9 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             var more = steps.GetArrayLength() > MaxSteps ? $" and {steps.GetArrayLength() - MaxSteps} more" : "";
             yield return $"{label}: {string.Join("; ", descriptions)}{more}";
         }
+
+        if (GetFieldText("directives") is { Length: > 0 } directives) yield return $"Options: {directives}";
+        if (GetFieldText("next_command") is { Length: > 0 } command) yield return $"Next: {command}";
     }
 
     /// <summary>Returns the display fields, the outcome and the link as plain text, one item per line.</summary>

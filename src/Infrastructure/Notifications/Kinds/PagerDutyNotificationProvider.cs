@@ -4,7 +4,8 @@ namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
 /// Sends notifications to the PagerDuty Events API v2, with one incident per session (<c>dedup_key</c>). A problem triggers the incident,
-/// and a completed or cancelled session resolves it. The routing key comes from <c>token_env</c> or <c>api_key_env</c>.
+/// and it is resolved when the session stops waiting, completes or is cancelled. A schedule, a repository and a break-glass request have
+/// one incident each, too. The routing key comes from <c>token_env</c> or <c>api_key_env</c>.
 /// </summary>
 public sealed class PagerDutyNotificationProvider : INotificationProvider
 {
@@ -20,13 +21,16 @@ public sealed class PagerDutyNotificationProvider : INotificationProvider
     public string? TokenScheme => null;
 
     /// <inheritdoc/>
+    public bool TracksIncidents => true;
+
+    /// <inheritdoc/>
     public string? FindMissingSetting(NotificationProviderSettings settings) =>
         settings.Token is null && settings.ApiKey is null ? "token_env" : null;
 
     /// <inheritdoc/>
     public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice)
     {
-        var shouldResolve = notice.EventType is "session.completed" or "session.cancelled";
+        var shouldResolve = notice.EventType is "session.completed" or "session.cancelled" or "incident.resolved";
         var body = NotificationJsonWriter.SerializeObject(json =>
         {
             json.WriteString("routing_key", settings.Token ?? settings.ApiKey ?? "");
@@ -64,6 +68,7 @@ public sealed class PagerDutyNotificationProvider : INotificationProvider
     {
         var subject = notice.GetFieldText("session_id") is { Length: > 0 } session ? $"session:{session}"
             : notice.GetFieldText("schedule") is { Length: > 0 } schedule ? $"schedule:{schedule}"
+            : notice.GetFieldText("source") is { Length: > 0 } source ? $"source:{source}"
             : notice.EventType == "notification.test" ? $"test:{notice.Id}"
             : $"break-glass:{notice.GetFieldText("break_glass_id")}";
         return NotificationContent.SanitizeText(

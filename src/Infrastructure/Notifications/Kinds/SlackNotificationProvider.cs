@@ -49,7 +49,7 @@ public sealed class SlackNotificationProvider : INotificationProvider
             json.WriteString("type", "plain_text");
             json.WriteString("text", notice.EventType.Split('.')[0] switch
             {
-                "approval" => "Sign in to review",
+                "approval" or "proposal" => "Sign in to review",
                 "question" => "Sign in to answer",
                 _ => "Open",
             });

@@ -8,8 +8,8 @@ internal static class TicketReplyFormatter
     private const int MaxTextLength = 4000;
     private const int MaxIdLength = 64;
 
-    /// <summary>The event types that are posted to tickets: approval requests and run outcomes.</summary>
-    public static readonly string[] Events = ["approval.requested", "session.failed", "session.completed", "session.cancelled"];
+    /// <summary>The event types that are posted to tickets: approval requests, pauses and run outcomes.</summary>
+    public static readonly string[] Events = ["approval.requested", "session.paused", "session.failed", "session.completed", "session.cancelled"];
 
     /// <summary>
     /// Returns the reply text, or null if the notification needs no reply. The last line is a unique marker that lets a retry detect that

@@ -119,6 +119,8 @@ public static class NotificationConfigReader
     private static ImmutableArray<string> ReadEventTypes(
         IConfigurationSection section, bool assurance, ImmutableArray<string> allEvents, INotificationProvider provider)
     {
+        // A proposal is not an incident, and nothing would resolve it.
+        if (provider.TracksIncidents) allEvents = allEvents.Remove("proposal.opened", StringComparer.Ordinal);
         ImmutableArray<string> configured = [.. section.GetSection("events").GetChildren().Select(e => (e.Value ?? "").Trim())];
         foreach (var name in configured)
         {

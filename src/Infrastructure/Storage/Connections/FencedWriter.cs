@@ -21,8 +21,9 @@ internal sealed class FencedWriter(DatabaseExecutor database)
     /// Additional common table expressions in the form <c>, name AS (...)</c>. Each must take effect only if <c>won</c> has a row.
     /// </param>
     internal async Task<bool> TrySaveAsync(
-        string tenant, string fenceSql, IReadOnlyList<object?> parameters, IReadOnlyList<AuditEntry> audit, string extraCtes = "") =>
-        await ExecuteWriteAsync(tenant, fenceSql, parameters, audit, extraCtes: extraCtes) switch
+        string tenant, string fenceSql, IReadOnlyList<object?> parameters, IReadOnlyList<AuditEntry> audit, string extraCtes = "",
+        IReadOnlyList<OutboxRow>? outbox = null) =>
+        await ExecuteWriteAsync(tenant, fenceSql, parameters, audit, outbox, extraCtes: extraCtes) switch
         {
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
@@ -50,7 +51,7 @@ internal sealed class FencedWriter(DatabaseExecutor database)
         var now = audit.Count > 0 ? audit[0].At : TimeProvider.System.GetUtcNow();
         foreach (var notice in outbox ?? [])
         {
-            foreach (var provider in database.NotificationRoutes.GetProviderNames(notice.EventType)) outboxRows.Add((0, notice, provider, now));
+            foreach (var provider in database.NotificationRoutes.GetProviderNames(notice)) outboxRows.Add((0, notice, provider, now));
         }
 
         command.CommandText = $"""

@@ -56,7 +56,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         foreach (var entry in commit.Audit) Audit.Add((session, entry));
         foreach (var notice in commit.Outbox)
         {
-            foreach (var provider in routing.GetProviderNames(notice.EventType))
+            foreach (var provider in routing.GetProviderNames(notice))
                 Notifications.Add((session, notice, provider, notice.DueAt ?? commit.Row.UpdatedAt));
         }
     }

@@ -34,6 +34,14 @@ internal sealed class NotificationOutboxStore(DatabaseExecutor database) : INoti
         WHERE outbox_id = $1 AND attempts = $2 AND delivered_at IS NULL AND dead_at IS NULL
         """;
 
+    // Resetting the creation time keeps the wait out of the metric for undelivered notifications.
+    private const string PostponeSql = """
+        UPDATE outbox SET attempts = attempts - 1, created_at = $3, next_attempt_at = $3
+        WHERE outbox_id = $1 AND attempts = $2 AND delivered_at IS NULL AND dead_at IS NULL
+        """;
+
+    private const string DiscardSql = "DELETE FROM outbox WHERE outbox_id = $1 AND attempts = $2 AND delivered_at IS NULL";
+
     private const string DeadLetterOrphansSql = """
         UPDATE outbox SET dead_at = $2, last_error = 'no connector of this name is configured any more'
         WHERE delivered_at IS NULL AND dead_at IS NULL AND connector <> ALL ($1)
@@ -62,6 +70,12 @@ internal sealed class NotificationOutboxStore(DatabaseExecutor database) : INoti
         => database.ExecuteBatchAsync(CancellationToken.None, DatabaseExecutor.CreateCommand(
             MarkFailedSql, notification.Id, notification.Attempt, CreateNullableIntParameter(status), error, nextAttempt?.UtcDateTime,
             failedAt.UtcDateTime, progress));
+
+    public Task PostponeAsync(DueNotification notification, DateTimeOffset dueAt) => database.ExecuteBatchAsync(
+        CancellationToken.None, DatabaseExecutor.CreateCommand(PostponeSql, notification.Id, notification.Attempt, dueAt.UtcDateTime));
+
+    public Task DiscardAsync(DueNotification notification) =>
+        database.ExecuteBatchAsync(CancellationToken.None, DatabaseExecutor.CreateCommand(DiscardSql, notification.Id, notification.Attempt));
 
     public Task<int> DeadLetterOrphansAsync(IReadOnlyCollection<string> providers, DateTimeOffset now)
         => database.ExecuteBatchAsync(

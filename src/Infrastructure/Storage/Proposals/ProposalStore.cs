@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Proposals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -55,7 +56,9 @@ internal class ProposalStore<T>(DatabaseExecutor database, string table, int max
             WHERE (SELECT count(*) FROM {table} WHERE tenant_id = $1 AND state = 'open') < {maxOpen}
             RETURNING 1
             """;
-        return Writer.TrySaveAsync(audit.Tenant.Value, insert, [.. CreateParameters(proposal, audit), .. GetTexts(proposal)], [audit]);
+        return Writer.TrySaveAsync(
+            audit.Tenant.Value, insert, [.. CreateParameters(proposal, audit), .. GetTexts(proposal)], [audit],
+            outbox: [ProposalNotificationBuilder.BuildOpenedRow(audit.Tenant, proposal)]);
     }
 
     public virtual Task<bool> TrySaveDecisionAsync(T decided, AuditEntry audit) => Writer.TrySaveAsync(

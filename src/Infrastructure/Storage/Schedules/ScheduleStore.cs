@@ -91,9 +91,10 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
     }
 
     /// <inheritdoc/>
-    public ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit) => _write.ExecuteWriteAsync(
+    public ValueTask<AppendOutcome> DeleteScheduleAsync(
+        StoredSchedule schedule, AuditEntry audit, params IReadOnlyList<OutboxRow> outbox) => _write.ExecuteWriteAsync(
         schedule.Tenant.Value, "DELETE FROM schedules WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1",
-        [schedule.Tenant.Value, schedule.Schedule.Name, schedule.RowVersion], [audit]);
+        [schedule.Tenant.Value, schedule.Schedule.Name, schedule.RowVersion], [audit], outbox);
 
     /// <inheritdoc/>
     public Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string name) =>

@@ -1,0 +1,31 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Proposals;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Domain.Proposals;
+
+/// <summary>Builds the notification that asks an admin to review a proposal. It contains none of the proposed text.</summary>
+public static class ProposalNotificationBuilder
+{
+    public static OutboxRow BuildOpenedRow(TenantId tenant, Proposal proposal)
+    {
+        var kind = proposal is RunbookProposal ? "runbook" : "policy";
+        var payload = new JsonObject
+        {
+            ["event"] = NotificationEventTypes.ProposalOpened,
+            ["tenant_id"] = tenant.Value,
+            ["proposal_id"] = proposal.ProposalId,
+            ["kind"] = kind,
+            ["proposed_by"] = proposal.ProposedBy,
+            ["next_command"] = $"cavra {kind} proposal show {proposal.ProposalId}",
+            ["at"] = WireTimeFormatter.FormatTimestamp(proposal.ProposedAt),
+            ["link"] = proposal is RunbookProposal ? "/agents" : "/policy",
+        };
+        if (proposal is RunbookProposal runbook) payload["runbook_id"] = runbook.RunbookId;
+        const string Type = NotificationEventTypes.ProposalOpened;
+        return new(Type, $"{Type}:{tenant.Value}:{kind}:{proposal.ProposalId}", payload.ToJsonString());
+    }
+}

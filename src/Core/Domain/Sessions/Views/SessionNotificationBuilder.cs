@@ -1,0 +1,88 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Views;
+
+/// <summary>
+/// Builds the notifications that are committed with a turn's events. They follow from the state that the turn leaves, so every cause of a
+/// wait is covered. Approval notifications are created by the approval grain.
+/// </summary>
+internal static class SessionNotificationBuilder
+{
+    /// <param name="before">The session before the turn, or null if the turn creates it.</param>
+    /// <param name="reminderDelays">The delays of question reminders. The sender checks that the question is still open.</param>
+    /// <param name="canTrackWaits">Whether every server can send the notifications that depend on how long a wait lasts.</param>
+    public static ImmutableArray<OutboxRow> BuildOutboxRows(
+        Session? before, Session after, IReadOnlyList<SessionEvent> events, ImmutableArray<TimeSpan> reminderDelays, bool canTrackWaits = true)
+    {
+        ImmutableArray<OutboxRow> rows = [];
+        var resolved = before is null ? [] : GetResolvedEventTypes(before, after);
+        var seq = before?.LastSeq ?? 0;
+        foreach (var sessionEvent in events)
+        {
+            seq++;
+            if (sessionEvent is EndingEvent)
+                rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent) with { Resolves = resolved });
+            else if (sessionEvent is WorkerLost lost && !lost.IsPlannedRelease())
+                rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent));
+            else if (sessionEvent is SessionPaused && after.State == SessionState.Paused && after.PausedSeq == seq)
+                rows = rows.AddRange(BuildPauseRows(after, seq, sessionEvent, reminderDelays));
+            else if (canTrackWaits && sessionEvent is SessionQueued or SessionAssignmentFailed && after.Placement.Kind == PlacementKind.Seeking)
+                rows = rows.Add(CreateRow(NotificationEventTypes.SessionQueued, after, seq, sessionEvent) with
+                {
+                    DueAt = sessionEvent.OccurredAt + QueuedRunExplainer.NotificationDelay,
+                });
+        }
+
+        if (!canTrackWaits || resolved.IsEmpty || after.Ended) return rows;
+        var resolution = CreateRow(NotificationEventTypes.IncidentResolved, after, seq, events[^1]);
+        return rows.Add(resolution with { Key = resolution.Key + ":resolved", Resolves = resolved });
+    }
+
+    /// <summary>Returns whether the session is paused because something went wrong, as opposed to a person's decision.</summary>
+    private static bool IsPausedByFailure(Session session) =>
+        session is { State: SessionState.Paused, Reason: not (null or SessionReason.Rejected or SessionReason.RolledBack) };
+
+    /// <summary>Returns the event types that announced a wait that the turn ended. A run has one incident, and a new problem keeps it open.</summary>
+    private static ImmutableArray<string> GetResolvedEventTypes(Session before, Session after)
+    {
+        if (after.State == SessionState.Failed || IsPausedByFailure(after)) return [];
+        if (before.State != SessionState.Paused)
+        {
+            var hasLeftQueue = before.Placement.Kind == PlacementKind.Seeking && after.Placement.Kind != PlacementKind.Seeking;
+            return hasLeftQueue && after.LastAt - before.Placement.Since >= QueuedRunExplainer.NotificationDelay
+                ? [NotificationEventTypes.SessionQueued]
+                : [];
+        }
+
+        if (after.State == SessionState.Paused && !IsPausedByFailure(before)) return [];
+        ImmutableArray<string> types = SessionMachine.FindOpenQuestion(before) is null
+            ? [NotificationEventTypes.SessionPaused]
+            : [NotificationEventTypes.QuestionAsked, NotificationEventTypes.QuestionReminder];
+        return IsPausedByFailure(before) ? types.Add(NotificationEventTypes.SessionFailed) : types;
+    }
+
+    private static IEnumerable<OutboxRow> BuildPauseRows(Session after, long seq, SessionEvent paused, ImmutableArray<TimeSpan> reminderDelays)
+    {
+        var open = SessionMachine.FindOpenQuestion(after);
+        var type = open is null ? NotificationEventTypes.SessionPaused : NotificationEventTypes.QuestionAsked;
+        // A run that pauses after a failure may never reach `failed`, so those who follow failures are told now.
+        yield return CreateRow(type, after, seq, paused, open) with
+        {
+            AlsoSentAs = IsPausedByFailure(after) ? NotificationEventTypes.SessionFailed : null,
+        };
+        if (open is null) yield break;
+        var reminder = CreateRow(NotificationEventTypes.QuestionReminder, after, seq, paused, open);
+        foreach (var delay in reminderDelays)
+        {
+            if (open.Question.TimeoutSeconds is { } seconds && delay.TotalSeconds >= seconds)
+                continue;
+            yield return reminder with { Key = $"{reminder.Key}:{(long)delay.TotalMilliseconds}", DueAt = paused.OccurredAt + delay };
+        }
+    }
+
+    private static OutboxRow CreateRow(string type, Session session, long seq, SessionEvent sessionEvent, OpenQuestion? open = null) =>
+        new(type, $"{session.Id}:{seq}", SessionNotificationPayload.Build(type, session, seq, sessionEvent, open));
+}

@@ -1,0 +1,120 @@
+using System.Buffers;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Domain.Sessions.Views;
+
+/// <summary>Writes the JSON of a session's notification. It contains IDs, names, reasons and a link, never command text or output.</summary>
+internal static class SessionNotificationPayload
+{
+    private const int MaxListedSteps = 20;
+    private const int MaxDetailLength = 1000;
+
+    /// <param name="seq">The sequence number of the event.</param>
+    /// <param name="open">The question that the event asks, if any.</param>
+    public static string Build(string type, Session session, long seq, SessionEvent sessionEvent, OpenQuestion? open = null)
+    {
+        var buffer = new ArrayBufferWriter<byte>(1024);
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            json.WriteStartObject();
+            json.WriteString("event", type);
+            json.WriteNumber("event_id", seq);
+            json.WriteNumber("session_id", session.Id.Value);
+            json.WriteString("tenant_id", session.Tenant.Value);
+            json.WriteString("ticket_id", session.TicketId);
+            json.WriteString("runbook_id", session.Plan.RunbookId);
+            json.WriteString("title", session.Plan.Title);
+            json.WriteString("environment", session.Plan.Environment.ToWireName());
+            json.WriteString("state", session.State.ToWireName());
+            if (session.Reason is { } reason)
+                json.WriteString("reason", reason.ToWireName());
+            if (sessionEvent is WorkerLost lost)
+                json.WriteString("worker_id", lost.WorkerId.Value);
+            if ((open?.Step.Number ?? sessionEvent.Step) is { } step)
+                json.WriteNumber("step_number", step);
+            if (open is not null) WriteQuestion(json, open, seq, sessionEvent.OccurredAt);
+            else if (sessionEvent is SessionPaused paused) WritePause(json, session, paused);
+            if (sessionEvent is EndingEvent or SessionPaused { Reason: not null }) WriteStepOutcomes(json, session);
+            if (GetNextCommand(session, sessionEvent, open) is { } command) json.WriteString("next_command", command);
+            session.Origin?.Alert.WriteTo(json);
+            json.WriteString("at", WireTimeFormatter.FormatTimestamp(sessionEvent.OccurredAt));
+            json.WriteString("link", $"/executions/{session.Id}" + (open is null ? "" : $"?step={open.Step.Number}&question={seq}"));
+            json.WriteEndObject();
+        }
+
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+    }
+
+    private static string? GetNextCommand(Session session, SessionEvent sessionEvent, OpenQuestion? open) => sessionEvent switch
+    {
+        SessionPaused { Reason: null } when open is null => $"cavra run resume {session.Id} --reason TEXT",
+        // The output says what happened, and lists the commands that continue the run with the effect of each.
+        SessionPaused or SessionFailed => $"cavra run show {session.Id}",
+        SessionQueued or SessionAssignmentFailed => $"cavra run why {session.Id}",
+        _ => null,
+    };
+
+    private static void WriteQuestion(Utf8JsonWriter json, OpenQuestion open, long seq, DateTimeOffset askedAt)
+    {
+        json.WriteString("step", open.Step.Name);
+        json.WriteNumber("question_id", seq);
+        if (open.Question.By is { } role) json.WriteString("answered_by", role);
+        if (open.Question.TimeoutSeconds is { } seconds)
+            json.WriteString("expires_at", WireTimeFormatter.FormatTimestamp(askedAt.AddSeconds(seconds)));
+    }
+
+    private static void WritePause(Utf8JsonWriter json, Session session, SessionPaused paused)
+    {
+        if (paused.Reason is null) json.WriteString("paused_by", paused.CausedBy);
+        if (paused.Detail is { Length: > 0 } detail) json.WriteString("detail", SummarizeDetail(paused.Reason, detail));
+        json.WriteStartArray("directives");
+        foreach (var directive in SessionMachine.GetAvailableDirectives(session)) json.WriteStringValue(directive.Directive.ToWireName());
+        json.WriteEndArray();
+    }
+
+    /// <summary>
+    /// Pauses for other reasons than those listed quote the policy or a worker after a colon. Such a quote can contain parts of a command.
+    /// </summary>
+    private static string SummarizeDetail(SessionReason? reason, string detail)
+    {
+        var isQuoteFree = reason is null or SessionReason.StepFailed or SessionReason.Rejected or SessionReason.WorkerLost or SessionReason.TimedOut;
+        var summary = isQuoteFree ? detail : detail.Split(": ", 2)[0];
+        return summary.Length <= MaxDetailLength ? summary : string.Concat(summary.EnumerateRunes().Take(MaxDetailLength));
+    }
+
+    /// <summary>Writes the failed and rolled-back steps, with only their names and codes.</summary>
+    private static void WriteStepOutcomes(Utf8JsonWriter json, Session session)
+    {
+        WriteStepList(json, session, "failed_steps", s => s.State == StepState.Failed, s => (s.Reason, s.ExitCode));
+        WriteStepList(json, session, "rolled_back_steps", s => s.State == StepState.RolledBack, _ => default);
+        WriteStepList(json, session, "rollback_failed_steps", s => s.RollbackState == StepState.Failed, s => (null, s.RollbackExitCode));
+    }
+
+    private static void WriteStepList(
+        Utf8JsonWriter json,
+        Session session,
+        string name,
+        Func<StepProgress, bool> predicate,
+        Func<StepProgress, (StepReason? Reason, int? ExitCode)> getFailure
+    )
+    {
+        var steps = session.Steps.Where(predicate).Take(MaxListedSteps).ToList();
+        if (steps.Count == 0) return;
+        json.WriteStartArray(name);
+        foreach (var step in steps)
+        {
+            var (reason, code) = getFailure(step);
+            json.WriteStartObject();
+            json.WriteNumber("step_number", step.Number);
+            json.WriteString("name", session.Plan.Steps[step.Number - 1].Name);
+            if (reason is { } stepReason) json.WriteString("reason", stepReason.ToWireName());
+            if (code is { } exitCode) json.WriteNumber("exit_code", exitCode);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+}
