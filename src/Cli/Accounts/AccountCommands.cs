@@ -15,6 +15,7 @@ internal static class AccountCommands
         new("account", "Manage service accounts for programs and AI agents")
         {
             AccountAddCommand.Create(context),
+            AccountEditCommand.Create(context),
             CreateListCommand(context),
             AccountResource.CreateShowCommand(context, "Show a service account's permissions, run limits and tokens", PrintAccount),
             AccountResource.CreateRemoveCommand(context, "admin", "Remove a service account and its tokens"),

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Cli.Hooks;
 internal sealed class HookAddCommand(CliContext context)
 {
     // Fields that the API returns for a webhook but does not accept in a request.
-    private static readonly string[] ReadOnlyFields = ["hook_id", "name", "path", "owner", "version", "updated_at", "updated_by"];
+    private static readonly string[] ReadOnlyFields = ["hook_id", "name", "path", "owner", "version", "updated_at", "updated_by", "waiting"];
 
     private readonly Argument<string> _name = HookCommands.Resource.CreateNameArgument();
 
@@ -87,7 +87,7 @@ internal sealed class HookAddCommand(CliContext context)
     private async Task<int> AddHookAsync(ApiCommandContext call)
     {
         var hook = call.GetValue(_file) is { } path
-            ? await ReadHookDefinitionAsync(context, path, call.CancellationToken)
+            ? await ReadHookDefinitionAsync(call, path)
             : BuildHookFromOptions(call);
         if (!call.GetValue(_replace)) hook["version"] = 0;
         using var body = HookRequestBodyHelper.CreateJsonContent(hook);
@@ -117,11 +117,11 @@ internal sealed class HookAddCommand(CliContext context)
         }),
     };
 
-    private static async Task<JsonObject> ReadHookDefinitionAsync(CliContext context, string path, CancellationToken cancellationToken)
+    internal static async Task<JsonObject> ReadHookDefinitionAsync(ApiCommandContext call, string path)
     {
         try
         {
-            if (JsonNode.Parse(await HookRequestBodyHelper.ReadInputFileAsync(context, path, cancellationToken)) is not JsonObject hook)
+            if (JsonNode.Parse(await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken)) is not JsonObject hook)
                 throw new CliFailureException($"{path} does not contain a JSON object.", ExitCodes.Usage);
             foreach (var member in ReadOnlyFields) hook.Remove(member);
             return hook;

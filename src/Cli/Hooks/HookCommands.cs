@@ -15,6 +15,7 @@ internal static class HookCommands
     internal static Command Create(CliContext context) => new("hook", "Manage webhooks that start runs from alerts")
     {
         HookAddCommand.Create(context),
+        HookEditCommand.Create(context),
         CreateListCommand(context),
         Resource.CreateShowCommand(context, "Show a webhook and its rules\n"
             + "With -o json, the output is a definition that you can pass to `cavra hook add HOOK --file FILE`.", PrintHook),

@@ -13,6 +13,7 @@ internal static class HostCommands
     internal static Command Create(CliContext context) => new("host", "Manage the inventory of SSH hosts")
     {
         HostAddCommand.Create(context),
+        HostEditCommand.Create(context),
         CreateListCommand(context),
         Resource.CreateShowCommand(context, "Show a host, its SSH key fingerprints and the steps that recently ran on it", PrintHostWithHistoryAsync),
         Resource.CreateRemoveCommand(context, "admin", "Remove a host from the inventory"),

@@ -25,7 +25,7 @@ internal static class HostScanCommand
             {
                 throw new CliFailureException(
                     $"{host.GetText("name")} is behind the jump host {jump}. Run ssh-keyscan on the jump host, then pass the keys to: "
-                        + $"{CliExecutable.Name} host add --replace --host-key");
+                        + $"{CliExecutable.Name} host edit {host.GetText("name")} --host-key KEY");
             }
 
             var keys = await SshKeyScanner.ScanHostKeysAsync(context, host.GetText("address"), (int)(host.GetInt64OrNull("port") ?? 22));

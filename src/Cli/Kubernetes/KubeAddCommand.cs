@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -69,7 +70,7 @@ internal sealed class KubeAddCommand
 
     internal static Command Create(CliContext context) => new KubeAddCommand().BuildCommand(context);
 
-    private Command BuildCommand(CliContext context)
+    internal Command BuildCommand(CliContext context)
     {
         _environment.Required = true;
         var command = new Command("add", "Add a Kubernetes cluster to the inventory")
@@ -77,18 +78,29 @@ internal sealed class KubeAddCommand
             _name, _environment, _kubeconfig, _context, _credentialStdin, _credential, _workerAccount, _namespaces, _defaultNamespace, _labels,
             _impersonate, _helmSecrets, _replace,
         };
-        command.Validators.Add(result =>
-        {
-            Option[] connectionOptions = [_kubeconfig, _context, _credential];
-            var readsStdin = result.GetValue(_credentialStdin);
-            if (result.GetValue(_workerAccount) && (readsStdin || connectionOptions.Any(option => result.GetResult(option) is not null)))
-                result.AddError("--worker-account cannot be combined with a kubeconfig or a credential.");
-            else if (!result.GetValue(_workerAccount) && result.GetResult(_kubeconfig) is null)
-                result.AddError("Specify --kubeconfig FILE or --worker-account.");
-            else if (readsStdin && (result.GetResult(_credential) is not null || result.GetResult(_kubeconfig)?.Tokens is [{ Value: "-" }]))
-                result.AddError("--credential-stdin cannot be combined with --credential or with --kubeconfig -.");
-        });
+        command.Validators.Add(result => ValidateConnectionOptions(result, isRequired: true));
         return command.WithApiHandler(context, "admin", AddClusterAsync);
+    }
+
+    internal void ValidateConnectionOptions(CommandResult result, bool isRequired)
+    {
+        Option[] connectionOptions = [_kubeconfig, _context, _credential];
+        var readsStdin = result.GetValue(_credentialStdin);
+        if (result.GetValue(_workerAccount) && (readsStdin || connectionOptions.Any(option => result.GetResult(option) is not null)))
+            result.AddError("--worker-account cannot be combined with a kubeconfig or a credential.");
+        else if (isRequired && !result.GetValue(_workerAccount) && result.GetResult(_kubeconfig) is null)
+            result.AddError("Specify --kubeconfig FILE or --worker-account.");
+        else if (result.GetResult(_context) is not null && result.GetResult(_kubeconfig) is null)
+            result.AddError("--kube-context requires --kubeconfig FILE.");
+        else if (readsStdin && (result.GetResult(_credential) is not null || result.GetResult(_kubeconfig)?.Tokens is [{ Value: "-" }]))
+            result.AddError("--credential-stdin cannot be combined with --credential or with --kubeconfig -.");
+    }
+
+    internal static async Task StoreSecretAsync(ApiCommandContext call, string cluster, string environment, string secret)
+    {
+        using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(secret));
+        body.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
+        await call.Api.SendAsync(HttpMethod.Put, KubeCommands.GetCredentialPath(cluster, environment), body, call.CancellationToken);
     }
 
     private async Task<int> AddClusterAsync(ApiCommandContext call)
@@ -101,13 +113,7 @@ internal sealed class KubeAddCommand
         var existing = await FindClusterAsync(call, path);
         if (existing is not null && !call.GetValue(_replace))
             throw new CliFailureException($"there is already a cluster named {cluster.Name}. To change it, add --replace.");
-        if (secret is not null)
-        {
-            using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(secret));
-            body.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
-            await call.Api.SendAsync(
-                HttpMethod.Put, KubeCommands.GetCredentialPath(cluster.Name, cluster.Environment.ToWireName()), body, call.CancellationToken);
-        }
+        if (secret is not null) await StoreSecretAsync(call, cluster.Name, cluster.Environment.ToWireName(), secret);
 
         var version = existing?.GetProperty("version").GetInt64() ?? 0;
         var stored = await call.Api.PutAsync(path, json => WriteRequest(json, cluster, version), call.CancellationToken);
@@ -132,7 +138,7 @@ internal sealed class KubeAddCommand
     }
 
     /// <summary>Returns the cluster, and the credential to store for it, if any.</summary>
-    private async Task<(KubernetesCluster Cluster, string? Secret)> ReadSettingsAsync(ApiCommandContext call)
+    private Task<(KubernetesCluster Cluster, string? Secret)> ReadSettingsAsync(ApiCommandContext call)
     {
         ImmutableArray<string> namespaces =
             [.. (call.GetValue(_namespaces) ?? []).SelectMany(list => list.Split(',')).Distinct(StringComparer.Ordinal)];
@@ -147,6 +153,12 @@ internal sealed class KubeAddCommand
             Impersonate = call.GetValue(_impersonate),
             AllowHelmSecrets = call.GetValue(_helmSecrets),
         };
+        return ReadConnectionAsync(call, cluster);
+    }
+
+    /// <summary>Returns the cluster with the connection settings of <c>--kubeconfig</c>, and the credential to store for it, if any.</summary>
+    internal async Task<(KubernetesCluster Cluster, string? Secret)> ReadConnectionAsync(ApiCommandContext call, KubernetesCluster cluster)
+    {
         if (call.GetValue(_kubeconfig) is not { } file)
             return (cluster, null);
         var bytes = await UserTextFileReader.ReadBytesAsync(call.Context, file, KubeconfigReader.MaxBytes, "4 MiB", call.CancellationToken);
@@ -157,7 +169,7 @@ internal sealed class KubeAddCommand
                 Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, bytes)), call.GetValue(_context), path => ReadFile(path, folder));
             var secret = call.GetValue(_credential) is not null ? null
                 : call.GetValue(_credentialStdin) ? await ReadStdinAsync(call) : config.ReadCredential();
-            var contextNamespace = config.Namespace is { } name && (namespaces.IsEmpty || namespaces.Contains(name)) ? name : null;
+            var contextNamespace = config.Namespace is { } name && (cluster.Namespaces.IsEmpty || cluster.Namespaces.Contains(name)) ? name : null;
             return (cluster with
             {
                 Server = config.Server.TrimEnd('/'),
@@ -196,14 +208,14 @@ internal sealed class KubeAddCommand
         }
     }
 
-    private static async Task<string> ReadStdinAsync(ApiCommandContext call) => call.Context.CanPrompt
+    internal static async Task<string> ReadStdinAsync(ApiCommandContext call) => call.Context.CanPrompt
         ? throw new CliFailureException(
             "--credential-stdin does not read from a terminal, because the token would be visible. Pipe the token to this command, or redirect it from a file.", ExitCodes.Usage)
         : Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(
             call.Context, "-", SecretBuffer.MaxSecretBytes, $"{SecretBuffer.MaxSecretBytes} bytes", call.CancellationToken));
 
     /// <summary>Returns the secret as it is stored, or throws if a worker could not use it.</summary>
-    private static string ValidateSecret(string secret)
+    internal static string ValidateSecret(string secret)
     {
         secret = secret.Trim();
         if (!secret.Contains("-----BEGIN ", StringComparison.Ordinal))

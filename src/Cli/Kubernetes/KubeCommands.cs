@@ -14,6 +14,7 @@ internal static class KubeCommands
     internal static Command Create(CliContext context) => new("kube", "Manage the Kubernetes clusters that steps can use")
     {
         KubeAddCommand.Create(context),
+        KubeEditCommand.Create(context),
         Resource.CreateListCommand(
             context, "List Kubernetes clusters", $"no clusters; add one with: {CliExecutable.Name} kube add NAME --kubeconfig FILE --environment dev",
             new JsonTableColumn("CLUSTER", "name"),

@@ -8,8 +8,8 @@ internal static class CommandAliases
 {
     private const string ReplaceOption = "--replace";
 
-    /// <summary>Aliases of <c>add</c> that imply <c>--replace</c>.</summary>
-    private static readonly string[] ReplaceAliases = ["update", "edit"];
+    /// <summary>The alias of <c>add</c> that implies <c>--replace</c>.</summary>
+    private const string ReplaceAlias = "update";
 
     internal static void AddAll(Command parent, string parentPath = "")
     {
@@ -32,20 +32,21 @@ internal static class CommandAliases
     }
 
     /// <summary>
-    /// Rewrites <c>help COMMAND</c> as <c>COMMAND --help</c>, <c>do COMMAND</c> as <c>do -- COMMAND</c>, and <c>NOUN update</c> as
-    /// <c>NOUN add --replace</c>.
+    /// Rewrites <c>help COMMAND</c> as <c>COMMAND --help</c>, <c>do COMMAND</c> as <c>do -- COMMAND</c>, and <c>NOUN update</c> and
+    /// <c>NOUN edit --replace</c> as <c>NOUN add --replace</c>.
     /// </summary>
     internal static IReadOnlyList<string> ExpandArguments(Command root, IReadOnlyList<string> args) => args switch
     {
         [] => ["--help"],
         ["help", ..] => [.. args.Skip(1), "--help"],
         ["do" or "exec", ..] => DoArgumentSplitter.InsertSeparator(root.Subcommands.First(c => c.Name == "do"), args),
-        [var noun, var verb, ..] when ReplaceAliases.Contains(verb) && !args.Contains(ReplaceOption)
-            && root.Subcommands.Where(c => c.Name == noun || c.Aliases.Contains(noun)).SelectMany(c => c.Subcommands)
-                .Any(c => c.Aliases.Contains(verb))
-            => [noun, verb, .. args.Skip(2), ReplaceOption],
+        [var noun, ReplaceAlias, ..] when !args.Contains(ReplaceOption) && CanReplace(root, noun) => [.. args, ReplaceOption],
+        [var noun, "edit", ..] when args.Contains(ReplaceOption) && CanReplace(root, noun) => [noun, ReplaceAlias, .. args.Skip(2)],
         _ => args,
     };
+
+    private static bool CanReplace(Command root, string noun) => root.Subcommands
+        .Where(c => c.Name == noun || c.Aliases.Contains(noun)).SelectMany(c => c.Subcommands).Any(c => c.Aliases.Contains(ReplaceAlias));
 
     private static string[] GetCommandAliases(string path, Command command) => (path, command.Name) switch
     {
@@ -63,7 +64,7 @@ internal static class CommandAliases
         ("runbook retire", _) => ["archive"],
         (_, "list") => ["ls"],
         (_, "show") => ["view", "get", "describe"],
-        (_, "add") => command.Options.Any(o => o.Name == ReplaceOption) ? ["create", .. ReplaceAliases] : ["create"],
+        (_, "add") => command.Options.Any(o => o.Name == ReplaceOption) ? ["create", ReplaceAlias] : ["create"],
         (_, "put") => ["set", "add", "create"],
         (_, "remove") => ["rm", "delete"],
         (_, "delete") => ["rm", "remove"],

@@ -12,6 +12,7 @@ internal static class ScheduleCommands
     internal static Command Create(CliContext context) => new("schedule", "Manage scheduled runs")
     {
         ScheduleAddCommand.Create(context),
+        ScheduleEditCommand.Create(context),
         CreateListCommand(context),
         CreateShowCommand(context),
         CreateNextCommand(context),

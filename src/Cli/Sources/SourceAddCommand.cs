@@ -74,6 +74,13 @@ internal sealed class SourceAddCommand(CliContext context)
 
     internal static Command Create(CliContext context) => new SourceAddCommand(context).BuildCommand();
 
+    internal static int ParseIntervalSeconds(string text) => DurationFormat.TryParse(text, out var interval)
+        ? (int)interval.TotalSeconds
+        : throw new CliFailureException($"--every {text} must be a duration such as 30s or 5m.", ExitCodes.Usage);
+
+    internal static async Task<string> ReadSignersAsync(ApiCommandContext call, string file) =>
+        Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(call.Context, file, MaxSignersFileBytes, "64 KiB", call.CancellationToken));
+
     private Command BuildCommand()
     {
         var command = new Command("add", "Add a Git repository as a runbook source and sync its runbooks")
@@ -85,19 +92,14 @@ internal sealed class SourceAddCommand(CliContext context)
 
     private async Task<int> AddSourceAsync(ApiCommandContext call)
     {
-        var interval = call.GetValue(_every) is not { } text ? (TimeSpan?)null
-            : DurationFormat.TryParse(text, out var parsed) ? parsed
-            : throw new CliFailureException($"--every {text} must be a duration such as 30s or 5m.", ExitCodes.Usage);
-        var allowedSigners = call.GetValue(_signers) is { } file
-            ? Encoding.UTF8.GetString(
-                await UserTextFileReader.ReadBytesAsync(context, file, MaxSignersFileBytes, "64 KiB", call.CancellationToken))
-            : null;
+        int? interval = call.GetValue(_every) is { } text ? ParseIntervalSeconds(text) : null;
+        var allowedSigners = call.GetValue(_signers) is { } file ? await ReadSignersAsync(call, file) : null;
         await call.Api.PutAsync(SourceCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
         {
             json.WriteString("url", call.GetValue(_url));
             json.WriteString("ref", call.GetValue(_branch));
             json.WriteString("path", call.GetValue(_path));
-            if (interval is { } time) json.WriteNumber("every_seconds", (int)time.TotalSeconds);
+            if (interval is { } seconds) json.WriteNumber("every_seconds", seconds);
             json.WriteString("credential", call.GetValue(_credential));
             json.WriteStartArray("host_keys");
             foreach (var key in call.GetValue(_hostKeys) ?? []) json.WriteStringValue(key);

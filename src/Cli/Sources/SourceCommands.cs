@@ -14,6 +14,7 @@ internal static class SourceCommands
     internal static Command Create(CliContext context) => new("source", "Sync runbooks from Git repositories")
     {
         SourceAddCommand.Create(context),
+        SourceEditCommand.Create(context),
         CreateListCommand(context),
         Resource.CreateShowCommand(context, "Show the sync status and last error of a runbook source (a Git repository)", PrintRepositoryStatus),
         CreateSyncCommand(context),

@@ -3,6 +3,9 @@ namespace Cavra.Actors.Runbooks.Schema;
 /// <summary>Suggests the known word that a misspelled word most likely refers to.</summary>
 public static class SpellingSuggester
 {
+    /// <summary>The start of the error for an unknown request field. Released CLIs recognize the error by this text.</summary>
+    public const string UnknownFieldError = "is not a known field";
+
     /// <summary>Returns the closest candidate, or null if its edit distance exceeds both 2 and a third of its length.</summary>
     public static string? FindClosestMatch(string word, IEnumerable<string> candidates)
     {
@@ -23,7 +26,7 @@ public static class SpellingSuggester
 
     /// <summary>Returns the error message for an unknown field, with a "did you mean" suggestion if a known field is close.</summary>
     public static string FormatUnknownFieldError(string name, IEnumerable<string> knownFields) =>
-        "is not a known field" + (FindClosestMatch(name, knownFields) is { } suggestion ? $"; did you mean {suggestion}?" : "");
+        UnknownFieldError + (FindClosestMatch(name, knownFields) is { } suggestion ? $"; did you mean {suggestion}?" : "");
 
     private static int ComputeEditDistance(string a, string b)
     {

@@ -1,0 +1,33 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Sources;
+
+/// <summary>Implements <c>cavra source edit</c>.</summary>
+internal sealed class SourceEditCommand() : ResourceEditCommand(SourceCommands.Resource)
+{
+    protected override string[] ReadOnlyFields => ["push_id", "push_path", "state"];
+
+    internal static Command Create(CliContext context) => new SourceEditCommand().BuildCommand(context, "admin", SourceAddCommand.Create(context));
+
+    protected override string? FindFieldName(string option) => option switch
+    {
+        "--git" => "url",
+        "--every" => "every_seconds",
+        "--host-key" => "host_keys",
+        "--key" => "key_credential",
+        _ => null,
+    };
+
+    protected override async Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored) => option.Name switch
+    {
+        "--every" => SetField(call, option, SourceAddCommand.ParseIntervalSeconds(call.Parsed.GetRequiredValue<string>(option.Name))),
+        "--signers" => SetField(call, option, await SourceAddCommand.ReadSignersAsync(call, call.Parsed.GetRequiredValue<string>(option.Name))),
+        _ => await base.ReadChangeAsync(call, option, stored),
+    };
+
+    protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
+        SourceCommands.SyncAndPrintStatusAsync(call, saved.GetText("name"));
+}
