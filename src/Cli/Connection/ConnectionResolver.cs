@@ -28,7 +28,7 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         {
             if (arguments.Token is { } token) return new(server, token) { TokenOrigin = "--token" };
             // CAVRA_TOKEN belongs to the server in the environment, not to one that --context selects.
-            if (arguments.ContextName is null && context.GetVariable("CAVRA_TOKEN") is { } variable && !SelectsOtherSavedServer(server))
+            if (arguments.ContextName is null && context.GetVariable("CAVRA_TOKEN") is { } variable && FindOtherTokenServer(server) is null)
                 return new(server, variable) { TokenOrigin = "CAVRA_TOKEN" };
             var isLocal = (arguments.ContextName ?? context.GetVariable("CAVRA_CONTEXT")) == ContextStore.LocalContextName;
             if ((selected ?? (isLocal ? null : SavedContexts.FindLoginForServer(server))) is { } saved) return UseSavedLogin(saved);
@@ -57,10 +57,32 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         return SelectContext((isLocal ? null : SavedContexts.Current) ?? ContextStore.LocalContextName);
     }
 
-    /// <summary>Returns whether <c>--api</c> overrides <c>CAVRA_API</c> with a different server that has a saved context.</summary>
-    private bool SelectsOtherSavedServer(Uri server) =>
-        arguments.Api is not null && Uri.TryCreate(context.GetVariable("CAVRA_API")?.TrimEnd('/'), UriKind.Absolute, out var configured)
-        && configured != server && SavedContexts.Contexts.Exists(c => c.Server == server);
+    /// <summary>
+    /// Returns the variable that ties <c>CAVRA_TOKEN</c> to a server other than the one in <c>--api</c>, or null if there is none. If the
+    /// environment names no server, the token is meant for <c>--api</c>.
+    /// </summary>
+    private string? FindOtherTokenServer(Uri server)
+    {
+        if (arguments.Api is null) return null;
+        if (context.GetVariable("CAVRA_API") is { } address) return IsSameInstallation(address, server) ? null : "CAVRA_API";
+        if (context.GetVariable("CAVRA_CONTEXT") is not { } name) return null;
+        var selected = name == ContextStore.LocalContextName
+            ? DevFiles.FirstOrDefault()?.Api
+            : SavedContexts.Contexts.Find(c => c.Name == name)?.Server.AbsoluteUri;
+        return selected is not null && IsSameInstallation(selected, server) ? null : "CAVRA_CONTEXT";
+    }
+
+    private bool IsSameInstallation(string address, Uri server) =>
+        IsSameServer(address, server)
+        || (Uri.TryCreate(address, UriKind.Absolute, out var other)
+            && DevFiles.Exists(d => IsSameServer(d.Api, server)) && DevFiles.Exists(d => IsSameServer(d.Api, other)));
+
+    private static bool IsSameServer(string address, Uri server) =>
+        Uri.TryCreate(address, UriKind.Absolute, out var other)
+        && (other.Scheme, other.Port, other.AbsolutePath.TrimEnd('/')) == (server.Scheme, server.Port, server.AbsolutePath.TrimEnd('/'))
+        && (other.Host == server.Host || (IsLocalhost(other) && IsLocalhost(server)));
+
+    private static bool IsLocalhost(Uri server) => server.Host is "localhost" or "127.0.0.1" or "[::1]";
 
     private (Uri Server, SavedContext? Context) SelectContext(string name)
     {
@@ -89,9 +111,11 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         var address = ServerUrlParser.Format(server);
         var devFile = DevFiles.Find(d => d.Tokens.Count > 0 && Uri.TryCreate(d.Api.TrimEnd('/'), UriKind.Absolute, out var uri) && uri == server)
             ?? throw new CliFailureException(
-                arguments.Identity is null
-                    ? $"no token for {address}. Run `{context.CommandName} login {address}`, or set CAVRA_TOKEN."
-                    : $"no token for {address}: --as works only with a local development instance.",
+                arguments.Identity is not null ? $"no token for {address}: --as works only with a local development instance."
+                : context.GetVariable("CAVRA_TOKEN") is not null && FindOtherTokenServer(server) is { } variable
+                    ? $"no token for {address}: CAVRA_TOKEN is sent only to the server in {variable}. To use it for this server, set "
+                        + $"CAVRA_API={address}. Otherwise, run `{context.CommandName} login {address}`."
+                    : $"no token for {address}. Run `{context.CommandName} login {address}`, or set CAVRA_TOKEN.",
                 ExitCodes.Usage);
         var identity = arguments.Identity ?? defaultIdentity;
         return devFile.Tokens.TryGetValue(identity, out var token)

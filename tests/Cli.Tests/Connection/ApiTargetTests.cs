@@ -61,6 +61,41 @@ public sealed class ApiTargetTests
         cli.Error.ShouldNotContain("token-viewer");
     }
 
+    [Theory]
+    [InlineData("CAVRA_API", "http://127.0.0.1:1")]
+    [InlineData("CAVRA_API", "not a URL")]
+    [InlineData("CAVRA_CONTEXT", "prod")]
+    public async Task ApiOption_EnvironmentNamesOtherServer_DoesNotSendToken(string variable, string value)
+    {
+        await using var api = await StandInApi.StartAsync();
+        using var cli = new CliTestHarness().WithVariable(variable, value).WithVariable("CAVRA_TOKEN", "secret");
+
+        (await cli.RunAsync("run", "list", "--api", api.Address)).ShouldBe(2);
+
+        api.Requests.ShouldBeEmpty();
+        cli.Error.ShouldContain($"CAVRA_TOKEN is sent only to the server in {variable}");
+    }
+
+    [Theory]
+    [InlineData("unset")]
+    [InlineData("localhost")]
+    [InlineData("same cluster")]
+    public async Task ApiOption_EnvironmentNamesNoOtherInstallation_SendsToken(string configured)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions", """{"items":[]}""");
+        using var cli = new CliTestHarness().WithVariable("CAVRA_TOKEN", "secret");
+        if (configured == "localhost") cli.WithVariable("CAVRA_API", new UriBuilder(api.Address) { Host = "localhost" }.ToString());
+        if (configured == "same cluster")
+        {
+            WriteDevFile(cli.WithVariable("CAVRA_API", "http://127.0.0.1:1"), "http://127.0.0.1:1");
+            WriteDevFile(cli, api.Address, "api-2");
+        }
+
+        (await cli.RunAsync("run", "list", "--api", api.Address)).ShouldBe(0, cli.Error);
+
+        api.Requests.Single().Token.ShouldBe("secret");
+    }
+
     [Fact]
     public async Task ApiTarget_FirstServerDown_UsesAnotherServer()
     {
