@@ -22,19 +22,16 @@ internal static class ApiErrorTranslator
         var detail = FirstNonEmpty(problem.GetText("detail"), problem.GetText("title"), status.ToString());
         text.Append(": ").Append(detail);
         foreach (var rule in problem.GetItems("rules"))
-            text.Append("\n  rule ").Append(rule.GetText("id")).Append(": ").Append(rule.GetText("reason"));
+        {
+            text.Append("\n  rule ").Append(rule.GetText("id"));
+            if (!detail.Contains(rule.GetText("reason"), StringComparison.Ordinal)) text.Append(": ").Append(rule.GetText("reason"));
+        }
         var diagnostics = problem.GetItems("problems").Select(FormatDiagnostic).ToList();
         // If a submitted document has only one problem, `detail` already contains it, so append only its code.
         var codes = problem.GetItems("problems").Select(p => p.GetText("code") is { Length: > 0 } problemCode ? $" [{problemCode}]" : "").ToList();
         if (diagnostics is [var only] && detail.EndsWith(only, StringComparison.Ordinal)) text.Append(codes[0]);
         else foreach (var (diagnostic, codeSuffix) in diagnostics.Zip(codes)) text.Append("\n  ").Append(diagnostic).Append(codeSuffix);
-        if (problem.GetByPath("errors") is { ValueKind: JsonValueKind.Object } errors)
-        {
-            // Skip field errors that the detail or a line above already states.
-            var messageSoFar = text.ToString();
-            foreach (var field in errors.EnumerateObject().Where(field => !IsAlreadyStated(messageSoFar, field)))
-                text.Append("\n  ").Append(field.Name).Append(": ").Append(ApiJsonExtensions.ToDisplayString(field.Value));
-        }
+        if (problem.GetByPath("errors") is { ValueKind: JsonValueKind.Object } errors) AppendFieldErrors(text, errors);
         if (GetHint(status, code, problem, target is { IsDevelopment: true }) is { } hint) text.Append("\n  ").Append(hint);
         // A trace ID helps only to find a server-side failure in the logs.
         if ((int)status >= 500 && problem.GetText("trace_id") is { Length: > 0 } trace) text.Append("\n  trace ").Append(trace);
@@ -47,10 +44,25 @@ internal static class ApiErrorTranslator
     internal static string GetTokenRejectionReason(JsonElement problem) =>
         problem.GetText("detail").Split(TokenRejectionPrefix, 2) is [_, var reason] ? reason : "";
 
-    // The detail states a field error as "inputs.path: is required" or as "The input path is required."
+    // Skips field errors that the detail or a line above already states, and names the steps that share an error on one line.
+    private static void AppendFieldErrors(StringBuilder text, JsonElement errors)
+    {
+        var messageSoFar = text.ToString();
+        var groups = errors.EnumerateObject().Where(field => !IsAlreadyStated(messageSoFar, field)).GroupBy(field => (
+            Field: field.Name.StartsWith("steps.", StringComparison.Ordinal) ? null : field.Name,
+            Error: ApiJsonExtensions.ToDisplayString(field.Value)));
+        foreach (var group in groups)
+        {
+            var isRepeated = group.Key.Field is null && messageSoFar.Contains(group.Key.Error, StringComparison.Ordinal);
+            text.Append("\n  ").AppendJoin(", ", group.Select(field => field.Name)).Append(": ").Append(isRepeated ? "same problem" : group.Key.Error);
+        }
+    }
+
+    // The detail states a field error as "inputs.path: is required", "The input path is required." or "Step 2: No hosts are selected."
     private static bool IsAlreadyStated(string message, JsonProperty field)
     {
         var (name, error) = (field.Name[(field.Name.IndexOf('.', StringComparison.Ordinal) + 1)..], ApiJsonExtensions.ToDisplayString(field.Value));
+        if (field.Name.Split('.') is ["steps", var step, _] && message.Contains($"Step {step}: {error}", StringComparison.Ordinal)) return true;
         return message.Contains($"{name}: {error}", StringComparison.Ordinal) || message.Contains($"{name} {error}", StringComparison.Ordinal);
     }
 

@@ -124,10 +124,27 @@ internal sealed class DoCommand
                 $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
-        var session = await call.Api.PostAsync(parentPath + "/commands", json => WriteRequestBody(json, call, command, inputs),
-            RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+        var session = await StartCommandAsync(call, parentPath, command, inputs);
         WarnIfClusterIsMissing(call, session, command);
         return await WatchCommandAsync(call, session, piped is null ? stdin : null);
+    }
+
+    private async Task<JsonElement> StartCommandAsync(
+        ApiCommandContext call, string parentPath, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
+    {
+        try
+        {
+            return await call.Api.PostAsync(parentPath + "/commands", json => WriteRequestBody(json, call, command, inputs),
+                RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+        }
+        catch (CliFailureException error) when (command is not null && error.Code == ApiError.RollbackRequired)
+        {
+            // The server's message advises runbook fields.
+            throw new CliFailureException(
+                $"{error.Code}: The command can make changes, and this environment requires a rollback for it. Pass --rollback COMMAND or "
+                    + "--no-rollback REASON.")
+            { Code = error.Code };
+        }
     }
 
     private static void WarnIfClusterIsMissing(ApiCommandContext call, JsonElement session, string? command)

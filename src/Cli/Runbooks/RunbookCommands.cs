@@ -34,14 +34,18 @@ internal static class RunbookCommands
         {
             Description = "List runbooks that have not succeeded in 90 days, or that refer to missing hosts, credentials or runbooks",
         };
-        return new Command("list", "List runbooks") { retired, stale }.WithApiHandler(context, "viewer", async call =>
+        var filter = new RunbookListFilter();
+        var command = new Command("list", "List runbooks") { filter.Search, filter.Tags, retired, stale };
+        return command.WithApiHandler(context, "viewer", async call =>
         {
+            if (call.GetValue(stale) && filter.IsActive(call))
+                throw new CliFailureException("--stale cannot be combined with --search or --tag.", ExitCodes.Usage);
             if (call.GetValue(stale)) return await new StaleRunbookFinder(call).PrintStaleRunbooksAsync();
-            var runbooks = await PagedListReader.ReadAllPagesAsync(
-                call, $"/api/v1/runbooks?limit=200{(call.GetValue(retired) ? "&retired=true" : "")}");
+            var runbooks = await filter.ReadMatchesAsync(call, $"/api/v1/runbooks?limit=200{(call.GetValue(retired) ? "&retired=true" : "")}");
             return call.Printer.PrintPage(
                 runbooks,
-                call.GetValue(retired) ? "no archived runbooks" : $"no runbooks; add one with: {CliExecutable.Name} runbook apply FILE",
+                filter.IsActive(call) ? "no matching runbooks"
+                : call.GetValue(retired) ? "no archived runbooks" : $"no runbooks; add one with: {CliExecutable.Name} runbook apply FILE",
                 new JsonTableColumn("RUNBOOK", "runbook_id"),
                 new JsonTableColumn("VERSION", "version") { IsOptional = true },
                 new JsonTableColumn("TITLE", "title") { IsFreeText = true },

@@ -14,12 +14,11 @@ internal static class PlanSummaryPrinter
     {
         var steps = GetActiveSteps(plan);
         var hostCount = steps.SelectMany(s => s.GetItems("hosts")).Select(ApiJsonExtensions.ToDisplayString).Distinct().Count();
-        var gated = steps.Count(NeedsApproval);
         string[] parts =
         [
             Count(steps.Count, "step", "steps") + (hostCount > 0 ? " on " + Count(hostCount, "host", "hosts") : ""),
             Count(steps.Count(IsDenied), "is denied", "are denied"),
-            gated > 0 ? Count(gated, "needs approval", "need approval") : steps.Exists(IsDenied) ? "" : "no approval needed",
+            steps.Exists(NeedsApproval) ? FormatApprovalCount(steps.FindAll(NeedsApproval)) : steps.Exists(IsDenied) ? "" : "no approval needed",
             Count(steps.Count(HasRollback), "can be rolled back", "can be rolled back"),
             Count(steps.Count(s => s.IsTrue("irreversible")), "is irreversible", "are irreversible"),
         ];
@@ -61,6 +60,14 @@ internal static class PlanSummaryPrinter
         : "none";
 
     internal static string FormatRollback(JsonElement step) => step.IsTrue("irreversible") ? "irreversible" : HasRollback(step) ? "yes" : "none";
+
+    private static string FormatApprovalCount(List<JsonElement> gated)
+    {
+        var covered = gated.Count(step => step.GetItems("gate.rules").Any(rule => rule.GetText("id") == "gate.once"));
+        if (covered == 0) return Count(gated.Count, "needs approval", "need approval");
+        var others = Count(gated.Count - covered, "needs a separate approval", "need separate approval");
+        return $"one approval covers {Count(covered, "step", "steps")}{(others.Length > 0 ? ", " + others : "")}";
+    }
 
     private static List<JsonElement> GetActiveSteps(JsonElement plan) => [.. plan.GetItems("steps").Where(s => s.GetText("omitted").Length == 0)];
 

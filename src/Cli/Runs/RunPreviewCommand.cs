@@ -17,17 +17,18 @@ internal static class RunPreviewCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var plan = await request.SendRequestAsync(call, "/api/v1/executions/preview", null);
-            return call.Printer.PrintResponse(plan, () => PrintPlan(call.Printer, plan, call.GetValue(verbose)));
+            var mode = request.IsSingleApproval(call) ? "once" : plan.GetText("validation_mode");
+            return call.Printer.PrintResponse(plan, () => PrintPlan(call.Printer, plan, mode, call.GetValue(verbose)));
         });
     }
 
-    private static void PrintPlan(CliOutputPrinter printer, JsonElement plan, bool verbose)
+    private static void PrintPlan(CliOutputPrinter printer, JsonElement plan, string mode, bool verbose)
     {
         PlanSummaryPrinter.PrintHeadline(printer, plan);
         printer.PrintLine("");
         printer.PrintWrappedFields(
             ("runbook", $"{plan.GetText("runbook_id")} version {plan.GetText("runbook_version")}"),
-            ("profile", $"{plan.GetText("environment_profile")}, approval mode {plan.GetText("validation_mode")}"),
+            ("profile", $"{plan.GetText("environment_profile")}, approval mode {mode}"),
             ("hosts", PlanSummaryPrinter.FormatHosts(plan)),
             ("sandbox", verbose ? FormatSandbox([.. plan.GetItems("steps").Where(s => !StepDetailsPrinter.IsManualStep(s))]) : ""),
             ("rollback", plan.GetText("point_of_no_return") is { Length: > 0 } lastStep ? $"not possible after step {lastStep}" : ""));

@@ -90,6 +90,8 @@ internal sealed class SessionRequestOptions
         foreach (var (option, _) in _justificationOptions) command.Add(option);
     }
 
+    internal bool IsSingleApproval(ApiCommandContext call) => call.GetValue(_mode) is ApproveOnceMode;
+
     /// <summary>
     /// Sends the request. If only a ticket is specified, the server selects the runbook and infers the profile from it. If the runbook
     /// allows several environments, <c>dev-flex</c> is used. On a terminal, the user is prompted for missing inputs.
@@ -114,8 +116,20 @@ internal sealed class SessionRequestOptions
                 hasPrompted = true;
                 await SetInputsAsync(call, request, await MissingInputPrompter.AskAsync(call, request.Runbook, names));
             }
+            catch (CliFailureException e) when (request.Profile is DevFlex && IsEnvironmentOmitted(call) && DependsOnEnvironment(e))
+            {
+                throw new CliFailureException(
+                    $"{e.Message}\n  Runs use dev by default. To run elsewhere, add --env staging, --env prod or --profile PROFILE.")
+                { Code = e.Code, Problem = e.Problem };
+            }
         }
     }
+
+    private bool IsEnvironmentOmitted(ApiCommandContext call) =>
+        EarlierRun is null && (call.GetValue(_profile) ?? call.GetValue(_environment)) is null;
+
+    private static bool DependsOnEnvironment(CliFailureException error) => ApiError.IsAnyOf(
+        error.Code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.CredentialScope);
 
     private async Task<Request> ReadRequestAsync(ApiCommandContext call)
     {
