@@ -30,7 +30,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         """;
 
     [SshHostsFact]
-    public async Task Approval_StepGroupWithPreviews_ShowsChangesAboveStepsListedOnce()
+    public async Task Approval_StepGroupWithPreviews_ShowsCommandsOnceAboveChanges()
     {
         using var admin = fixture.Installation.CreateClient("admin");
         await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-preview-group", Runbook);
@@ -60,7 +60,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         await plannedChanges.GetByText("+welcome").First.WaitForAsync();
         foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await plannedChanges.GetByText(host).CountAsync()).ShouldBe(1, host);
         (await approvalPanel.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
-        (await plannedChanges.BoundingBoxAsync())!.Y.ShouldBeLessThan((await approvalPanel.GetByText("Prepare").First.BoundingBoxAsync())!.Y);
+        (await plannedChanges.BoundingBoxAsync())!.Y.ShouldBeGreaterThan((await approvalPanel.GetByText("Prepare").First.BoundingBoxAsync())!.Y);
 
         (await approvalPanel.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
 

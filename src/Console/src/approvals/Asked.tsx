@@ -1,14 +1,22 @@
-import { type AskedProps, AskedSteps } from './AskedSteps'
+import type { ApprovalItem } from '../api/shapes'
+import { AskedCommands, AskedFacts } from './AskedSteps'
 import { Differences } from './Findings'
 
-/** What would run, and what that would change: below several commands the change would be out of sight. */
-export function Asked({ item, isNamed }: AskedProps) {
-  const isMany = item.steps.length > 1
+/** What an approval covers: every command first, then the planned changes, the hosts and the details. */
+export function Asked({ item }: { item: ApprovalItem }) {
   return (
     <>
-      {isMany && <Differences item={item} />}
-      <AskedSteps item={item} isNamed={isNamed} />
-      {!isMany && <Differences item={item} />}
+      <AskedCommands item={item} />
+      <AskedDetails item={item} />
+    </>
+  )
+}
+
+export function AskedDetails({ item }: { item: ApprovalItem }) {
+  return (
+    <>
+      <Differences item={item} />
+      <AskedFacts item={item} />
     </>
   )
 }

@@ -1,72 +1,84 @@
-import { useState } from 'react'
+import { Fragment } from 'react'
 import { useApprovalHosts } from '../api/queries'
 import type { ApprovalItem } from '../api/shapes'
+import type { ApprovalStep } from '../api/wire'
 import { Command, Visible } from '../design/Command'
 import { Fields } from '../design/Fields'
 import { Chip } from '../design/Mark'
-import { count } from '../design/text'
 import { fileTexts, hostTexts, otherTargets, Where } from '../design/Where'
 import { UserText } from '../workspace/UserText'
-import { firstLine, stepsOf, type AskedStep } from './steps'
+import { groupSteps, placeKey, stepNumbers, stepsOf, type AskedStep } from './steps'
 
-// More than these, and the decision below them would be out of sight.
-const mostOpen = 3
-
-export interface AskedProps {
+interface Props {
   item: ApprovalItem
   /** Whether a single step says its name; not where that stands above. */
   isNamed?: boolean
 }
 
-/** What would run, step by step: its name, the exact command, where it acts and what undoes it. */
-export function AskedSteps({ item, isNamed = true }: AskedProps) {
+/** Every command in full, with the fields that change what it does. */
+export function AskedCommands({ item, isNamed = true }: Props) {
   const steps = stepsOf(item)
-  const [all, setAll] = useState(false)
-  if (steps.length <= mostOpen)
-    return (
-      <ol className="asked-steps">
-        {steps.map((s) => (
-          <li key={s.number}>
-            {(isNamed || steps.length > 1) && <Name step={s} />}
-            <Body item={item} step={s} />
-          </li>
-        ))}
-      </ol>
-    )
   return (
-    <>
-      <div className="row">
-        <span className="grow muted">{count(steps.length, 'step')}</span>
-        <button type="button" className="button small" aria-pressed={all} onClick={() => setAll(!all)}>
-          Expand all
-        </button>
-      </div>
-      <ol className="asked-steps many">
-        {steps.map((s) => (
-          // A new key for each press of the button: whatever was opened by itself follows it.
-          <li key={`${s.number}-${all}`}>
-            <details open={all}>
-              <summary>
-                <Name step={s} short />
-                <FirstLine step={s} />
-              </summary>
-              <Body item={item} step={s} />
-            </details>
-          </li>
-        ))}
-      </ol>
-    </>
+    <ol className="asked-steps" aria-label="Commands">
+      {steps.map((s) => (
+        <li key={s.number}>
+          {(isNamed || steps.length > 1) && <Name step={s} />}
+          <Command command={s.command} />
+          {!!s.about?.fields?.length && (
+            <dl className="facts">
+              <Fields fields={s.about.fields} />
+            </dl>
+          )}
+        </li>
+      ))}
+    </ol>
   )
 }
 
-function Name({ step, short }: { step: AskedStep; short?: boolean }) {
-  const hosts = step.about?.hosts ?? []
+/** Where the steps run, what they can access and what undoes them. Steps that share a value share its row. */
+export function AskedFacts({ item }: { item: ApprovalItem }) {
+  const steps = stepsOf(item).flatMap((s) => s.about ?? [])
+  if (steps.length === 0) return null
+  const rows = (title: string, groups: ApprovalStep[][], show: (step: ApprovalStep) => React.ReactNode) =>
+    groups.length > 0 && (
+      <Fragment>
+        <dt>{title}</dt>
+        <dd className="stack tight">
+          {groups.map((group) => (
+            <div key={group[0]!.step_number}>
+              {group.length < steps.length && (
+                <span className="faint">
+                  {group.length > 1 ? 'Steps' : 'Step'} {stepNumbers(group.map((s) => s.step_number))}:{' '}
+                </span>
+              )}
+              {show(group[0]!)}
+            </div>
+          ))}
+        </dd>
+      </Fragment>
+    )
+  const automatic = steps.filter((s) => !s.fields?.some((f) => f.name === 'ask'))
+  return (
+    <dl className="facts asked-facts">
+      {rows('Runs on', groupSteps(automatic, placeKey), (s) => (
+        <Where place={s} all={() => <AllHosts item={item} step={s.step_number} />} />
+      ))}
+      {rows('Access', groupSteps(steps.filter(accessText), accessText), (s) => (
+        <span className="mono">
+          <Visible>{accessText(s)}</Visible>
+        </span>
+      ))}
+      {rows('Rollback', groupSteps(steps, (s) => JSON.stringify(s.rollback?.command ?? s.irreversible)), (s) => (
+        <Rollback step={s} />
+      ))}
+    </dl>
+  )
+}
+
+function Name({ step }: { step: AskedStep }) {
   return (
     <span className="asked-name">
-      <span className="faint">
-        <span className={short ? 'unseen' : ''}>Step </span>
-        {step.number}
-      </span>
+      <span className="faint">Step {step.number}</span>
       {step.about && (
         <strong>
           <bdi>
@@ -74,8 +86,6 @@ function Name({ step, short }: { step: AskedStep; short?: boolean }) {
           </bdi>
         </strong>
       )}
-      {short && hosts.length > 0 && <Chip icon="hosts">{hosts.length === 1 ? hosts[0] : count(step.about?.host_count ?? hosts.length, 'host')}</Chip>}
-      {short && step.about?.fields?.some((f) => f.name === 'repeated') && <Chip>for each host</Chip>}
       {step.about?.irreversible && (
         <Chip tone="bad" icon="noReturn">
           irreversible
@@ -85,49 +95,9 @@ function Name({ step, short }: { step: AskedStep; short?: boolean }) {
   )
 }
 
-function FirstLine({ step }: { step: AskedStep }) {
-  const { text, more } = firstLine(step.command)
-  return (
-    <span className="first-line">
-      <code className="clip">
-        <Visible>{text}</Visible>
-      </code>
-      {more > 0 && <span className="faint small nowrap">+ {count(more, 'line')}</span>}
-    </span>
-  )
-}
-
-function Body({ item, step }: { item: ApprovalItem; step: AskedStep }) {
-  const { about } = step
-  return (
-    <div className="stack tight">
-      <Command command={step.command} />
-      {about && (
-        <dl className="facts">
-          {!about.fields?.some((f) => f.name === 'ask') && (
-            <>
-              <dt>Runs on</dt>
-              <dd>
-                <Where place={about} all={() => <AllHosts item={item} step={step.number} />} />
-              </dd>
-            </>
-          )}
-          <Fields fields={about.fields} />
-          <Reach about={about} />
-          <dt>Rollback</dt>
-          <dd>
-            {about.rollback ? (
-              <Command command={about.rollback.command} inline />
-            ) : about.irreversible ? (
-              <span className="tone-bad">none: this step is irreversible</span>
-            ) : (
-              <span className="muted">none</span>
-            )}
-          </dd>
-        </dl>
-      )}
-    </div>
-  )
+function Rollback({ step }: { step: ApprovalStep }) {
+  if (step.rollback) return <Command command={step.rollback.command} inline />
+  return step.irreversible ? <span className="tone-bad">none: this step is irreversible</span> : <span className="muted">none</span>
 }
 
 function AllHosts({ item, step }: { item: ApprovalItem; step: number }) {
@@ -136,21 +106,13 @@ function AllHosts({ item, step }: { item: ApprovalItem; step: number }) {
   return <>{hosts.data ? hostTexts(hosts.data).join(', ') : 'Loading…'}</>
 }
 
-function Reach({ about }: { about: NonNullable<AskedStep['about']> }) {
-  const reach = [
-    ...otherTargets(about.targets, about.hosts ?? []),
-    ...about.writable.map((path) => `writes to ${path}`),
-    ...about.network.map((address) => `connects to ${address}`),
-    ...about.credentials.map((name) => `uses ${name}`),
-    ...fileTexts(about.files),
+function accessText(step: ApprovalStep): string {
+  const access = [
+    ...otherTargets(step.targets, step.hosts ?? []),
+    ...step.writable.map((path) => `writes to ${path}`),
+    ...step.network.map((address) => `connects to ${address}`),
+    ...step.credentials.map((name) => `uses ${name}`),
+    ...fileTexts(step.files),
   ]
-  if (reach.length === 0) return null
-  return (
-    <>
-      <dt>Access</dt>
-      <dd className="mono">
-        <Visible>{[...new Set(reach)].join(' · ')}</Visible>
-      </dd>
-    </>
-  )
+  return [...new Set(access)].join(' · ')
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { ApprovalStep } from '../api/wire'
-import { firstLine, stepNumbers, stepsOf } from './steps'
+import { groupSteps, placeKey, stepNumbers, stepsOf } from './steps'
 
 const about = (step_number: number) => ({ step_number, name: `step ${step_number}` }) as ApprovalStep
 
@@ -19,9 +19,8 @@ it('shows a step once that is repeated for other hosts', () => {
   expect(stepNumbers([1, 2, 3, 4, 5, 7, 8])).toBe('1 to 5, 7, 8')
 })
 
-it('names a script by the first line that does something', () => {
-  expect(firstLine('set -eu\n# first the logs\ngzip -f app.log.1\nls -l\n')).toEqual({ text: 'gzip -f app.log.1', more: 3 })
-  expect(firstLine(['/bin/echo', 'two words'])).toEqual({ text: "/bin/echo 'two words'", more: 0 })
-  expect(firstLine('set -eu')).toEqual({ text: 'set -eu', more: 0 })
-  expect(firstLine('')).toEqual({ text: '', more: 0 })
+it('lists hosts once only for steps whose hosts are known to be the same', () => {
+  const places = [{ hosts: ['a', 'b'] }, { hosts: ['a'] }, { hosts: ['a', 'b'] }, { hosts: ['a'], host_count: 9 }, { hosts: ['a'], host_count: 9 }]
+  const groups = groupSteps(places.map((place, n) => ({ ...about(n + 1), ...place })), placeKey)
+  expect(groups.map((group) => group.map((s) => s.step_number))).toEqual([[1, 3], [2], [4], [5]])
 })

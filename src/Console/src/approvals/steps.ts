@@ -1,6 +1,5 @@
 import type { ApprovalItem } from '../api/shapes'
 import type { ApprovalStep } from '../api/wire'
-import { commandLine } from '../design/text'
 
 export interface AskedStep {
   number: number
@@ -26,9 +25,18 @@ export function stepNumbers(numbers: readonly number[]): string {
   return rows.map((row) => (row.length < 5 ? row.join(', ') : `${row[0]} to ${row.at(-1)}`)).join(', ')
 }
 
-/** A command's first line that does something, and how many follow it: enough to tell collapsed steps apart. */
-export function firstLine(command: string | readonly string[]): { text: string; more: number } {
-  const lines = commandLine(command).split('\n').filter((line) => line.trim() !== '')
-  const at = Math.max(0, lines.findIndex((line) => !/^\s*(#|set -)/.test(line)))
-  return { text: lines[at]?.trim() ?? '', more: Math.max(0, lines.length - 1) }
+/** Groups the steps that have the same key, in the order of their first step. */
+export function groupSteps(steps: readonly ApprovalStep[], keyOf: (step: ApprovalStep) => string): ApprovalStep[][] {
+  const groups = new Map<string, ApprovalStep[]>()
+  for (const step of steps) {
+    const key = keyOf(step)
+    if (!groups.get(key)?.push(step)) groups.set(key, [step])
+  }
+  return [...groups.values()]
+}
+
+/** Identifies where a step runs. Shortened host lists never match, because their remaining hosts can differ. */
+export function placeKey({ step_number, connector, hosts, logins, rollout, host_count }: ApprovalStep): string {
+  if (!hosts?.length) return connector ?? 'command'
+  return JSON.stringify([hosts, logins, rollout, (host_count ?? 0) > hosts.length && step_number])
 }

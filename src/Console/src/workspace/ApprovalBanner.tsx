@@ -3,7 +3,8 @@ import { useMe } from '../api/session'
 import type { Rule } from '../api/request'
 import type { Approval, ApprovalItem, Session } from '../api/shapes'
 import { UnderGlass } from '../approvals/ApprovalCard'
-import { Asked } from '../approvals/Asked'
+import { AskedDetails } from '../approvals/Asked'
+import { AskedCommands } from '../approvals/AskedSteps'
 import { ConfidenceHint } from '../approvals/ConfidenceHint'
 import { Decide } from '../approvals/Decide'
 import { glassFor, useBreakGlass } from '../approvals/glass'
@@ -49,7 +50,10 @@ export function ApprovalBanner({ session, approval }: { session: Session; approv
       <div className="approval-body">
         <div className="stack">
           {glass && <UnderGlass glass={glass} eligible={!!item?.eligible} />}
-          {asked ? <Asked item={asked} isNamed={false} /> : error ? <Wrong>{`Could not load the steps to approve: ${error.message}`}</Wrong> : <p className="muted">Loading…</p>}
+          {asked ? <AskedCommands item={asked} isNamed={false} /> : error ? <Wrong>{`Could not load the steps to approve: ${error.message}`}</Wrong> : <p className="muted">Loading…</p>}
+        </div>
+        <div className="stack approval-details">
+          {asked && <AskedDetails item={asked} />}
           {session.origin?.reason && (
             <p>
               <UserText>{askerOf(session).name}</UserText>: “<UserText>{session.origin.reason}</UserText>”
@@ -59,6 +63,8 @@ export function ApprovalBanner({ session, approval }: { session: Session; approv
         </div>
         <div className="stack">
           <Quorum session={session.session_id} approval={approval} item={item} />
+        </div>
+        <div className="stack">
           {/* Nobody decides about what is not on the page yet. */}
           {asked && (
             <Decide
