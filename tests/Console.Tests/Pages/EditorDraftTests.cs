@@ -8,6 +8,18 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class EditorDraftTests(ConsoleFixture fixture)
 {
     [Fact]
+    public async Task Editor_UneditedTemplate_CanBeSaved()
+    {
+        await using var admin = await fixture.SignInWithTokenAsync(fixture.CreateTenantToken("templates", "ada", "admin"));
+        admin.IsExpectedError = error => error.Contains("404", StringComparison.Ordinal);
+        await admin.Page.GotoAsync("/runbooks/rb-new?edit=1");
+
+        await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Save new version" }).ClickAsync();
+
+        await admin.Page.GetByText("Saved as version 1.").WaitForAsync();
+    }
+
+    [Fact]
     public async Task Editor_LeaveWithUnsavedText_PromptsAndRestoresDraft()
     {
         await using var admin = await fixture.SignInAsync("admin");

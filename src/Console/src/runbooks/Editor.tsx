@@ -62,7 +62,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
   const [side, setSide] = useState<(typeof sides)[number]['id']>('write')
   const [at, setAt] = useState<number>()
   const isBehind = !busy && own === id && digest !== newest
-  const isReady = isChanged && !busy && !isBehind && check.problems.length === 0
+  const isReady = (isChanged || newest === undefined) && !busy && !isBehind && check.problems.length === 0
   const save = async (isTried = false) => {
     setBusy(true)
     setProblem(undefined)
