@@ -12,11 +12,16 @@ namespace Cavra.Actors.Application.Workers;
 /// </summary>
 public sealed class FrameRedactor(RedactionRules rules) : IDisposable
 {
-    /// <summary>The maximum number of output streams that are tracked across frames. At the limit, all streams are reset.</summary>
-    private const int MaxStreams = 256;
+    /// <summary>From this many open streams on, opening another one closes the least recently used stream that has no pending match.</summary>
+    private const int MaxIdleStreams = 256;
+
+    /// <summary>At this many open streams, the least recently used one is closed even if it has a pending match.</summary>
+    private const int MaxStreams = 4096;
 
     private readonly Redactor _redactor = new(rules);
-    private readonly Dictionary<OutputStreamKey, RedactionStream> _streams = [];
+
+    // The least recently used stream comes first.
+    private readonly OrderedDictionary<OutputStreamKey, RedactionStream> _streams = [];
 
     /// <summary>Returns the frame with secrets redacted from all of its text fields.</summary>
     public SessionFrame RedactFrame(SessionFrame frame) => frame switch
@@ -32,27 +37,27 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        CloseAllStreams();
+        foreach (var stream in _streams.Values) stream.Dispose();
+        _streams.Clear();
         _redactor.Dispose();
     }
 
-    private void CloseAllStreams()
+    private RedactionStream GetOrOpenStream(OutputStreamKey key)
     {
-        foreach (var stream in _streams.Values) stream.Dispose();
-        _streams.Clear();
+        if (!_streams.Remove(key, out var stream) && _streams.Count >= MaxIdleStreams)
+        {
+            if (_streams.FirstOrDefault(s => !s.Value.HasPendingMatch) is { Value: not null } idle) CloseStream(idle.Key);
+            else if (_streams.Count >= MaxStreams) CloseStream(_streams.GetAt(0).Key);
+        }
+
+        return _streams[key] = stream ?? _redactor.OpenStream();
     }
 
     private StepOutputFrame RedactOutputFrame(StepOutputFrame frame)
     {
         if (frame.KubernetesRequest is { } request)
             return frame with { Data = "", KubernetesRequest = request with { Name = RedactText(request.Name) } };
-        var key = new OutputStreamKey(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, frame.ChunkType);
-        if (!_streams.TryGetValue(key, out var stream))
-        {
-            if (_streams.Count == MaxStreams) CloseAllStreams();
-            _streams[key] = stream = _redactor.OpenStream();
-        }
-
+        var stream = GetOrOpenStream(new(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, frame.ChunkType));
         var redacted = Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(frame.Data))) + Encoding.UTF8.GetString(stream.FlushAll());
         if (!frame.Hosts.IsDefaultOrEmpty)
             frame = frame with { Hosts = [.. frame.Hosts.Select(h => h with { Detail = RedactText(h.Detail), Outputs = RedactValues(h.Outputs) })] };

@@ -60,6 +60,9 @@ public sealed partial class RedactionStream : IDisposable
     /// <summary>Whether anything was masked.</summary>
     public bool HasMasked => _maskedTo >= 0;
 
+    /// <summary>Whether the input so far ends inside a possible rule match, so that a new stream could miss the rest of a secret.</summary>
+    public bool HasPendingMatch => _attempts.Count > 0 || _programGroups != 0;
+
     private long Length => _bufferOffset + _text.Length;
 
     /// <summary>Appends bytes to the stream.</summary>

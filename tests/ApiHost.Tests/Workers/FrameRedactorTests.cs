@@ -22,6 +22,19 @@ public sealed class FrameRedactorTests
         redactor.RedactFrame(CreateOutput(1, "stdout", "second\n")).ShouldBeOfType<StepOutputFrame>().Data.ShouldNotContain("second");
     }
 
+    [Theory]
+    [InlineData("an ordinary line\n")]
+    [InlineData("password=other")]
+    public void RedactFrame_HundredsOfOpenStreams_KeepsMaskingSplitSecret(string otherOutput)
+    {
+        using var redactor = new FrameRedactor(RedactionRules.BuiltIn);
+        redactor.RedactFrame(CreateOutput(1, "stdout", "password=first"));
+
+        for (var step = 2; step < 600; step++) redactor.RedactFrame(CreateOutput(step, "stdout", otherOutput));
+
+        redactor.RedactFrame(CreateOutput(1, "stdout", "second\n")).ShouldBeOfType<StepOutputFrame>().Data.ShouldNotContain("second");
+    }
+
     private static StepOutputFrame CreateOutput(int step, string type, string data) =>
         new() { SessionId = new(1), AssignmentId = default, StepNumber = step, StreamSeq = 1, ChunkType = type, Data = data };
 }
