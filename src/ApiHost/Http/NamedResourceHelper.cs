@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
@@ -15,6 +16,12 @@ internal static class NamedResourceHelper
     public static ChangeAuthor GetAuthor(HttpContext context, long? version = null) =>
         new(AuthenticatedCaller.GetActorWithIpAddress(context), RequestTrace.GetOrCreate(context).TraceId,
             version ?? IfMatchPrecondition.GetExpectedVersion(context));
+
+    /// <summary>Reloads the cache if it lacks the item in the route, which may have been stored through another server just now.</summary>
+    public static Task RefreshIfMissingAsync<T>(HttpContext context, IRegistryDirectory<T> directory) =>
+        directory.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant).ContainsKey(GetResourceName(context))
+            ? Task.CompletedTask
+            : directory.RefreshAsync(context.RequestAborted);
 
     /// <summary>Writes the item as JSON, or a 404 response if the item is null.</summary>
     public static Task WriteItemOrNotFoundAsync<T>(HttpContext context, T? item, string kind)

@@ -93,6 +93,8 @@ public sealed class HostEditor(
             : EditResult<InventoryHost>.FromRefusal(ApiError.JumpHostInvalid, routeProblem);
     }
 
+    protected override Task RefreshReferencedItemsAsync() => credentials.RefreshAsync(CancellationToken.None);
+
     private EditResult<InventoryHost>? ValidateCredentials(InventoryHost host, TenantId tenant) =>
         ValidateCredential(host, host.KeyCredential, tenant) ?? ValidateCredential(host, host.BecomeCredential, tenant);
 

@@ -28,8 +28,6 @@ public sealed class KubeClusterEditor(
         if (format is { Level: < FormatLevel.Seventh })
             return EditResult<KubernetesCluster>.FromRefusal(ApiError.ClusterUpgrading,
                 "Kubernetes support is unavailable until all Cavra servers and workers are upgraded. Some still run an earlier release.");
-        // The credential was usually stored a moment ago, possibly through another server.
-        await credentials.RefreshAsync(CancellationToken.None);
         return await PutItemAsync(
             cluster.Name, author, "kube_cluster.put",
             (before, inventory) => ValidateCredential(cluster, inventory)
@@ -40,6 +38,8 @@ public sealed class KubeClusterEditor(
 
     public Task<EditResult<KubernetesCluster>> RemoveClusterAsync(string name, ChangeAuthor author) =>
         RemoveItemAsync(name, author, "kube_cluster.remove", DescribeSettings);
+
+    protected override Task RefreshReferencedItemsAsync() => credentials.RefreshAsync(CancellationToken.None);
 
     private EditResult<KubernetesCluster>? ValidateCredential(KubernetesCluster cluster, Registry<KubernetesCluster> inventory)
     {

@@ -80,6 +80,7 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
     protected async Task<EditResult<T>> ApplyChangeAsync(
         ChangeAuthor author, Func<Registry<T>, (RegistryChange<T>? Change, EditResult<T> Edit)> buildChange)
     {
+        await RefreshReferencedItemsAsync();
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var (change, edit) = buildChange(await store.LoadRegistryAsync(author.Actor.Tenant, CancellationToken.None));
@@ -109,6 +110,9 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
 
     /// <summary>Reloads this server's cache so that stored changes take effect immediately.</summary>
     protected Task RefreshDirectoryAsync() => directory.RefreshAsync(CancellationToken.None);
+
+    /// <summary>Reloads the caches that a change is validated against. Their items may have been stored through another server just now.</summary>
+    protected virtual Task RefreshReferencedItemsAsync() => Task.CompletedTask;
 
     /// <summary>Returns the error message for a change that is based on an outdated version.</summary>
     protected virtual string FormatConflictMessage(string name, T? before, long expectedVersion) => (expectedVersion, before) switch

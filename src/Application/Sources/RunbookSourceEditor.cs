@@ -31,4 +31,6 @@ public sealed class RunbookSourceEditor(
     /// <summary>Removes a source. Its runbooks remain and can be edited directly again.</summary>
     public Task<EditResult<RunbookSource>> RemoveSourceAsync(string name, ChangeAuthor author) =>
         RemoveItemAsync(name, author, SourceAuditChange.RemoveAction, s => s.Url);
+
+    protected override Task RefreshReferencedItemsAsync() => credentials.RefreshAsync(CancellationToken.None);
 }

@@ -52,6 +52,25 @@ public sealed class SharedSecretsTests : IDisposable
     }
 
     [Fact]
+    public async Task Registries_ItemJustStoredOnOtherServer_IsFound()
+    {
+        var settings = CreateClusterSettings(CreateKeyFile("one"));
+        await using var first = await TestApiServer.StartAsync(settings);
+        await using var second = await TestApiServer.StartAsync(settings, _ => first.OwnerConnectionString);
+        var (onFirst, onSecond) = (new TestTenant(first, "demo"), new TestTenant(second, "demo"));
+
+        await PutCredentialAsync(onFirst, "cred-a");
+        var host = await onSecond.Admin.PutAsync(
+            "/api/v1/hosts/web-1", new { address = "127.0.0.1", user = "deploy", environment = "dev", key_credential = "cred-a" });
+        host.Status.ShouldBe(201, host.Text);
+        (await onFirst.Viewer.GetAsync("/api/v1/hosts/web-1")).Status.ShouldBe(200);
+
+        await PutCredentialAsync(onFirst, "cred-b");
+        var source = await onSecond.Admin.PutAsync("/api/v1/sources/ops", new { url = "https://127.0.0.1:1/ops.git", credential = "cred-b" });
+        source.Status.ShouldBe(201, source.Text);
+    }
+
+    [Fact]
     public async Task Startup_MissingOrWrongInstallationKey_FailsWithGuidance()
     {
         await using var first = await TestApiServer.StartAsync(CreateClusterSettings(CreateKeyFile("one")));

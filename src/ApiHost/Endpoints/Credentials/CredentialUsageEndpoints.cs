@@ -35,6 +35,7 @@ internal sealed class CredentialUsageEndpoints(
         var query = new QueryParameterReader(context);
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
+        await NamedResourceHelper.RefreshIfMissingAsync(context, credentials);
         if (!credentials.GetItems(actor.Tenant).Values.SelectMany(rows => rows).Any(c => c.CredentialId == id && scope.CanRead(actor, c.Scope)))
         {
             await NamedResourceHelper.WriteNotFoundAsync(context, "credential");

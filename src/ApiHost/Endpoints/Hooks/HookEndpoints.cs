@@ -177,6 +177,7 @@ internal sealed class HookEndpoints(
     private async Task<Hook?> FindHookOrWriteProblemAsync(HttpContext context)
     {
         var actor = AuthenticatedCaller.FromContext(context).Actor;
+        await NamedResourceHelper.RefreshIfMissingAsync(context, hooks);
         if (!hooks.GetItems(actor.Tenant).TryGetValue(NamedResourceHelper.GetResourceName(context), out var hook))
             await NamedResourceHelper.WriteNotFoundAsync(context, "webhook");
         else if (await environmentAuthorizer.CanReadAsync(actor, hook.Hook)) return hook.Hook;

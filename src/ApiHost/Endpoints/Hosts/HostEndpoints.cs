@@ -99,6 +99,7 @@ internal sealed class HostEndpoints(
 
     private async Task GetHostAsync(HttpContext context)
     {
+        await NamedResourceHelper.RefreshIfMissingAsync(context, directory);
         var host = FindHost(context);
         if (host is null || !await scope.RejectIfOutOfScopeAsync(context, host.Environment))
             await NamedResourceHelper.WriteItemOrNotFoundAsync(context, host, "host");

@@ -79,6 +79,7 @@ internal sealed class KubeClusterEndpoints(
 
     private async Task GetClusterAsync(HttpContext context)
     {
+        await NamedResourceHelper.RefreshIfMissingAsync(context, directory);
         var cluster = FindCluster(context);
         if (cluster is null || !await scope.RejectIfOutOfScopeAsync(context, cluster.Environment))
             await NamedResourceHelper.WriteItemOrNotFoundAsync(context, cluster, "cluster");
