@@ -37,16 +37,16 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
         var progressToken = call.Params?.ProgressToken;
         var timeout = TimeSpan.FromSeconds(Math.Clamp(waitSeconds, 0, progressToken is null ? MaxWaitSeconds : MaxWaitSecondsWithProgress));
         string? previousKey = null;
-        while (true)
+        while (timeout > TimeSpan.Zero)
         {
-            var response = await api.GetAsync(SessionsPath + "/{id}", ("id", FormatInvariant(sessionId)), SelectView(full));
+            // The full form of a large run has megabytes, so only the result uses it.
+            var response = await GetSessionAsync(sessionId, full: false);
             if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
             var session = response.Json;
             var remaining = timeout - time.GetElapsedTime(startedAt);
             var pendingKey = GetPendingActionKey(session);
             var hasNewRequest = previousKey is not null && pendingKey.Length > 0 && pendingKey != previousKey && !waitThroughApprovals;
-            if (remaining <= TimeSpan.Zero || pendingKey == EndedKey || hasNewRequest)
-                return ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(session), await GetStepOutputAsync(sessionId, session));
+            if (remaining <= TimeSpan.Zero || pendingKey == EndedKey || hasNewRequest) break;
             previousKey = pendingKey;
             if (progressToken is { } token && time.GetElapsedTime(lastProgressAt) >= ProgressInterval)
             {
@@ -56,10 +56,18 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
 
             await snapshots.WaitForEndAsync(new(sessionId), remaining < PollInterval ? remaining : PollInterval);
         }
+
+        var result = await GetSessionAsync(sessionId, full);
+        if (!result.IsSuccess) return ToolResultFactory.FromErrorResponse(result);
+        var status = result.Json;
+        return ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(status), await GetStepOutputAsync(sessionId, status));
     }
 
     /// <summary>Returns the query parameter that selects the API's response form for a tool's <c>full</c> argument.</summary>
     public static (string Name, string? Value) SelectView(bool full) => (ViewParameter.Name, full ? null : ViewParameter.Brief);
+
+    private Task<InProcessResponse> GetSessionAsync(long sessionId, bool full) =>
+        api.GetAsync(SessionsPath + "/{id}", ("id", FormatInvariant(sessionId)), SelectView(full));
 
     private static Task ReportProgressAsync(
         RequestContext<CallToolRequestParams> call, ProgressToken progressToken, TimeSpan elapsed, JsonObject session)
