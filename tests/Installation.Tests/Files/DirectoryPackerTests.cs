@@ -34,6 +34,19 @@ public sealed class DirectoryPackerTests
         entries.ShouldBe(["a.yml None", "b UserExecute", "b/link UserExecute ../a.yml", "b/x.yml None", "run.sh UserExecute"], ignoreOrder: false);
     }
 
+    /// <summary>Git sync and <c>runbook apply</c> pack in different processes, so no header may depend on the process or the time.</summary>
+    [Fact]
+    public void CreateTarArchive_InAnyProcess_HasSameDigest()
+    {
+        using var directory = new TempPackDirectory();
+        var longName = $"roles/{new string('é', 60)}/main.yml";
+        WriteFile(directory, longName, "- ping:");
+        File.CreateSymbolicLink(directory.GetPath("link"), longName);
+
+        Convert.ToHexStringLower(SHA256.HashData(CreateTarArchive(directory.Path)))
+            .ShouldBe("be7e3d7ecae23bba53007ec38701add4f493e0f4c82dfbce40308fd46c560e5a");
+    }
+
     [Theory]
     [InlineData("/etc/passwd")]
     [InlineData("../../outside")]

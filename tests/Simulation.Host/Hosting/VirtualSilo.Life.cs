@@ -59,6 +59,9 @@ public sealed partial class VirtualSilo
         AbandonActivations(Directory.GetActivations(), new GrainHostUnavailableException("The grain host crashed; whether the call took effect is not known."));
     }
 
+    /// <summary>Waits for running and queued calls and timer ticks. Unlike a call, this does not count as activity of a grain.</summary>
+    public Task WaitUntilIdleAsync(CancellationToken cancellationToken) => DrainCallsAsync(cancellationToken);
+
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {

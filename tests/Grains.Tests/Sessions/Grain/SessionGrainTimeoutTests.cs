@@ -89,7 +89,7 @@ public class SessionGrainTimeoutTests
         for (var minute = 0; minute < 10; minute++)
         {
             // Let each timer tick finish, so that the time does not change while the grain sets its next timer.
-            AdvanceMinutes(host, 1);
+            host.Time.Advance(TimeSpan.FromMinutes(1));
             await host.Session.ExplainWaitAsync();
         }
 
@@ -161,7 +161,7 @@ public class SessionGrainTimeoutTests
         (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal.ShouldBeNull();
         var active = host.Host.ActivationCount;
 
-        AdvanceMinutes(host, 4);
+        await AdvanceMinutesAsync(host, 4);
 
         await new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero).UntilAsync(() => host.Host.ActivationCount < active);
         (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Cancelled);
@@ -179,7 +179,7 @@ public class SessionGrainTimeoutTests
         await host.Session.ExplainWaitAsync();
         host.Reminders.Count.ShouldBe(1, "from now on the timer has nothing to do");
 
-        AdvanceMinutes(host, 4);
+        await AdvanceMinutesAsync(host, 4);
 
         (await host.Session.GetViewAsync()).ShouldNotBeNull();
         host.Journal.LoadCount.ShouldBe(0);
@@ -277,8 +277,15 @@ public class SessionGrainTimeoutTests
         (await host.Session.GetViewAsync())!.Steps[0].Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
-    private static void AdvanceMinutes(SessionTestHost host, int minutes)
+    // Lets each tick finish without calling the session, which would keep it in memory.
+    private static async Task AdvanceMinutesAsync(SessionTestHost host, int minutes)
     {
-        for (var n = 0; n < minutes; n++) host.Time.Advance(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        await host.Host.WaitUntilIdleAsync(timeout.Token);
+        for (var n = 0; n < minutes; n++)
+        {
+            host.Time.Advance(TimeSpan.FromMinutes(1));
+            await host.Host.WaitUntilIdleAsync(timeout.Token);
+        }
     }
 }
