@@ -53,14 +53,14 @@ public static class CavraSiloExtensions
     /// <param name="services">The service collection. It must contain a <see cref="TimeProvider"/>.</param>
     /// <param name="configuration">The settings, as listed in <see cref="SiloSettingTable"/>.</param>
     /// <param name="dataDirectory">The installation's data directory.</param>
-    /// <param name="openStorage">The storage, if it has already been opened.</param>
+    /// <param name="storage">The storage from <see cref="OpenStorage"/>.</param>
     /// <exception cref="SettingException">A setting is invalid.</exception>
     /// <exception cref="PolicyDataException">The policy data is invalid.</exception>
     public static IServiceCollection AddCavraSilo(
         this IServiceCollection services,
         IConfiguration configuration,
         string dataDirectory,
-        SiloStorage? openStorage = null
+        SiloStorage storage
     )
     {
         var settings = SiloSettings.FromConfiguration(configuration);
@@ -72,10 +72,7 @@ public static class CavraSiloExtensions
         services.TryAddSingleton(s => new WallClock(s.GetRequiredService<TimeProvider>()));
         services.AddHttpClientDefaults();
         services.AddPolicyEvaluation(settings);
-        if (openStorage is null)
-            services.AddSingleton<SiloStorage>();
-        else
-            services.AddSingleton(openStorage);
+        services.AddSingleton(storage);
         services.AddHostedService(s => s.GetRequiredService<SiloStorage>());
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
         services.AddSingleton<ShellStateProtector>();
@@ -161,6 +158,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Comments);
         services.AddStore(s => s.Investigations);
         services.AddStore(s => s.FeatureFlags);
+        services.AddStore(s => s.AdminTenant);
         services.AddStore(s => s.Sessions);
         services.AddStore(s => s.SessionOverviews);
         services.AddStore(s => s.ApprovalReader);

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Silo.Subjects;
 using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
@@ -41,6 +42,9 @@ internal sealed record ApiSettings : ServerSettings
 
     /// <summary>Whether admins can obtain worker certificates from the API.</summary>
     public bool AllowsWorkerEnrollment { get; init; }
+
+    /// <summary>The tenant whose admins manage what all tenants share, or null for the installation's first tenant.</summary>
+    public string? AdminTenant { get; init; }
 
     /// <summary>The URL template for links to tickets, or null if none is configured.</summary>
     public string? TicketUrl { get; init; }
@@ -140,6 +144,7 @@ internal sealed record ApiSettings : ServerSettings
             WorkerPortTls = WorkerTlsFiles.FromConfiguration(configuration, currentDirectory),
             WorkerPortHostNames = WorkerTlsFiles.ReadAlternativeNames(configuration),
             AllowsWorkerEnrollment = HostSettings.AllowWorkerEnrollment.GetValue(configuration),
+            AdminTenant = HostSettings.AdminTenant.GetText(configuration) ?? (server.IsDevelopment ? DevelopmentUsers.Tenant : null),
             WorkerPortNumber = HostSettings.WorkerPortNumber.GetValue(configuration),
             Issuer = HostSettings.Issuer.GetText(configuration)!,
             Audiences = [.. HostSettings.Audience.GetText(configuration)!.Split(',', StringSplitOptions.TrimEntries)],

@@ -16,6 +16,8 @@ internal static class HostSettings
         "Allows a server that uses development tokens to listen on non-loopback addresses, for example in a container.");
     public static readonly Setting<bool> AllowWorkerEnrollment = Setting.DefineBoolean("API:WORKER_ENROLLMENT",
         "Allows admins to enroll workers for their tenant in the console or through the API. Always allowed with the development identity provider.");
+    public static readonly Setting AdminTenant = new("ADMIN_TENANT", "", "a tenant",
+        "Tenant whose admins can change what all tenants share, such as global feature flags and shared workers. If unset, it is the installation's first tenant, or `demo` with development tokens.");
     public static readonly Setting TicketUrl = new("CONSOLE:TICKET_URL", "", "HTTP or HTTPS URL that contains {ticket}",
         "URL of a ticket in your ticket system, such as https://example.atlassian.net/browse/{ticket}. The console links each run to its ticket.");
     public static readonly Setting<int> LocalWorkerCount = Setting.DefineInteger("WORKERS", 1, 0, 64, "Number of workers that `cavra up` starts.");

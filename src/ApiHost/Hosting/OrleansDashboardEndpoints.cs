@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Hosting;
 /// Serves the Orleans dashboard when <c>CAVRA_CLUSTER__DASHBOARD</c> is enabled (docs/reference/observability.md), and the endpoint that
 /// grants a browser access to it.
 /// </summary>
-internal sealed class OrleansDashboardEndpoints(SiloSettings settings, DashboardCookieManager cookie)
+internal sealed class OrleansDashboardEndpoints(SiloSettings settings, DashboardCookieManager cookie, AdminTenantAuthorizer adminTenant)
 {
     /// <summary>
     /// Allows only the dashboard's own files and data. Its charts need inline styles, and its style sheet embeds icons as <c>data:</c>
@@ -40,7 +40,14 @@ internal sealed class OrleansDashboardEndpoints(SiloSettings settings, Dashboard
                 .AddEndpointFilter(ApplySecurityRestrictionsAsync);
     }
 
-    private Task GrantDashboardAccessAsync(HttpContext context)
+    private async Task GrantDashboardAccessAsync(HttpContext context)
+    {
+        if (!settings.Cluster.HasDashboard || !await RejectOtherTenantAsync(context)) await WriteGrantAsync(context);
+    }
+
+    private ValueTask<bool> RejectOtherTenantAsync(HttpContext context) => adminTenant.RejectOtherTenantAsync(context, "Access to the Orleans dashboard");
+
+    private Task WriteGrantAsync(HttpContext context)
     {
         if (!settings.Cluster.HasDashboard)
             return ProblemResponseWriter.WriteAsync(
@@ -60,8 +67,9 @@ internal sealed class OrleansDashboardEndpoints(SiloSettings settings, Dashboard
         });
     }
 
-    private static async ValueTask<object?> ApplySecurityRestrictionsAsync(EndpointFilterInvocationContext invocation, EndpointFilterDelegate next)
+    private async ValueTask<object?> ApplySecurityRestrictionsAsync(EndpointFilterInvocationContext invocation, EndpointFilterDelegate next)
     {
+        if (await RejectOtherTenantAsync(invocation.HttpContext)) return Results.Empty;
         var headers = invocation.HttpContext.Response.Headers;
         headers.CacheControl = "no-store";
         headers.ContentSecurityPolicy = ContentSecurityPolicy;

@@ -20,26 +20,28 @@ public sealed class BackoutService(IGrainFactory grains, ISessionReader sessions
         [SessionState.WaitingForApproval, SessionState.Executing, SessionState.Paused, SessionState.Rollback];
 
     /// <summary>Queued runs are always cancelled. Started runs may finish unless <paramref name="cancelRunning"/> is set.</summary>
+    /// <param name="drainShared">Whether to also drain the workers that serve other tenants.</param>
     public async Task<EditResult<BackoutResult>> BackOutAsync(
-        ChangeAuthor author, string reason, bool cancelRunning, CancellationToken cancellationToken)
+        ChangeAuthor author, string reason, bool cancelRunning, bool drainShared, CancellationToken cancellationToken)
     {
         var flag = await grains.GetGrain<IFeatureFlags>("all")
             .SetFlagAsync(author.Actor, FeatureFlagNames.WorkerOrchestration, false, false, reason, author.TraceId);
         if (flag.Refusal is not null) return new(null, flag.Refusal);
 
-        var workers = await DrainWorkersAsync(author.Actor, reason);
+        var workers = await DrainWorkersAsync(author.Actor, reason, drainShared);
         var command = new CancelSession(reason, Backout: true) { Actor = author.Actor, TraceId = author.TraceId };
         var queued = await CancelSessionsAsync(QueuedStates, command, cancellationToken);
         var running = cancelRunning ? await CancelSessionsAsync(RunningStates, command, cancellationToken) : 0;
         return new(new(queued + running, workers, queued));
     }
 
-    private async Task<int> DrainWorkersAsync(Actor actor, string reason)
+    private async Task<int> DrainWorkersAsync(Actor actor, string reason, bool drainShared)
     {
         var draining = 0;
         foreach (var worker in await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync())
         {
             if (worker.InProcess || worker.State == WorkerState.Offline || !worker.IsAvailableToTenant(actor.Tenant)) continue;
+            if (worker.IsShared() && !drainShared) continue;
             var reply = await grains.GetGrain<IAgentWorker>(worker.WorkerId.Value).DrainAsync(actor, reason);
             if (reply.Refusal is null) draining++;
         }

@@ -13,6 +13,7 @@ using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -183,6 +184,8 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     /// <summary>Stores the subjects whose tokens have been seen.</summary>
     public SubjectStore Subjects { get; }
+
+    public IAdminTenantStore AdminTenant => new AdminTenantStore(Database);
 
     /// <summary>Tracks the format level that each server and worker supports.</summary>
     public FormatLevelStore FormatLevels { get; }

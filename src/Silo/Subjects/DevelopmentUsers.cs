@@ -6,7 +6,8 @@ namespace Cavra.Actors.Silo.Subjects;
 /// <summary>The users of a development installation. API hosts issue tokens for them, and silos count them in quorums.</summary>
 public static class DevelopmentUsers
 {
-    private const string Tenant = "demo";
+    /// <summary>The tenant of most development users, and the admin tenant of a development installation.</summary>
+    public const string Tenant = "demo";
 
     /// <summary>Each user's name, tenant, and roles and groups.</summary>
     public static readonly ImmutableArray<(string Name, string Tenant, ImmutableArray<string> Roles)> All =

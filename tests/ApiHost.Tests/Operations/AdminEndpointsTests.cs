@@ -27,7 +27,7 @@ public sealed class AdminEndpointsTests(ApiFixture fixture)
     [Fact]
     public async Task PutFlag_GlobalScopeWithTenantOverride_ReturnsGlobalValueWithNote()
     {
-        var tenant = fixture.CreateTenant();
+        var tenant = new TestTenant(fixture.Host, "demo");
         await tenant.Admin.PutAsync($"{FlagsPath}/ui.task_workspace.enabled", new { enabled = false, reason = "r" });
 
         var updated = await tenant.Admin.PutAsync($"{FlagsPath}/ui.task_workspace.enabled", new { enabled = true, scope = "global", reason = "r" });

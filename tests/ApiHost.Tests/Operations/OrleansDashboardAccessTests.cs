@@ -22,6 +22,9 @@ public sealed class OrleansDashboardAccessTests
         (await anonymous.GetAsync("/orleans/")).ShouldBeProblem(401, "unauthorized");
         (await tenant.Operator.GetAsync("/orleans/")).ShouldBeProblem(403, "forbidden");
         (await tenant.Operator.PostAsync("/api/v1/admin/dashboard", null)).ShouldBeProblem(403, "forbidden");
+        var otherAdmin = new TestTenant(host, "other").Admin;
+        (await otherAdmin.GetAsync("/orleans/")).ShouldBeProblem(403, "forbidden");
+        (await otherAdmin.PostAsync("/api/v1/admin/dashboard", null)).ShouldBeProblem(403, "forbidden");
         (await tenant.Admin.GetAsync("/orleans/")).Type.ShouldBe("text/html");
 
         var opened = await tenant.Admin.PostAsync("/api/v1/admin/dashboard", null);

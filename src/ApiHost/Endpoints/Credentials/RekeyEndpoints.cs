@@ -12,7 +12,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 /// Handles <c>POST /api/v1/admin/rekey</c>. Re-encrypts the secrets that all servers share with the newest key in this server's key file.
 /// The operation is idempotent.
 /// </summary>
-internal sealed class RekeyEndpoints(CredentialEditor editor)
+internal sealed class RekeyEndpoints(CredentialEditor editor, AdminTenantAuthorizer adminTenant)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -34,6 +34,7 @@ internal sealed class RekeyEndpoints(CredentialEditor editor)
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
         if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return;
+        if (await adminTenant.RejectOtherTenantAsync(context, "Re-encrypting secrets")) return;
         try
         {
             var result = await editor.RekeyAllValuesAsync(NamedResourceHelper.GetAuthor(context), context.RequestAborted);

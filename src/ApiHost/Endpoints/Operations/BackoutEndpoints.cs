@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 /// Handles <c>POST /api/v1/admin/backout</c> for the caller's tenant. A backout turns off worker orchestration, empties the queue, cancels
 /// active sessions and drains the workers. With <c>mode: drain</c>, active sessions finish instead. The request is idempotent.
 /// </summary>
-internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequestExecutor requests)
+internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequestExecutor requests, AdminTenantAuthorizer adminTenant)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -40,8 +40,9 @@ internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequest
         var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), "POST /api/v1/admin/backout");
         await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
         {
+            var drainShared = await adminTenant.IsAdminTenantAsync(actor.Tenant, context.RequestAborted);
             var outcome = await service.BackOutAsync(
-                NamedResourceHelper.GetAuthor(context), reason, cancelRunning: mode == "cancel", context.RequestAborted);
+                NamedResourceHelper.GetAuthor(context), reason, cancelRunning: mode == "cancel", drainShared, context.RequestAborted);
             if (outcome.Item is not var (cancelled, workers, queued))
             {
                 await ProblemResponseWriter.WriteAsync(context, outcome.Refusal!);

@@ -6,7 +6,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
-internal sealed class FeatureFlagEndpoints(IGrainFactory grains)
+internal sealed class FeatureFlagEndpoints(IGrainFactory grains, AdminTenantAuthorizer adminTenant)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -40,6 +40,8 @@ internal sealed class FeatureFlagEndpoints(IGrainFactory grains)
         if (body is null) return;
         var (enabled, scope, reason) = ReadFlagRequest(body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        if (scope == "global" && await adminTenant.RejectOtherTenantAsync(context, "A global flag", "For your tenant only, use the scope 'tenant'."))
+            return;
         var name = context.Request.RouteValues["name"] as string ?? "";
         var reply = await grains
             .GetGrain<IFeatureFlags>("all")

@@ -15,7 +15,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// <summary>
 /// The endpoints that list, get, drain, undrain and unregister workers. Workers that serve only other tenants are hidden from the caller.
 /// </summary>
-internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope)
+internal sealed class WorkerEndpoints(
+    IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions)
 {
     private const int MaxReasonLength = 2000;
     private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
@@ -108,7 +109,8 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
                 && (state is null || w.State == state)
                 && (environment is null || w.Environments.Contains(environment.Value))
             );
-            return PaginationHelper.CreatePage(visible, w => w.WorkerId.Value, limit, cursor);
+            var page = PaginationHelper.CreatePage(visible, w => w.WorkerId.Value, limit, cursor);
+            return page with { Items = await HideOtherTenantsSessionsAsync(context, page.Items) };
         });
     }
 
@@ -117,7 +119,7 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
         var worker = await FindWorkerOrWriteNotFoundAsync(context);
         if (worker is null) return;
         if (scope.CanRead(AuthenticatedCaller.FromContext(context).Actor, worker))
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, worker);
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, (await HideOtherTenantsSessionsAsync(context, [worker]))[0]);
         else await scope.WriteOutOfScopeProblemAsync(context, $"Worker {worker.WorkerId}");
     }
 
@@ -141,15 +143,33 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         var worker = await FindWorkerOrWriteNotFoundAsync(context);
         if (worker is null) return;
+        if (worker.IsShared() && await adminTenant.RejectOtherTenantAsync(context, $"Changing the shared worker {worker.WorkerId}")) return;
         var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
         await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
         {
             var reply = await change(grains.GetGrain<IAgentWorker>(worker.WorkerId.Value), actor, reason);
             if (reply.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
-            else await requests.StoreAndWriteResponseAsync(
-                context, actor.Tenant, mark, StatusCodes.Status200OK, ApiResponseWriter.SerializeToUtf8Bytes(reply.View!));
+            else await requests.StoreAndWriteResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK,
+                ApiResponseWriter.SerializeToUtf8Bytes((await HideOtherTenantsSessionsAsync(context, [reply.View!]))[0]));
             return true;
         });
+    }
+
+    /// <summary>Removes other tenants' run IDs from shared workers. The load still counts every run.</summary>
+    private async Task<ImmutableArray<WorkerView>> HideOtherTenantsSessionsAsync(HttpContext context, ImmutableArray<WorkerView> workers)
+    {
+        SessionId[] ids = [.. workers.Where(w => w.IsShared()).SelectMany(w => w.Sessions.Union(w.Assignments.Select(a => a.SessionId)))];
+        if (ids.Length == 0) return workers;
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        var own = (await sessions.FilterByTenantAsync(tenant, ids, context.RequestAborted)).ToHashSet();
+        return
+        [
+            .. workers.Select(w => !w.IsShared() ? w : w with
+            {
+                Sessions = [.. w.Sessions.Where(own.Contains)],
+                Assignments = [.. w.Assignments.Where(a => own.Contains(a.SessionId))],
+            }),
+        ];
     }
 
     private static string ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength) ?? "";

@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Operations;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 
@@ -15,6 +16,9 @@ internal static class AccessControlExtensions
         services.AddTokenValidation(settings);
         services.AddSingleton(s => new RequestRateLimiterCache(s.GetRequiredService<TimeProvider>(), settings.RateLimit, settings.RateBurst));
         services.AddSingleton<DeniedRequestAuditor>().AddHostedService(s => s.GetRequiredService<DeniedRequestAuditor>());
+        // An installation that began with development tokens does not count their tenant as its first.
+        services.AddSingleton(s => new AdminTenantAuthorizer(
+            s.GetRequiredService<IAdminTenantStore>(), settings.AdminTenant, [.. DevelopmentFileWriter.Users.Select(u => $"{u.Tenant}/{u.Name}")]));
         services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, TokenAuthenticationHandler>(TokenAuthenticationHandler.SchemeName, null);
         services.AddAuthorizationBuilder().SetFallbackPolicy(AccessPolicies.Fallback).SetDefaultPolicy(AccessPolicies.Fallback);
         services.AddSingleton<IAuthorizationHandler, AccessAuthorizationHandler>();

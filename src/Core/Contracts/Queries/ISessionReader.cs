@@ -80,6 +80,9 @@ public interface ISessionReader
         string? host = null
     );
 
+    /// <summary>Returns those of the sessions that belong to the tenant.</summary>
+    Task<IReadOnlyList<SessionId>> FilterByTenantAsync(TenantId tenant, SessionId[] sessions, CancellationToken cancellationToken);
+
     /// <summary>Returns the ticket's active session, or null if there is none.</summary>
     Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string ticketId, CancellationToken cancellationToken);
 }

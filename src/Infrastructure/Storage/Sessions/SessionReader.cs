@@ -47,6 +47,15 @@ internal sealed class SessionReader(
     private readonly SessionHistogramReader _histogram = new(database);
     private readonly StoredStepOutputReader _outputs = new(database);
 
+    public async Task<IReadOnlyList<SessionId>> FilterByTenantAsync(TenantId tenant, SessionId[] sessions, CancellationToken cancellationToken) =>
+        await database.QueryAsTenantAsync(
+            tenant,
+            DatabaseExecutor.CreateCommand(
+                "SELECT session_id FROM execution_sessions WHERE tenant_id = $1 AND session_id = ANY ($2)",
+                tenant.Value, Array.ConvertAll(sessions, session => session.Value)),
+            DatabaseExecutor.CreateListReader(row => new SessionId(row.GetInt64(0))),
+            cancellationToken);
+
     public Task<SessionHead?> GetSessionHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken) =>
         database.QueryAsTenantAsync(
             tenant,
