@@ -9,6 +9,7 @@ public sealed class PolicyBackwardCompatibilityTests
     [Theory]
     [InlineData("6e0db432")]
     [InlineData("bbfbe69c")]
+    [InlineData("cba4f6c1")]
     public void Evaluate_EarlierReleasePolicyAndCases_KeepsVerdicts(string release)
     {
         var data = PolicyData.Load(ReadReleaseFile("data.yaml"), out _).ShouldNotBeNull();
