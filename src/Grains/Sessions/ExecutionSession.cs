@@ -15,7 +15,6 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Streams;
 using Cavra.Actors.Wire;
@@ -48,6 +47,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     private readonly SessionOverviewCache? _overview;
     private readonly IClusterFormat? _format;
     private readonly IEventPublisher? _publisher;
+    private readonly StepCheckRegistries? _registries;
     private InboxFollowerRegistry? _inboxes;
     private TaskCompletionSource? _endSignal;
 
@@ -64,23 +64,23 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         IClusterFormat? format = null,
         WallClock? wallClock = null,
         IChangeRecordReader? changeRecords = null,
-        IRegistryDirectory<InventoryHost>? hosts = null,
+        StepCheckRegistries? registries = null,
         IEventPublisher? publisher = null,
         ShellStateProtector? protector = null,
         ISessionOverviewStore? overviews = null,
         Serializer? serializer = null
     )
     {
-        (_format, _publisher) = (format, publisher);
+        (_format, _publisher, _registries) = (format, publisher, registries);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, policy, telemetry, hasSecondEvaluator: secondEvaluator is not null, format, protector);
+        _stored = new(_context, journal, this, policy, telemetry, hasSecondEvaluator: secondEvaluator is not null, format, protector, registries);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);
         _worker = new(_context, _stored, _targets);
         _queue = new(_context, _worker);
         var approvals = new SessionApprovalCoordinator(_context, _stored, _targets);
-        var changeCheck = new SessionChangeRecordChecker(_context, _stored, _targets, changeRecords, hosts);
+        var changeCheck = new SessionChangeLookupRunner(_context, _stored, _targets, changeRecords);
         _effects = new(_stored, _context, _deadlines, _dispatch, _worker, _targets, approvals, new(_stored, secondEvaluator), changeCheck);
         _commands = new(_context, _stored, _effects, _dispatch, _targets, auditLog);
         _voting = new(_context, _stored, _effects, _deadlines, _targets, approvals, _commands);
@@ -91,6 +91,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     public async Task<SessionReply> ExecuteCommandAsync(SessionCommand command)
     {
         _commands.WantsBriefReply = command.WantsBriefReply;
+        if (_registries is not null && !await _registries.TryCatchUpAsync(command)) return _commands.CreateUnavailableReply();
         if (command is CreateSession) _stored.SkipInitialLoad();
         if (!await _stored.TryEnsureLoadedAsync()) return _commands.CreateUnavailableReply();
         if (_stored.Current is { } session && session.Tenant != command.Actor.Tenant)

@@ -17,7 +17,7 @@ internal sealed class SessionEffectRunner(
     SessionTargetLocks targets,
     SessionApprovalCoordinator approvals,
     SessionSecondOpinionService opinion,
-    SessionChangeRecordChecker changeCheck
+    SessionChangeLookupRunner changeCheck
 )
 {
     /// <summary>

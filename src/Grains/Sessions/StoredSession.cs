@@ -20,7 +20,8 @@ internal sealed partial class StoredSession(
     SessionTelemetry? telemetry,
     bool hasSecondEvaluator,
     IClusterFormat? format,
-    ShellStateProtector? protector
+    ShellStateProtector? protector,
+    StepCheckRegistries? registries
 )
 {
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
@@ -87,9 +88,11 @@ internal sealed partial class StoredSession(
     /// <param name="tenant">The tenant to use if the session does not exist yet.</param>
     public DecisionContext CreateDecisionContext(string subject, TenantId? tenant = null)
     {
-        var policyData = (Current?.Tenant ?? tenant) is { } tenantId ? policy?.GetForTenant(tenantId) : null;
+        tenant = Current?.Tenant ?? tenant;
+        var policyData = tenant is null ? null : policy?.GetForTenant(tenant.Value);
         return new(context.Id, TruncateToMilliseconds(ClampToLastEventTime(context.UtcNow)), subject, context.Options, policyData)
         {
+            Inventory = tenant is null ? null : registries?.GetInventory(tenant.Value),
             HasExternalPolicy = hasSecondEvaluator,
             CanReleaseTargetLocks = format is null or { Level: >= FormatLevel.Fifth },
             WallClockTime = context.WallClockNow,

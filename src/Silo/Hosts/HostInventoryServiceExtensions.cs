@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Kubernetes;
+using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,7 +13,8 @@ internal static class HostInventoryServiceExtensions
     /// <summary>Adds the directories and editors of hosts and Kubernetes clusters.</summary>
     public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
         services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>().AddSingleton<SharedLoginAuthorizer>()
-            .AddRegistryDirectory(s => s.KubeClusters).AddSingleton<KubeClusterEditor>();
+            .AddRegistryDirectory(s => s.KubeClusters).AddSingleton<KubeClusterEditor>()
+            .AddSingleton(s => ActivatorUtilities.CreateInstance<StepCheckRegistries>(s, s.GetRequiredService<SiloSettings>().Cluster.IsShared));
 
     /// <summary>Adds the background service that imports the configured inventory sources.</summary>
     public static IServiceCollection AddHostImports(this IServiceCollection services, SiloSettings settings)

@@ -1,9 +1,8 @@
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
@@ -14,12 +13,21 @@ public class SessionChangeRecordTests
 {
     private const string OutsideWindowCondition = "!(change.approved && change.in_window)";
 
-    [Theory]
-    [InlineData("deny: Needs a change")]
-    [InlineData("approval: 2 of approver")]
-    public void ChangeLookup_Fails_DeniesStep(string effect)
+    [Fact]
+    public void ChangeLookup_FailsUnderApprovalRequirement_AsksForItsApprovers()
     {
-        var scenario = CreateScenarioWithRequirement(OutsideWindowCondition, effect);
+        var scenario = CreateScenarioWithRequirement(OutsideWindowCondition, "approval: 2 of approver");
+
+        var request = ApplyLookupResult(scenario, new(null, "snow cannot be reached")).Events.OfType<ApprovalRequested>().ShouldHaveSingleItem();
+
+        request.Quorum.ShouldBe("2 of approver");
+        request.Rules[0].Reason.ShouldContain("snow cannot be reached");
+    }
+
+    [Fact]
+    public void ChangeLookup_Fails_DeniesStep()
+    {
+        var scenario = CreateScenarioWithRequirement(OutsideWindowCondition, "deny: Needs a change");
 
         var events = ApplyLookupResult(scenario, new(null, "snow cannot be reached")).Events;
 
@@ -47,20 +55,20 @@ public class SessionChangeRecordTests
         CreateScenarioWithRequirement($"environment == 'prod' && {OutsideWindowCondition}", "deny: Needs a change").Current.Run.ShouldNotBeNull();
 
     [Fact]
-    public void IsMutatingStep_PreviewStep_ReturnsFalse()
+    public void IsChange_PreviewStep_ReturnsFalse()
     {
         var preview = Step(1, s => s with { StepId = "preview_1", Command = new() { Argv = ["/bin/touch", "x"] } });
         var change = Step(2, s => s with { Command = preview.Command, Preview = new(preview.Command, [], "steps.preview_1.effect") });
         var plan = Plan(preview, change);
 
-        plan.Steps.Select(s => FirstChangeValidator.IsMutatingStep(PolicyData.Default, plan, s)).ShouldBe([false, true]);
+        plan.Steps.Select(s => StepChecker.IsChange(PolicyData.Default, plan, s)).ShouldBe([false, true]);
     }
 
     private static DecisionContext CreateContext(SessionScenario scenario) => new(TestSessionId, scenario.Now, "system", scenario.Options, scenario.Policy);
 
     private static SessionDecision.Accepted ApplyLookupResult(SessionScenario scenario, ChangeRecordLookupResult lookupResult)
     {
-        var context = CreateContext(scenario) with { ChangeLookup = new(lookupResult, "", ImmutableDictionary<string, InventoryHost>.Empty, null) };
+        var context = CreateContext(scenario) with { ChangeLookup = new(lookupResult, "", null) };
         return SessionMachine.HandleInput(scenario.Current, new SessionInput.TimePassed(null), context).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
@@ -68,7 +76,7 @@ public class SessionChangeRecordTests
     {
         var text = "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n"
             + $"requirements: [{{id: c, when: \"{condition}\", {effect}}}]";
-        var plan = Plan(Step(1), Step(2));
+        var plan = Steps(2, AsChange);
         var scenario = new SessionScenario(plan, create: false) { Policy = PolicyData.Load(text, out _).ShouldNotBeNull() };
         scenario.ExecuteCommand(new CreateSession
         {

@@ -33,7 +33,7 @@ public class SessionChangeWindowTests
         scenario.State.ShouldBe(SessionState.Failed);
         scenario.Events.OfType<StepStarted>().ShouldBeEmpty();
         scenario.GetLastEvent<StepFailed>().Detail.ShouldNotBeNull().ShouldMatch(
-            "^No changes in the evening .*Allowed again from Sun 2025-11-09 00:00:00.*Start a new run when the policy allows the change");
+            "^No changes in the evening .*Allowed again from Sun 2025-11-09 00:00:00.*Try again when the policy allows it");
     }
 
     [Fact]

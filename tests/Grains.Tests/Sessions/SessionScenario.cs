@@ -7,6 +7,7 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
@@ -32,6 +33,8 @@ internal sealed class SessionScenario
 
     public SessionOptions Options { get; }
     public PolicyData? Policy { get; set; }
+    public CurrentInventory? Inventory { get; set; }
+    public ChangeLookup? ChangeLookup { get; set; }
     public DateTimeOffset Now { get; set; } = T0;
 
     /// <summary>The wall clock time, or null if it equals <see cref="Now"/>.</summary>
@@ -62,8 +65,14 @@ internal sealed class SessionScenario
     public SessionDecision EvaluateCommand(SessionCommand command) =>
         SessionMachine.HandleInput(Session, new SessionInput.CommandReceived(command), CreateContext(command.Actor.Subject));
 
-    private DecisionContext CreateContext(string actor) =>
-        new(TestSessionId, Now, actor, Options, Policy) { Targets = Targets, WallClockTime = WallClockTime, CanReleaseTargetLocks = true };
+    private DecisionContext CreateContext(string actor) => new(TestSessionId, Now, actor, Options, Policy)
+    {
+        Targets = Targets,
+        WallClockTime = WallClockTime,
+        CanReleaseTargetLocks = true,
+        Inventory = Inventory,
+        ChangeLookup = ChangeLookup,
+    };
 
     public SessionDecision ExecuteCommand(SessionCommand command) => ApplyInput(new SessionInput.CommandReceived(command), command.Actor.Subject);
 

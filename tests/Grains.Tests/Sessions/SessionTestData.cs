@@ -72,6 +72,9 @@ internal static class SessionTestData
         RollbackDigest = $"back-{step.Number}",
     };
 
+    /// <summary>Gives the step a command that counts as a change.</summary>
+    public static PlannedStep AsChange(PlannedStep step) => step with { Command = new() { Argv = ["/bin/touch", $"{step.Number}"] } };
+
     /// <summary>Adds a rollback command that runs when the step fails.</summary>
     public static PlannedStep WithRollback(PlannedStep step) => step with
     {

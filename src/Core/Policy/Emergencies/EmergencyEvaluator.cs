@@ -66,8 +66,7 @@ public static class EmergencyEvaluator
         if (rules.Find(rule => rule.When.DependsOnChangeRecord) is not { } firstRule
             || !plan.Gates.Any(gate => gate.Rules.Any(hit => hit.Id == RuleId)))
             return null;
-        var mutatingSteps = GroupStepsByIsMutating(data, plan)[true].ToList();
-        if (rules.Exists(rule => FindRuleViolation(rule, new(rule, data, plan, change, budget), data, plan, mutatingSteps) is null))
+        if (rules.Exists(rule => CoversPlan(rule, data, plan, change, budget)))
             return null;
         var recordDetails = change.Record?.Problem is { } problem
             ? $" The change record cannot be read: {problem}."
@@ -76,7 +75,11 @@ public static class EmergencyEvaluator
             RuleId, $"The emergency change rule {firstRule.Id} ({data.Source}, line {firstRule.Line}) no longer covers this run.{recordDetails}");
     }
 
-    private static List<EmergencyRule> ListRulesForRequester(PolicyData data, ChangeRequest change) =>
+    /// <summary>Returns whether the rule allows all of the plan's changes.</summary>
+    internal static bool CoversPlan(EmergencyRule rule, PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget) =>
+        FindRuleViolation(rule, new(rule, data, plan, change, budget), data, plan, [.. GroupStepsByIsMutating(data, plan)[true]]) is null;
+
+    internal static List<EmergencyRule> ListRulesForRequester(PolicyData data, ChangeRequest change) =>
         change.Groups.IsDefault ? [] : [.. data.Emergencies.Where(e => change.Groups.Contains(OnCallRole.ForSchedule(e.OnCallSchedule)))];
 
     private static ILookup<bool, PlannedStep> GroupStepsByIsMutating(PolicyData data, SessionPlan plan) =>

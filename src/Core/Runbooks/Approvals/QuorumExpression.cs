@@ -74,7 +74,7 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
     /// <summary>
     /// Returns whether any group that meets this quorum also meets <paramref name="other"/>. Every voter has the approver role.
     /// </summary>
-    private bool Implies(QuorumExpression other) => Alternatives.All(mine => other.Alternatives.Any(theirs =>
+    internal bool Implies(QuorumExpression other) => Alternatives.All(mine => other.Alternatives.Any(theirs =>
     {
         var roleClauses = theirs.Where(c => c.Role != QuorumEvaluator.ApproverRole).ToList();
         return roleClauses.TrueForAll(c => mine.Any(m => m.Role == c.Role && m.Count >= c.Count))

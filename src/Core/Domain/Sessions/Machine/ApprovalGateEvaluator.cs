@@ -17,6 +17,9 @@ internal static class ApprovalGateEvaluator
     /// <summary>The gate index of an approval required by an exhausted action budget (docs/guides/targets.md).</summary>
     public const int BudgetGateIndex = -2;
 
+    /// <summary>The gate index of an approval that the check before a step requires, because the decision is stricter than the plan.</summary>
+    public const int StepCheckGateIndex = -3;
+
     private static readonly ImmutableArray<RuleHit> RetryRule =
     [
         new("retry.approval", "a retry requires approval if the step is critical, needs two approvals, or has a blast radius of medium or higher"),

@@ -2,6 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
@@ -66,7 +67,10 @@ internal readonly record struct DecisionContext(
     /// <summary>The result of acquiring the session's target locks, or null if they were not requested.</summary>
     public TargetReply? Targets { get; init; }
 
-    /// <summary>The ticket's current change record, or null if it was not looked up for this decision.</summary>
+    /// <summary>The tenant's current hosts and clusters. If null, every step keeps the ones in its plan.</summary>
+    public CurrentInventory? Inventory { get; init; }
+
+    /// <summary>The ticket's current change record and related facts, or null if they were not looked up for this decision.</summary>
     public ChangeLookup? ChangeLookup { get; init; }
 
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>

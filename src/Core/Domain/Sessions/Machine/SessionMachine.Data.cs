@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -114,7 +115,7 @@ internal static partial class SessionMachine
         var decision = evaluation.Decision ?? step.Decision;
         if (DecisionStrictnessComparer.IsStricterThanApproved(decision, step, turn.Session.Plan.ValidationMode))
         {
-            DenyStep(turn, evaluation.Step, PolicyReevaluator.CreateSubstitutionDenial(decision));
+            DenyStep(turn, evaluation.Step, CommandRechecker.CreateValueDenial(decision));
             return turn.ToAcceptedDecision();
         }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -123,7 +124,7 @@ internal static partial class SessionMachine
         return allowed;
     }
 
-    /// <summary>Returns a denial for a rollback that the plan allows, if the policy has changed or a required step output is missing.</summary>
+    /// <summary>Returns a denial for a rollback that the plan allows, if the policy or inventory has changed or an output is missing.</summary>
     private static PolicyDecision? FindLateRollbackDenial(SessionTurn turn, int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
@@ -131,7 +132,8 @@ internal static partial class SessionMachine
             return decision with { Verdict = Verdict.Deny, Reason = problem };
         return StepDataFold.FindMissingRollbackOutput(turn.Session, step) is { } missing && step.RollbackDecision is { } planned
             ? planned with { Verdict = Verdict.Deny, Reason = $"the rollback requires {missing}, which the step did not produce" }
-            : PolicyReevaluator.FindRollbackDenial(turn.Session, number, turn.DecisionContext.Policy);
+            : StepCheckRequestFactory.Create(turn.Session, turn.DecisionContext) is { } request ? StepChecker.CheckRollback(request, number)
+            : null;
     }
 
     private static void DenyRollback(SessionTurn turn, int number)
@@ -152,7 +154,7 @@ internal static partial class SessionMachine
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.RollbackFailed,
-                Detail = $"policy denied the rollback of step {number}",
+                Detail = $"policy denied the rollback of step {number}. {((RollbackCompleted)turn.Events[^1]).Detail}",
             }
         );
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -30,23 +31,18 @@ internal static partial class SessionMachine
             }
 
             if (next <= session.Steps.Length && session.Steps[next - 1].AwaitsOpinion) return;
-            if (next <= session.Steps.Length && PolicyReevaluator.FindStepDenial(session, next, turn.DecisionContext.Policy) is { } denied)
+            var pendingGate = ApprovalGateEvaluator.FindPendingGate(session, next);
+            // An automatic gate opens at once, and the check runs in the next round.
+            var check = pendingGate is { Gate.Automatic: true } && session.Placement.Ready ? null : CheckStep(session, next, turn.DecisionContext);
+            if (check is StepCheckResult.Denied denied)
             {
-                DenyStep(turn, next, denied);
+                StopAtDeniedStep(turn, next, denied);
                 return;
             }
 
-            if (ApprovalGateEvaluator.FindPendingGate(session, next) is { } gate)
+            if (pendingGate is { } gate)
             {
-                // The worker was released while approval was pending. Acquire another one before opening the next gate.
-                if (session.Placement.Kind == PlacementKind.None && next <= session.Steps.Length)
-                {
-                    QueueForWorker(turn);
-                    return;
-                }
-
-                if (FillPreviewValues(turn, gate.Gate)) continue;
-                if (!TryPassGate(turn, gate)) return;
+                if (!TryAdvanceAtGate(turn, next, gate, check)) return;
                 continue;
             }
 
@@ -56,9 +52,24 @@ internal static partial class SessionMachine
                 return;
             }
 
-            DispatchStepIfAllowed(turn, session, next, ignoreRetryDelay);
+            DispatchStepIfAllowed(turn, session, next, check, ignoreRetryDelay);
             return;
         }
+    }
+
+    /// <summary>Returns true if the session can continue in this turn. Otherwise it waits for a worker or for the gate's approval.</summary>
+    private static bool TryAdvanceAtGate(SessionTurn turn, int next, (int At, PlannedGate Gate) gate, StepCheckResult? check)
+    {
+        // The worker was released while approval was pending. Acquire another one before opening the next gate.
+        if (turn.Session.Placement.Kind == PlacementKind.None && next <= turn.Session.Steps.Length)
+        {
+            QueueForWorker(turn);
+            return false;
+        }
+
+        if (FillPreviewValues(turn, gate.Gate)) return true;
+        return TryPassGate(
+            turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
     }
 
     /// <summary>Handles a failure in a finished wave group, or a requested pause. Returns true if the session must not advance.</summary>
@@ -84,12 +95,9 @@ internal static partial class SessionMachine
     }
 
     /// <summary>Dispatches a step that has passed its gates, unless policy denies it or it must wait for a worker, a retry or its targets.</summary>
-    private static void DispatchStepIfAllowed(SessionTurn turn, Session session, int next, bool ignoreRetryDelay)
+    private static void DispatchStepIfAllowed(SessionTurn turn, Session session, int next, StepCheckResult? check, bool ignoreRetryDelay)
     {
-        var planned = session.Plan.Steps[next - 1].Decision;
-        if ((planned.Verdict == Verdict.Deny
-            ? planned
-            : PolicyReevaluator.FindClosedWindowDenial(session, next, turn.DecisionContext)) is { } denial)
+        if (session.Plan.Steps[next - 1].Decision is { Verdict: Verdict.Deny } denial)
         {
             DenyStep(turn, next, denial);
             return;
@@ -102,7 +110,7 @@ internal static partial class SessionMachine
         }
 
         if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
-        if (!TryPassChangeRecordCheck(turn, next) || !TryPassTargetChecks(turn, next)) return;
+        if (!TryPassStepCheck(turn, next, check) || !TryPassTargetChecks(turn, next)) return;
         DispatchStep(turn, next);
     }
 
@@ -154,6 +162,12 @@ internal static partial class SessionMachine
 
     private static void DenyStep(SessionTurn turn, int number, PolicyDecision decision)
     {
+        RecordDenial(turn, number, decision);
+        HandleStepFailure(turn, number, SessionReason.PolicyDenied);
+    }
+
+    private static void RecordDenial(SessionTurn turn, int number, PolicyDecision decision)
+    {
         var step = turn.Session.Plan.Steps[number - 1];
         var attempt = turn.Session.Steps[number - 1].Attempt;
         turn.EmitEvent(
@@ -178,7 +192,6 @@ internal static partial class SessionMachine
                 Detail = decision.Reason,
             }
         );
-        HandleStepFailure(turn, number, SessionReason.PolicyDenied);
     }
 
     /// <summary>Retries the step if the runbook allows it; otherwise applies the step's <c>on_failure</c> setting.</summary>

@@ -2,21 +2,16 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grains.Runbooks;
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>
-/// Looks up the ticket's change record immediately before a session's first mutating step, and passes it to the state machine.
-/// </summary>
-internal sealed class SessionChangeRecordChecker(
-    SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecordReader? records, IRegistryDirectory<InventoryHost>? hosts)
+/// <summary>Loads the facts that the check before a step asks for, such as the ticket's change record, and lets the session continue.</summary>
+internal sealed class SessionChangeLookupRunner(SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecordReader? records)
 {
     /// <summary>
-    /// Returns whether the session is waiting for a change record lookup, or was waiting for one under a policy that has since been
+    /// Returns whether the session is waiting for a lookup, or was waiting for one under a policy that has since been
     /// replaced.
     /// </summary>
     public bool IsLookupDue(Session session)
@@ -34,7 +29,7 @@ internal sealed class SessionChangeRecordChecker(
         if (session.TargetsWaitSince is not null && (lockReply = await targets.RequestLocksAsync(session)) is not { Taken: true }) return false;
         ChangeLookup? lookup = null;
         var isNeeded = SessionMachine.NeedsChangeLookup(session, stored.CreateDecisionContext("system"));
-        if (isNeeded && !await context.TryApplyEffectAsync(async () => lookup = await LookUpChangeRecordAsync(session))) return false;
+        if (isNeeded && !await context.TryApplyEffectAsync(async () => lookup = await LookUpAsync(session))) return false;
         SessionInput input = lockReply is null ? new SessionInput.TimePassed(null) : new SessionInput.TargetLocksChecked();
         if (await stored.TryCommitDecisionAsync(await targets.DecideWithLocksAsync(
             input, stored.CreateDecisionContext("system") with { Targets = lockReply, ChangeLookup = lookup }))) return true;
@@ -43,15 +38,15 @@ internal sealed class SessionChangeRecordChecker(
         return false;
     }
 
-    private async Task<ChangeLookup> LookUpChangeRecordAsync(Session session)
+    private async Task<ChangeLookup> LookUpAsync(Session session)
     {
         var (tenant, plan) = (session.Tenant, session.Plan);
         var document = await context.Grains.GetGrain<IRunbookCatalog>(tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion);
         var owner = document is null ? "" : CatalogEntry.FromDocument(document, out _) is { } entry ? entry.Runbook.Owner ?? "" : null;
         var breakGlassId = await context.Grains.GetGrain<IBreakGlass>(tenant.Value).FindActiveGrantIdAsync(session.TicketId);
-        var record = records is null
-            ? new ChangeRecordLookupResult(null, "no connector has `changes` enabled for looking up change records")
+        var record = stored.CreateDecisionContext("system").Policy is { ReadsChangeRecords: false } ? null
+            : records is null ? new ChangeRecordLookupResult(null, "no connector has `changes` enabled for looking up change records")
             : await records.FindFreshAsync(session.TicketId);
-        return new(record, owner, hosts?.GetItems(tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty, breakGlassId);
+        return new(record, owner, breakGlassId);
     }
 }

@@ -1,0 +1,54 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.StepChecks;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Grains.Sessions;
+
+/// <summary>The cached registries that the check before each step reads.</summary>
+/// <param name="isShared">Whether other servers also change the registries. The caches here can then be a few seconds behind.</param>
+public sealed class StepCheckRegistries(
+    PolicyDataProvider policy,
+    IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
+    IRegistryDirectory<InventoryHost> hosts,
+    IRegistryDirectory<KubernetesCluster> clusters,
+    bool isShared)
+{
+    internal CurrentInventory GetInventory(TenantId tenant) => new(hosts.GetItems(tenant), clusters.GetItems(tenant));
+
+    /// <summary>
+    /// Refreshes the caches before a command that lets a run continue, so that a freeze applies to the very next vote and a new plan is not
+    /// compared with an older inventory. Returns false if the database cannot be read.
+    /// </summary>
+    internal async ValueTask<bool> TryCatchUpAsync(SessionCommand command)
+    {
+        var isNeeded = isShared && command switch
+        {
+            CreateSession create => CanBeNewerThanCaches(create.Plan, command.Actor.Tenant),
+            DecideStep { Approved: true } or AnswerStep or GiveDirective { Directive: not DirectiveKind.Cancel } => true,
+            _ => false,
+        };
+        if (!isNeeded) return true;
+        try
+        {
+            await Task.WhenAll(
+                acceptedPolicies.RefreshAsync(CancellationToken.None),
+                hosts.RefreshAsync(CancellationToken.None),
+                clusters.RefreshAsync(CancellationToken.None));
+            return true;
+        }
+        catch (StoreUnavailableException)
+        {
+            return false;
+        }
+    }
+
+    private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
+        !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).Revision, StringComparison.Ordinal)
+        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty || step.Cluster is not null);
+}
