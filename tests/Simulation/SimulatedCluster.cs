@@ -143,6 +143,7 @@ internal sealed class SimulatedCluster
             if (_run.ShouldInjectFault(plan.Cut)) PickWorker(plan.Cut).BreakConnection();
             if (_run.ShouldInjectFault(plan.Split)) _ = _server.SimulateSplitBrainAsync();
             if (_run.ShouldInjectFault(plan.Backout)) _ = _admin.BackOutAllSessionsAsync();
+            if (_run.ShouldInjectFault(plan.Restrict)) _ = _run.Configuration!.RestrictForAWhileAsync();
             if (_run.ShouldInjectFault(plan.ClockStep)) StepClock();
             if (_run.ShouldInjectFault(plan.Starved)) _run.WallClock.StarveTimers(_run.NextFaultDuration(plan.Starved, 0.1, 5));
             if (_run.ShouldInjectFault(plan.Drain)) _ = DrainAndUndrainWorkerAsync(PickWorker(plan.Drain));

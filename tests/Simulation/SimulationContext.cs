@@ -22,6 +22,12 @@ internal sealed class SimulationContext : IDisposable
         Plan = FaultPlan.CreateRandom(SetupRandom, scope.Allowed);
         if (scope.Allowed.HasFlag(FaultKinds.Clock)) Plan = Plan with { ClockStep = GetRandom("clock").NextRate(0.5), Starved = GetRandom("starved").NextRate(0.5) };
         if (scope.Allowed.HasFlag(FaultKinds.Workers)) Plan = Plan with { WorkerStop = GetRandom("stops").NextRate(0.5) };
+        if (scope.Allowed.HasFlag(FaultKinds.Config) && GetRandom("config").NextBool(0.25))
+        {
+            Plan = Plan with { Restrict = 0.3 };
+            Configuration = new(this);
+        }
+
         WallClock = new SimulatedWallClock(this);
         Timeline = new SimulationTimeline(Time, Time.Start);
         Model = new ReferenceModelAdapter(this);
@@ -42,6 +48,9 @@ internal sealed class SimulationContext : IDisposable
     public SeededRandom SetupRandom { get; }
 
     public FaultPlan Plan { get; }
+
+    /// <summary>The policy and inventory, or null if this run has none and every step keeps its planned decision.</summary>
+    public SimulatedConfiguration? Configuration { get; }
 
     public SimulationScope Scope { get; }
 

@@ -125,6 +125,10 @@ internal static class CoverageSituation
     public const string ManualStepNotDone = "person could not do a step";
     public const string ManualRollbackDone = "step taken back by a person";
     public const string ManualRollbackNotDone = "step not taken back by a person";
+    public const string StoppedByPolicy = "step stopped by a new requirement";
+    public const string StoppedByInventory = "step stopped by a changed host";
+    public const string AskedUnderNewPolicy = "approval requested for a new requirement";
+    public const string RollbackInFreeze = "rollback ran during a freeze";
     public const string PreviewChanged = "preview showed something else right before its step";
 
     /// <summary>

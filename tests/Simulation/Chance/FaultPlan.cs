@@ -33,7 +33,10 @@ public enum FaultKinds
     /// <summary>The server's wall clock is stepped forward or back by 50 ms to one hour and later corrected. Its timers fire late.</summary>
     Clock = 256,
 
-    All = 511,
+    /// <summary>An admin tightens the policy, or edits or removes a host, while runs wait and execute.</summary>
+    Config = 512,
+
+    All = 1023,
 }
 
 /// <summary>
@@ -68,6 +71,7 @@ internal sealed record FaultPlan
     public double Split { get; init; }
     public double Backout { get; init; }
     public double ClockStep { get; init; }
+    public double Restrict { get; init; }
 
     /// <summary>Weight of the fault that delays the server's timers for a period.</summary>
     public double Starved { get; init; }

@@ -60,6 +60,7 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
         CheckFenceSequence(session);
         CheckOneResultPerAttempt(session, newEvents);
         CheckStateConsistency(state);
+        foreach (var sessionEvent in newEvents) RestrictionChecker.CheckEvent(run, session, sessionEvent);
         foreach (var sessionEvent in newEvents) EventSituationClassifier.RecordSituations(run, session, sessionEvent);
     }
 

@@ -135,6 +135,7 @@ internal sealed class SimulatedCavraServer(
         services.AddSingleton(new SessionOptions());
         services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
+        if (run.Configuration is { } configuration) services.AddSingleton(configuration.Policy).AddSingleton(configuration.Registries);
         services.AddVirtualSilo(options =>
         {
             options

@@ -117,7 +117,7 @@ internal static partial class SessionReferenceModel
             RequireFollowUp(session, e, "forward");
             Require(session.Placement.HasWorker || session.NextStep > session.Steps.Length, "an approval is asked for before there is a worker");
             Require(!session.IsPauseRequested, "an approval is asked for where a pause was");
-            needed = FindNextGate(session) ?? FindBudgetGate(session, e);
+            needed = ApplyNewRequirement(session, e, FindNextGate(session) ?? FindBudgetGate(session, e));
             RequireEqual(e.GetString("escalated_from"), null, "escalated_from");
         }
 

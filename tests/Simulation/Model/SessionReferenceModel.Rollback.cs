@@ -45,10 +45,12 @@ internal static partial class SessionReferenceModel
         Require(!facts.IsManual, "a command takes back what a person did");
         RequireEqual(e.Step, number, "the step taken back");
         RequireEqual(e.GetInt32("attempt"), session.GetStep(number).RollbackAttempt + 1, "the rollback's attempt");
-        RequireEqual(e.GetString("verdict") == "deny", !facts.RollbackAllowed, "a denied rollback");
+        // A changed host can stop a rollback, but a requirement such as a freeze cannot.
+        var isAllowed = facts.RollbackAllowed && !HasRule(e, "inventory.");
+        RequireEqual(e.GetString("verdict") == "deny", !isAllowed, "a denied rollback");
         RequireEqual(e.GetString("digest"), facts.RollbackDigest ?? "", "the digest decided on");
         RequireEqual(e.GetString("to"), null, "where the decision moves to");
-        if (!facts.RollbackAllowed) return session with { FollowUp = new("rollback_denied", number) { Rollback = waiting ? null : rollback } };
+        if (!isAllowed) return session with { FollowUp = new("rollback_denied", number) { Rollback = waiting ? null : rollback } };
         RequireEqual(e.GetString("assignment_id"), session.Placement.Assignment, "who gets the command");
         var resultDeadline = e.At + facts.GetTotalTimeout(facts.RollbackTimeoutSeconds) + ResultSlack;
         RequireEqual(e.GetTimestamp("result_by"), resultDeadline, "result_by");

@@ -28,6 +28,7 @@ internal static partial class SessionReferenceModel
         if (session is { State: "executing", Execution: null, FollowUp.Kind: "nothing" }) session = session with { FollowUp = RequiredFollowUp.Forward };
         var followUp = RequireFollowUp(session, e, "forward");
         Require(!session.IsPauseRequested, "a command where a pause was asked for");
+        if (IsLateDenial(e)) return ApplyLateDenial(session, e);
         Require(FindNextGate(session) is null, "a command before its approval");
         RequireEqual(e.Step, session.NextStep, "the step decided on");
         Require(session.NextStep <= session.Steps.Length, "a command past the last step");
@@ -144,7 +145,9 @@ internal static partial class SessionReferenceModel
             RequireEqual(outcome, "not_run", "outcome");
             return session.WithStep(session.FollowUp.Step, t => t with { State = "failed", Reason = reason, Outcome = outcome }) with
             {
-                FollowUp = new("failure", session.FollowUp.Step, "policy_denied"),
+                FollowUp = session.FollowUp.Reason == "late"
+                    ? GetFollowUpAfterLateDenial(session, session.FollowUp.Step)
+                    : new("failure", session.FollowUp.Step, "policy_denied"),
             };
         }
 

@@ -26,7 +26,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
     public async Task SimulateLifecycleAsync()
     {
         await run.DelayAsync(_random.NextSeconds(0, 40));
-        var plan = RandomPlanGenerator.Generate(_random, $"{number}");
+        var plan = GeneratePlan($"{number}");
         _idempotencyMark = new($"key-{number}", "body", "POST /executions");
         var session = new SessionId((number * 10) + 1);
         var competingCreate = ShouldMisbehave
@@ -36,8 +36,14 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
         await competingCreate;
         await DriveSessionsToEndAsync();
         if (!run.ShouldInjectFault(0.15, "AnotherSession")) return;
-        await CreateSessionWithRetriesAsync(new SessionId(session.Value + 2), RandomPlanGenerator.Generate(_random, $"{number}-again"), _idempotencyMark with { Key = $"again-{number}" });
+        await CreateSessionWithRetriesAsync(new SessionId(session.Value + 2), GeneratePlan($"{number}-again"), _idempotencyMark with { Key = $"again-{number}" });
         await DriveSessionsToEndAsync();
+    }
+
+    private SessionPlan GeneratePlan(string name)
+    {
+        var plan = RandomPlanGenerator.Generate(_random, name);
+        return run.Configuration is null ? plan : SimulatedConfiguration.AdaptPlan(plan);
     }
 
     /// <summary>Acts on the ticket's active session until the ticket has none.</summary>
@@ -236,7 +242,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
         {
             Actor = Ben,
             TicketId = _name,
-            Plan = RandomPlanGenerator.Generate(_random, $"{number}-{_extraCreateCount}"),
+            Plan = GeneratePlan($"{number}-{_extraCreateCount}"),
             Idempotency = mark,
         };
         if ((await SendCommandAsync(new SessionId(100_000 + (number * 100) + _extraCreateCount), command))?.Refusal?.Code == "ticket_busy")
