@@ -7,17 +7,17 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains;
 
-/// <summary>Checks that each state diagram in docs/concepts.md shows exactly the states of its state machine.</summary>
+/// <summary>Checks that each state diagram in the documentation shows exactly the states of its state machine.</summary>
 public sealed partial class ConceptsPageTests
 {
     [Theory]
-    [InlineData("Run states", typeof(SessionState))]
-    [InlineData("Worker states", typeof(WorkerState))]
-    [InlineData("Approval states", typeof(ApprovalState))]
-    [InlineData("Break-glass states", typeof(BreakGlassState))]
-    public void StateDiagram_EachStateMachine_MatchesEnumValues(string title, Type states)
+    [InlineData("docs/concepts.md", "Run states", typeof(SessionState))]
+    [InlineData("docs/internals/architecture.md", "Worker states", typeof(WorkerState))]
+    [InlineData("docs/internals/architecture.md", "Approval states", typeof(ApprovalState))]
+    [InlineData("docs/internals/architecture.md", "Break-glass states", typeof(BreakGlassState))]
+    public void StateDiagram_EachStateMachine_MatchesEnumValues(string path, string title, Type states)
     {
-        var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, "docs/concepts.md"));
+        var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, path));
         var diagram = page.Split($"## {title}\n")[1].Split("```")[1];
         var diagramStates = TransitionRegex()
             .Matches(diagram)

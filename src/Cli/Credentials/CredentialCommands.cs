@@ -123,7 +123,7 @@ internal static class CredentialCommands
     private static Command CreateRekeyCommand(CliContext context) =>
         new Command("rekey",
             "Re-encrypt all saved credentials with the server's newest encryption key (see "
-                + "docs/guides/installation-key.md)").WithApiHandler(context, "admin", async call =>
+                + "docs/guides/key-rotation.md)").WithApiHandler(context, "admin", async call =>
         {
             var result = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
             var failedCount = result.GetProperty("left").GetInt32();

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 namespace Cavra.Actors.Cli.Retention;
 
 /// <summary>
-/// Implements <c>cavra retention</c>, which shows how old run data is removed and manages legal holds (see docs/guides/retention.md).
+/// Implements <c>cavra retention</c>, which shows how old run data is removed and manages legal holds (see docs/guides/evidence.md).
 /// </summary>
 internal static class RetentionCommands
 {

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Targets;
 
 /// <summary>
 /// Manages the locks on one tenant's declared targets. The grain key is the tenant. A session acquires all of its targets atomically, which
-/// prevents deadlocks. The database table is authoritative; waiting sessions rebuild the in-memory queue (docs/guides/targets.md).
+/// prevents deadlocks. The database table is authoritative; waiting sessions rebuild the in-memory queue (docs/guides/rolling-updates.md).
 /// </summary>
 [Alias("cavra.ITargetLocks")]
 public interface ITargetLocks : IGrainWithStringKey

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Retention;
 
-/// <summary>Specifies when old sessions are deleted and where their evidence is archived first (docs/guides/retention.md).</summary>
+/// <summary>Specifies when old sessions are deleted and where their evidence is archived first (docs/guides/evidence.md).</summary>
 public sealed record RetentionSettings
 {
     private const int MaxRetentionDays = 36_500;

@@ -89,11 +89,11 @@ public static class SiloSettingTable
     public static readonly Setting<bool> LiveRetries = Setting.DefineBoolean("ASSURANCE:LIVE_RETRIES",
         "Allows scheduled jobs to retry failed deliveries of audit packages. If disabled, the jobs perform only a dry run (docs/guides/assurance.md).");
     public static readonly Setting HostSources = new(
-        "HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/importing-hosts.md).");
+        "HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/hosts.md).");
     public static readonly Setting OnCallSchedulesFile = new("ON_CALL:SCHEDULES", "", "a path",
         "JSON file of on-call schedules, reloaded when it changes (docs/guides/on-call.md).");
     public static readonly Setting RetentionOutput = new("RETENTION:OUTPUT", "", RetentionPeriodFormat,
-        "How long to keep output after a run ends (docs/guides/retention.md). Default: forever.");
+        "How long to keep output after a run ends (docs/guides/evidence.md). Default: forever.");
     public static readonly Setting RetentionEvents = new(
         "RETENTION:EVENTS", "", RetentionPeriodFormat, "How long to keep events after a run ends. Default: forever.");
     public static readonly Setting RetentionArchive = new("RETENTION:ARCHIVE", "", "an absolute directory path or s3://bucket/prefix",
@@ -106,7 +106,7 @@ public static class SiloSettingTable
     public static readonly Setting RetentionS3SecretFile = new(
         "RETENTION:S3:SECRET_FILE", "", "a path", "File that contains the secret access key for the S3 archive.");
     public static readonly Setting<long> MaxArtifactSize = Setting.DefineByteSize("KEPT_FILES:FILE", "1GiB",
-        "Maximum size of one artifact (docs/guides/artifacts.md).");
+        "Maximum size of one artifact (docs/guides/step-folders.md).");
     public static readonly Setting<long> MaxSessionArtifactsSize = Setting.DefineByteSize(
         "KEPT_FILES:RUN", "4GiB", "Maximum total size of a run's artifacts.");
     public static readonly Setting<long> MaxTenantArtifactsSize = Setting.DefineByteSize("KEPT_FILES:ALL", "50GiB",

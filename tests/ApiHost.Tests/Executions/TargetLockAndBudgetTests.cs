@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
-/// <summary>Tests target locks and action budgets through the API. See docs/guides/targets.md.</summary>
+/// <summary>Tests target locks and action budgets through the API. See docs/guides/rolling-updates.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class TargetLockAndBudgetTests(ApiFixture fixture)
 {

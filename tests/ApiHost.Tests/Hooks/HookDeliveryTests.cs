@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>Tests that an alert starts one session, within the hook's limits. See "Outcomes" in docs/reference/webhooks.md.</summary>
+/// <summary>Tests that an alert starts one session, within the hook's limits. See "Outcomes" in docs/guides/webhooks.md.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class HookDeliveryTests(ApiFixture fixture)
 {

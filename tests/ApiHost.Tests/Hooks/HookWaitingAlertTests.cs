@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
 /// <summary>
 /// Tests that alerts held back by a hook's limits start later in order, or are dropped with a recorded reason. See "Rate limits" in
-/// docs/reference/webhooks.md.
+/// docs/guides/webhooks.md.
 /// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]

@@ -46,7 +46,7 @@ public sealed partial class OptionsPageTests
             To export traces, set `OTEL_EXPORTER_OTLP_ENDPOINT` and the other standard OpenTelemetry variables.
 
             To add log sinks or set the log level of a category, use the `Serilog` section of the file or `CAVRA_SERILOG__...` variables (see
-            [logging](../guides/logging.md)). These settings also apply to workers. Send SIGHUP to reload them.
+            [logging](../guides/operations.md#logging)). These settings also apply to workers. Send SIGHUP to reload them.
 
             For the CLI's variables, such as `CAVRA_API`, `CAVRA_TOKEN` and `CAVRA_CONTEXT`, see
             [Log in from the CLI](../guides/cli-login.md#how-the-cli-selects-a-server-and-token).

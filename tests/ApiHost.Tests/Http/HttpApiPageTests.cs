@@ -56,7 +56,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             The following table lists each endpoint and the roles that can call it. "Any" means any role. "People only" means that service
             accounts and AI agents cannot call the endpoint. "During break-glass" means that the role can call the endpoint only while
-            [emergency access](../guides/break-glass.md) is active.
+            [emergency access](../guides/on-call.md#break-glass-access) is active.
 
             The endpoints under `/runtime/go-pilot` belong to [release assurance](../guides/assurance.md), which tracks rollback drills. For other
             terms, see the [glossary](../concepts.md#glossary).

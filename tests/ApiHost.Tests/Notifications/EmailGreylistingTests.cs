@@ -5,7 +5,7 @@ using Cavra.Actors.Testing.Receivers;
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
 /// <summary>
-/// Tests that a greylisted recipient gets the email on a retry and that no one else gets it twice. See docs/guides/email-notifications.md.
+/// Tests that a greylisted recipient gets the email on a retry and that no one else gets it twice. See docs/guides/notifications.md.
 /// </summary>
 [Trait("Tier", "Slow")]
 public sealed class EmailGreylistingTests

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Retention;
 
-/// <summary>Tests archiving, data removal and holds for old runs against a real database. See docs/guides/retention.md.</summary>
+/// <summary>Tests archiving, data removal and holds for old runs against a real database. See docs/guides/evidence.md.</summary>
 [Trait("Tier", "Slow")]
 public sealed class RetentionTests(RetentionTests.RetentionServerFixture fixture) : IClassFixture<RetentionTests.RetentionServerFixture>, IDisposable
 {

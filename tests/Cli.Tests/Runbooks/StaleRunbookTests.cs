@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks;
 
-/// <summary>Tests <c>cavra runbook list --stale</c>. See docs/guides/archiving-runbooks.md.</summary>
+/// <summary>Tests <c>cavra runbook list --stale</c>. See docs/guides/writing-runbooks.md.</summary>
 public sealed class StaleRunbookTests
 {
     [Fact]

@@ -14,14 +14,12 @@ public partial class GuideTests
             .SelectMany(l => TestMethodRegex().Matches(l))
             .Select(m => m.Groups["name"].Value)
             .ToHashSet(StringComparer.Ordinal);
-        var threats = File.ReadLines(Path.Combine(SourceTree.Root, "docs/guides/security.md"))
-            .SkipWhile(l => l != "## Threats")
-            .Where(l => l.StartsWith("| ", StringComparison.Ordinal) && !l.StartsWith("| Threat |", StringComparison.Ordinal))
-            .ToList();
+        var threats = ReadThreatRows("docs/internals/invariants.md");
+        threats.Select(t => t.Split('|')[1]).ShouldBe(ReadThreatRows("docs/guides/security.md").Select(t => t.Split('|')[1]));
         threats.Count.ShouldBeGreaterThan(15);
         foreach (var threat in threats)
         {
-            var namedTests = InlineCodeRegex().Matches(threat.Split('|')[3]).Select(m => m.Groups["name"].Value).ToList();
+            var namedTests = InlineCodeRegex().Matches(threat.Split('|')[2]).Select(m => m.Groups["name"].Value).ToList();
             namedTests.ShouldNotBeEmpty(threat);
             namedTests.ShouldAllBe(name => tests.Any(t => t == name || t.StartsWith(name + "_", StringComparison.Ordinal)), threat);
         }
@@ -34,7 +32,7 @@ public partial class GuideTests
         foreach (
             var page in Directory
                 .EnumerateFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
-                .Append(Path.Combine(SourceTree.Root, "README.md"))
+                .Concat(Directory.EnumerateFiles(SourceTree.Root, "*.md"))
         )
         {
             foreach (
@@ -53,6 +51,13 @@ public partial class GuideTests
 
         brokenLinks.ShouldBeEmpty();
     }
+
+    private static List<string> ReadThreatRows(string page) =>
+        [
+            .. File.ReadLines(Path.Combine(SourceTree.Root, page))
+                .SkipWhile(l => l != "## Threats")
+                .Where(l => l.StartsWith("| ", StringComparison.Ordinal) && !l.StartsWith("| Threat |", StringComparison.Ordinal)),
+        ];
 
     // Follows GitHub's anchor rules: lowercase, spaces become hyphens, and punctuation is removed.
     private static IEnumerable<string> ReadHeadingAnchors(string page) =>

@@ -22,7 +22,7 @@ public sealed class NuGetToolTests : IDisposable
     {
         (await RunPackageScriptAsync("--output packages --only tool")).Code.ShouldBe(0);
         // The guide's commands, with the default NuGet feeds configured but unreachable: the proxy's port is closed.
-        var guide = await File.ReadAllLinesAsync(Path.Combine(DeployFiles.RepositoryRoot, "docs/guides/offline-install.md"));
+        var guide = await File.ReadAllLinesAsync(Path.Combine(DeployFiles.RepositoryRoot, "docs/guides/install.md"));
         var commands = guide.Where(line => line.StartsWith("dotnet tool ", StringComparison.Ordinal))
             .Select(line => line.Replace("-g", "--tool-path tools", StringComparison.Ordinal).Replace("DIR", "packages", StringComparison.Ordinal))
             .ToList();

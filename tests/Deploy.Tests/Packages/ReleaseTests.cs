@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Deploy.Packages;
 
-/// <summary>Tests a release's checksums, signature and notes (docs/guides/releases.md).</summary>
+/// <summary>Tests a release's checksums, signature and notes (docs/internals/releases.md).</summary>
 public sealed class ReleaseTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-release-").FullName;
@@ -10,7 +10,7 @@ public sealed class ReleaseTests : IDisposable
     [Fact]
     public async Task SignedRelease_GuideVerifyCommands_FailOnlyAfterFileChanges()
     {
-        var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.RepositoryRoot, "docs/guides/releases.md"));
+        var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.RepositoryRoot, "docs/guides/install.md"));
         var verify = guide.Split("```sh\n").Single(b => b.Contains("-Y verify", StringComparison.Ordinal)).Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(_folder, "verify"), "set -e\n" + verify);
         var script = $"""
@@ -55,8 +55,10 @@ public sealed class ReleaseTests : IDisposable
         output.ShouldContain("pass --sign");
     }
 
-    [Fact]
-    public async Task ReleaseNotes_SinceLastTag_ListChangesByScope()
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("v1.2.0", true)]
+    public async Task ReleaseNotes_SinceTag_ListLaterChangelogSections(string since, bool includesSkippedRelease)
     {
         var script = $$"""
             set -e
@@ -65,16 +67,12 @@ public sealed class ReleaseTests : IDisposable
             cp '{{DeployFiles.GetPath("packages/notes")}}' tree/deploy/packages/
             cp '{{DeployFiles.RepositoryRoot}}/docs/guides/upgrades.md' tree/docs/guides/
             cd tree
+            printf '%s\n\n' '# Changelog' '## Unreleased' '### Required actions' '- Back up.' >CHANGELOG.md
+            printf '%s\n\n' '## 1.3.0' '- Middle.' '## 1.2.0' '- Oldest.' >>CHANGELOG.md
             git init --quiet
-            commit() { git add . && git commit --quiet --allow-empty --message "$1"; }
-            commit "feat(cli): what was there before"
-            git tag v1.3.0
-            commit "fix(worker): a step ends in time"
-            commit "feat(runs): runs can be compared"
-            commit "test: more of them"
-            commit "feat(api): hosts have pages"
-            git tag v1.4.0
-            deploy/packages/notes 1.4.0
+            git add .
+            git commit --quiet --message "feat(cli): a commit subject"
+            deploy/packages/notes 1.4.0 {{since}}
             """;
 
         var (code, output) = await new IsolatedShell(_folder).RunCommandAsync(script);
@@ -82,8 +80,9 @@ public sealed class ReleaseTests : IDisposable
         code.ShouldBe(0, output);
         output.ShouldStartWith("# Cavra Actors 1.4.0\n");
         output.ShouldContain("| The previous release | Upgrade one server at a time");
-        output.ShouldContain("## New\n\n- **api**: hosts have pages\n- **runs**: runs can be compared\n\n## Fixed\n\n- **worker**: a step ends in time\n");
-        output.ShouldNotContain("what was there before");
-        output.ShouldNotContain("more of them");
+        output.ShouldContain("## 1.4.0\n\n### Required actions\n\n- Back up.\n");
+        output.Contains("## 1.3.0\n\n- Middle.", StringComparison.Ordinal).ShouldBe(includesSkippedRelease, output);
+        output.ShouldNotContain("Oldest");
+        output.ShouldNotContain("a commit subject");
     }
 }

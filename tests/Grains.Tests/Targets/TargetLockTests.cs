@@ -4,7 +4,7 @@ using static Cavra.Actors.Grains.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Targets;
 
-/// <summary>Two sessions never change the same declared target concurrently (docs/guides/targets.md).</summary>
+/// <summary>Two sessions never change the same declared target concurrently (docs/guides/rolling-updates.md).</summary>
 public class TargetLockTests
 {
     private static SessionPlan CreatePlanWithTargets(params string[] targets) => Plan(Step(1, s => s with { Targets = [.. targets] }));

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Notifications.Tests.Sending;
 
-/// <summary>Tests per-recipient delivery, rejection reasons and timeouts for email (docs/guides/email-notifications.md).</summary>
+/// <summary>Tests per-recipient delivery, rejection reasons and timeouts for email (docs/guides/notifications.md).</summary>
 public sealed class EmailServerBehaviorTests
 {
     private readonly ManualTimeProvider _time = new();

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Hooks;
 
-/// <summary>Tests the behavior described under "Rules" in docs/reference/webhooks.md.</summary>
+/// <summary>Tests the behavior described under "Rules" in docs/guides/webhooks.md.</summary>
 public class HookRouterTests
 {
     private static readonly HookRule DiskRule = new()

@@ -18,7 +18,7 @@ internal sealed class TargetExclusionChecker(SimulationContext run, SimulatedSto
         _activeUses.RemoveAll(a => !a.IsWorkerAlive());
         foreach (var other in _activeUses.Where(a => a.Command.SessionId != command.SessionId && a.Targets.Intersect(step.Targets).Any()))
         {
-            // A frozen worker kills its process after the timeout, and no other component can detect that (docs/guides/targets.md).
+            // A frozen worker kills its process after the timeout, and no other component can detect that (docs/guides/rolling-updates.md).
             if (run.Time.GetUtcNow() >= other.Deadline)
                 run.RecordSituation(CoverageSituation.OrphanPastDeadline);
             else

@@ -17,7 +17,7 @@ public sealed partial class GuideCommandTests(DefaultInstallationFixture fixture
     private static readonly string[] SkippedCommands =
     [
         "up", "demo hosts", "demo history", "host scan", "notification resend ID", "evidence verify evidence-42.zip --key", "run files 42",
-        "runbook import site.yml", "runbook import awx.json", "runbook remove rb-compress-logs", "break-glass", "approve 42 --step 5 --as admin",
+        "runbook import site.yml", "runbook import awx.json", "break-glass", "approve 42 --step 5 --as admin",
         "run start rb-host-health", "run start rb-shop-backup", "schedule add check-web",
     ];
 
@@ -34,9 +34,9 @@ public sealed partial class GuideCommandTests(DefaultInstallationFixture fixture
     [InlineData("docs/guides/service-accounts.md", 6)]
     [InlineData("docs/guides/credentials.md", 7)]
     [InlineData("docs/guides/webhooks.md", 5)]
-    [InlineData("docs/guides/hosts.md docs/guides/ssh-certificates.md docs/guides/privilege-escalation.md docs/guides/importing-hosts.md", 6)]
-    [InlineData("docs/guides/retention.md", 5)]
-    [InlineData("docs/guides/writing-runbooks.md docs/guides/artifacts.md docs/guides/archiving-runbooks.md", 7)]
+    [InlineData("docs/guides/hosts.md docs/guides/ssh-certificates.md", 6)]
+    [InlineData("docs/guides/evidence.md", 5)]
+    [InlineData("docs/guides/writing-runbooks.md docs/guides/step-folders.md", 7)]
     [InlineData("docs/guides/schedules.md", 5)]
     public async Task Guide_CommandsInOrder_Succeed(string page, int minCommands)
     {

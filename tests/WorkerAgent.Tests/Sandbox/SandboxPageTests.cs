@@ -149,7 +149,7 @@ public sealed class SandboxPageTests
             ## Writable paths
 
             A step's `writable` field lists the directories and files on the worker's machine that the step can write to. For a
-            [read-only step](read-only-sql.md#enforcement), the paths are mounted read-only. The following paths are not allowed in `writable`:
+            [read-only step](read-only-commands.md#enforcement), the paths are mounted read-only. The following paths are not allowed in `writable`:
 
             - System directories, `/tmp`, `/run`, and sensitive directories such as `.ssh`
             - Cavra's own files in the data directory

@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
 /// <summary>
-/// The endpoints for retention status, sweep previews and legal holds (docs/guides/retention.md). Admins and auditors can read them. Only
+/// The endpoints for retention status, sweep previews and legal holds (docs/guides/evidence.md). Admins and auditors can read them. Only
 /// admins can place or release a hold.
 /// </summary>
 internal sealed class RetentionEndpoints(IRetentionStore store, RetentionService service)

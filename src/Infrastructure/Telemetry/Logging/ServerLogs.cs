@@ -10,7 +10,7 @@ namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
 /// The Serilog logging pipeline of a server or worker. It writes JSON lines; the <c>Serilog</c> configuration section adds sinks and
-/// per-category levels (docs/guides/logging.md). SIGHUP reloads that section.
+/// per-category levels (docs/guides/operations.md). SIGHUP reloads that section.
 /// </summary>
 public sealed partial class ServerLogs : ILoggerFactory
 {

@@ -151,7 +151,7 @@ public sealed class RunbookUseOutputTests
     [Fact]
     public void Load_GuideExample_IsValid()
     {
-        var guide = File.ReadAllText(RepositoryPaths.GetPath("docs", "guides", "reusing-runbooks.md")).Split("## Pass values")[1].Split("```yaml\n");
+        var guide = File.ReadAllText(RepositoryPaths.GetPath("docs", "guides", "writing-runbooks.md")).Split("## Pass values")[1].Split("```yaml\n");
 
         _catalog.StoreRunbook(guide[1].Split("```")[0]);
         var runbook = _catalog.StoreRunbook(guide[2].Split("```")[0]);

@@ -218,7 +218,7 @@ public sealed class RunbookUseTests
     [Fact]
     public void Load_GuideExample_IncludesSampleRunbook()
     {
-        var guide = File.ReadAllText(RepositoryPaths.GetPath("docs", "guides", "reusing-runbooks.md"));
+        var guide = File.ReadAllText(RepositoryPaths.GetPath("docs", "guides", "writing-runbooks.md")).Split("## Reuse a runbook")[1];
         _catalog.StoreRunbook(File.ReadAllText(RepositoryPaths.GetPath("runbooks", "rb-restart-behind-balancer.yaml")));
 
         var runbook = _catalog.StoreRunbook(guide.Split("```yaml\n")[1].Split("```")[0]);

@@ -14,7 +14,7 @@ internal static class ApprovalGateEvaluator
     /// <summary>The gate index of an approval that is not in the plan, such as the approval of a retry.</summary>
     public const int UnplannedGateIndex = -1;
 
-    /// <summary>The gate index of an approval required by an exhausted action budget (docs/guides/targets.md).</summary>
+    /// <summary>The gate index of an approval required by an exhausted action budget (docs/guides/rolling-updates.md).</summary>
     public const int BudgetGateIndex = -2;
 
     /// <summary>The gate index of an approval that the check before a step requires, because the decision is stricter than the plan.</summary>
