@@ -1,0 +1,80 @@
+"""Keeps the manual short: checks its size, repeated sentences, and the pages that other files cite.
+
+Usage: docs.py, from the repository's root. Exits with 1 and prints each problem.
+"""
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+MAX_GUIDES = 48
+MAX_PAGE_WORDS = 3200
+MAX_MANUAL_WORDS = 62000
+MAX_CONTRIBUTOR_WORDS = 20000
+# Shorter sentences, such as "The run then pauses.", repeat by chance.
+MIN_REPEATED_WORDS = 12
+GENERATED = {"agent-protocol", "cli", "events", "http-api", "options", "runbook", "sandbox"}
+# Released migrations and recordings cannot be edited when a page moves.
+FROZEN = (":!src/Infrastructure/Storage/Migrations", ":!tests/Stored")
+
+
+def count_words(page: Path) -> int:
+    return len(page.read_text(encoding="utf-8").split())
+
+
+def read_sentences(page: Path) -> Iterator[str]:
+    prose = re.sub(r"(?ms)^ *(`{3,})[a-z]*$.*?^ *\1$", "", page.read_text(encoding="utf-8"))
+    for sentence in re.split(r"\. |[\n|]", re.sub(r"\]\([^)]*\)", "", prose)):
+        words = re.findall(r"\w+", sentence.lower())
+        if len(words) >= MIN_REPEATED_WORDS:
+            yield " ".join(words)
+
+
+def check_size(name: str, pages: list[Path], max_words: int) -> Iterator[str]:
+    for page in pages:
+        if (words := count_words(page)) > MAX_PAGE_WORDS:
+            yield f"{page} has {words} words. Shorten it to {MAX_PAGE_WORDS}."
+    if (words := sum(map(count_words, pages))) > max_words:
+        yield f"{name}: {words} words in total. Shorten the pages to {max_words}."
+
+
+def check_repetition(pages: list[Path]) -> Iterator[str]:
+    first_pages: dict[str, Path] = {}
+    for page in pages:
+        for sentence in read_sentences(page):
+            if sentence in first_pages:
+                yield f'{page} repeats a sentence of {first_pages[sentence]}. Link to it instead: "{sentence}"'
+            first_pages.setdefault(sentence, page)
+
+
+def check_citations() -> Iterator[str]:
+    pattern = r"docs/(adr|guides|internals|reference)/[a-z0-9-]+\.md"
+    found = subprocess.run(["git", "grep", "-InoE", pattern, "--", *FROZEN], stdout=subprocess.PIPE, text=True, check=True)
+    for line in found.stdout.splitlines():
+        place, page = line.rsplit(":", 1)
+        if not Path(page).is_file():
+            yield f"{place} cites {page}, which does not exist. Find its content in docs/README.md."
+
+
+def main() -> int:
+    docs = Path("docs")
+    guides = sorted(docs.glob("guides/*.md"))
+    reference = [page for page in sorted(docs.glob("reference/*.md")) if page.stem not in GENERATED]
+    manual = [Path("README.md"), *sorted(docs.glob("*.md")), *guides, *reference]
+    contributor = [Path("CONTRIBUTING.md"), *sorted(docs.glob("internals/*.md")), *sorted(docs.glob("adr/*.md"))]
+    problems = [
+        *check_size("The user manual", manual, MAX_MANUAL_WORDS),
+        *check_size("The contributor pages", contributor, MAX_CONTRIBUTOR_WORDS),
+        *check_repetition(manual),
+        *check_citations(),
+    ]
+    if len(guides) > MAX_GUIDES:
+        problems.append(f"There are {len(guides)} guides. Merge them into {MAX_GUIDES}.")
+    for problem in problems:
+        print(problem, file=sys.stderr)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
