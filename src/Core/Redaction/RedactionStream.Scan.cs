@@ -17,6 +17,11 @@ public sealed partial class RedactionStream
 
         // Catch up on the current command now, because emitted bytes are discarded before the next chunk.
         ScanForCommandEnd(_text.Length);
+        if (_redactor.IsMaskingEverything)
+        {
+            FirstFoundCredentialId ??= _redactor.GetCredentialId(int.MaxValue);
+            AddMaskedRange(_emittedTo, Length);
+        }
     }
 
     /// <summary>

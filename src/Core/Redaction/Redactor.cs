@@ -7,7 +7,7 @@ namespace Cavra.Actors.Redaction;
 /// the rules match. The redactor's streams share its registered values and counts, and each stream may be used from a different thread.
 /// </summary>
 /// <param name="rules">The rules that detect secrets other than registered values.</param>
-public sealed class Redactor(RedactionRules rules) : IDisposable
+public sealed partial class Redactor(RedactionRules rules) : IDisposable
 {
     /// <summary>The text that replaces a secret.</summary>
     internal static ReadOnlySpan<byte> MaskBytes => "***"u8;
@@ -41,7 +41,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         get
         {
             lock (SyncRoot)
-                return _registered.Count > 0;
+                return _registered.Count > 0 || _observed is not null;
         }
     }
 
@@ -172,21 +172,22 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
             foreach (var registration in _registered)
                 registration.Value.Dispose();
             _registered.Clear();
-            InvalidateAutomaton();
+            ForgetObservedValues();
         }
 
         Interlocked.Exchange(ref _cachedStream, null)?.Dispose();
     }
 
     /// <summary>Returns the automaton for the currently registered secrets. The caller must hold the lock.</summary>
-    internal SecretAutomaton GetOrBuildAutomaton() =>
-        _registered.Count == 0 ? EmptyAutomaton : _automaton ??= SecretAutomaton.FromSecrets([.. _registered.Select(r => r.Value)]);
+    internal SecretAutomaton GetOrBuildAutomaton() => _registered.Count == 0 && _observed is null or { IsFull: true } ? EmptyAutomaton
+        : _automaton ??= SecretAutomaton.FromSecrets([.. _registered.Select(r => r.Value)], IsMaskingEverything ? null : _observed);
 
     /// <summary>Returns the credential ID of a registered secret. The caller must hold the lock.</summary>
-    internal string GetCredentialId(int secretIndex) => _registered[secretIndex].Id;
+    internal string GetCredentialId(int secretIndex) => secretIndex < _registered.Count ? _registered[secretIndex].Id : ObservedValueId;
 
     /// <summary>Counts a match of a registered secret. The caller must hold the lock.</summary>
-    internal void RecordSecretMatch(int secretIndex) => RecordRuleMatch(_registered[secretIndex].Rule);
+    internal void RecordSecretMatch(int secretIndex) =>
+        RecordRuleMatch(secretIndex < _registered.Count ? _registered[secretIndex].Rule : ObservedValueRule);
 
     /// <summary>Counts a match of a rule. The caller must hold the lock.</summary>
     internal void RecordRuleMatch(string rule) => _counts[rule] = _counts.GetValueOrDefault(rule) + 1;

@@ -54,9 +54,12 @@ internal sealed class SecretAutomaton : IDisposable
     internal int[] Transitions => _table;
 
     /// <summary>Builds the automaton for the registered secrets. Matches identify a secret by its index in the list.</summary>
-    internal static SecretAutomaton FromSecrets(IReadOnlyList<PinnedByteBuffer> values)
+    /// <param name="observed">Further patterns, which all have the index after the list's last one.</param>
+    internal static SecretAutomaton FromSecrets(IReadOnlyList<PinnedByteBuffer> values, ObservedSecretSet? observed = null)
     {
         var nodes = new SecretTrie();
+        // Add these first, so that a registered secret keeps its own index if it was also observed.
+        observed?.EmitPatterns(pattern => AddPatternFragments(nodes, pattern, values.Count));
         var secretIndex = 0;
         using var forms = new SecretFormGenerator(form => AddPatternFragments(nodes, form, secretIndex));
         for (; secretIndex < values.Count; secretIndex++)

@@ -30,6 +30,16 @@ internal sealed class SecretFormGenerator(SecretFormGenerator.SecretFormHandler 
         EmitUtf16Forms(value);
     }
 
+    /// <summary>Passes only the literal value, its lines and its forms in JSON strings to the sink.</summary>
+    internal void EmitCommonForms(ReadOnlySpan<byte> value)
+    {
+        sink(value);
+        foreach (var line in value.Split((byte)'\n'))
+            sink(value[line].Trim(" \t\r"u8));
+        EmitJsonForm(value, JsonEscapeStyle.Minimal);
+        EmitJsonForm(value, JsonEscapeStyle.HtmlLower);
+    }
+
     private void EmitCurrentForm()
     {
         if (_form.Length >= MinFormLength)
