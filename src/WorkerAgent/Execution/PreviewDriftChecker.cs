@@ -1,5 +1,7 @@
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -11,6 +13,9 @@ internal sealed class PreviewDriftChecker(
     StepCommandRunner commands, StepExecution step, IStepObserver observer, StepOutputPump pump, TimeProvider time)
 {
     private readonly PlannedPreview? _preview = step.IsRollback ? null : step.Planned?.Preview;
+
+    /// <summary>The changes of an automatic Kubernetes preview, once it has matched the approved one.</summary>
+    internal IReadOnlyList<PreviewedChange>? ApprovedChanges { get; private set; }
 
     /// <summary>Reruns the preview of a step that runs on the worker. Returns the failure result, or null if the step may start.</summary>
     internal async Task<StepExecutionResult?> CheckForDriftAsync(Func<Task> recordStart, CancellationToken cancellationToken)
@@ -78,6 +83,11 @@ internal sealed class PreviewDriftChecker(
         Planned = PreviewStepFactory.CreateFromStep(step.Planned!),
     };
 
+    /// <summary>Returns the digest of a preview's output, and of every other text that describes the same Kubernetes changes.</summary>
+    private IEnumerable<string?> ComputeDigests(StepExecutionResult preview) => (preview.KubePreview?.FormatEquivalentTexts() ?? [])
+        .Select(text => StepOutputReader.ExtractValue(CreatePreviewExecution().Planned!.Outputs.Single(), step.Redactor.MaskText(text), out _))
+        .Prepend(preview.Outputs.Single().Value);
+
     private async Task<StepExecutionResult?> CompareWithApprovedAsync(string? host, StepExecutionResult current)
     {
         if (current.Outcome != StepOutcome.Succeeded)
@@ -91,8 +101,12 @@ internal sealed class PreviewDriftChecker(
         var approvedValues = host is not null && !planned.HostValues.IsDefault
             ? planned.HostValues.First(v => v.Host == host).Values
             : planned.Values;
-        if (approvedValues.First(v => v.Name == _preview!.Found).Value == current.Outputs.Single().Value)
+        if (ComputeDigests(current).Contains(approvedValues.First(v => v.Name == _preview!.Found).Value, StringComparer.Ordinal))
+        {
+            ApprovedChanges = current.KubePreview?.Changes;
             return null;
+        }
+
         await pump.WriteStatusAsync($"what would change now{(host is null ? "" : " on " + host)}:\n{current.StdoutTail.TrimEnd('\n')}\n");
         var drift = StepExecutionResult.CreateNotRun(
             StepReason.DigestMismatch,

@@ -47,7 +47,8 @@ internal sealed class SandboxStepExecutor(
             ? await commands.RestoreObjectsAsync(step, observer, pump, cancellationToken)
             : !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
             : await driftChecker.CheckForDriftAsync(observer.OnStartingAsync, cancellationToken)
-                ?? await commands.RunAsync(step, null, observer.OnStartingAsync, observer.WaitForLeaseAsync, pump, cancellationToken);
+                ?? await commands.RunAsync(step with { ApprovedChanges = driftChecker.ApprovedChanges }, null, observer.OnStartingAsync,
+                    observer.WaitForLeaseAsync, pump, cancellationToken);
         var shellChanges = shellState?.GetChanges() ?? default;
         return result with
         {

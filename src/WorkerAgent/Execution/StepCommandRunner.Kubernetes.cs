@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
@@ -42,18 +43,44 @@ internal sealed partial class StepCommandRunner
     }
 
     /// <summary>Writes the changes that a preview found in place of the command's own output, which claims that they were made.</summary>
-    private static async Task WritePreviewReportAsync(
-        KubernetesPreviewRecorder preview, ICommandProcess process, Stream commandOutput, RedactingOutputDecoder output, StepOutputPump pump)
+    private static async Task PumpPreviewAsync(
+        RunningCommand running, Stream outSource, Stream errorSource, RedactingOutputDecoder output, RedactingOutputDecoder error,
+        StepOutputPump pump)
     {
-        await commandOutput.CopyToAsync(Stream.Null);
-        var isComplete = (await process.Completion).ExitCode == 0;
-        using var report = new MemoryStream(isComplete || preview.HasChanges ? Encoding.UTF8.GetBytes(preview.CreateReport()) : []);
-        await pump.PumpStreamAsync(report, output);
+        var (proxy, redactor) = (running.Step.KubeProxy!, running.Step.Redactor);
+        await Task.WhenAll(outSource.CopyToAsync(Stream.Null), pump.PumpStreamAsync(errorSource, error));
+        var exit = await running.Process.Completion;
+        if (redactor.IsMaskingEverything)
+            proxy.RefusedChange = "the command handles more Secret values than Cavra can mask. Split the change into several steps";
+        var errorTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters);
+        var completeness = exit.ExitCode != 0 || proxy.RefusedChange is not null ? PreviewCompleteness.Failed
+            : PreviewCompletenessEvaluator.Evaluate(running.Step.Command, errorTail, proxy.HasFailedRequest);
+        var report = proxy.Preview!.Report;
+        report.MaskDetails(redactor.MaskText);
+        // Otherwise, a command could hide an object from approvers by putting its name in a Secret.
+        redactor.ForgetObservedValues();
+        using var text = new MemoryStream(Encoding.UTF8.GetBytes(report.Format(completeness)));
+        await pump.PumpStreamAsync(text, output);
+    }
+
+    /// <summary>Fails a command that went on after Cavra refused a change, or whose outputs would silently be masks.</summary>
+    private static StepExecutionResult CheckResult(StepExecutionResult result, StepExecution step, KubernetesProxy proxy, KubernetesSession session)
+    {
+        var problem = proxy.RefusedChange is not null ? proxy.Preview is null ? "the step did not match its preview" : "the preview is incomplete"
+            : !result.Outputs.IsDefault && step.Redactor.HasMaskedObservedValue
+                && result.Outputs.FirstOrDefault(output => output.Value.Contains("***", StringComparison.Ordinal)) is { Name: { } name }
+                ? $"the output {name} contains the value of a Kubernetes Secret. Read the Secret in the step that needs it"
+            : null;
+        if (problem is null)
+            return result;
+        session.LastProblem = proxy.RefusedChange;
+        return result.Outcome != StepOutcome.Succeeded ? result
+            : result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem, Outputs = default };
     }
 
     private SandboxRequest AddKubernetesProxy(SandboxRequest request, StepExecution step) => step.KubeProxy is not { } proxy ? request
-        : KubernetesSandboxSetup.AddProxy(
-            proxy.Preview is null ? request : KubernetesSandboxSetup.RestrictToDryRun(request), step.Kube!.Cluster, proxy, ClientSearchPath);
+        : KubernetesSandboxSetup.AddProxy(proxy.Preview is null ? request : KubernetesSandboxSetup.RestrictToDryRun(request, step.HasWorkFolderCopy),
+            step.Kube!.Cluster, proxy, ClientSearchPath);
 
     private async Task<StepExecutionResult> RunWithClusterAsync(
         StepExecution step, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump, CancellationToken cancellationToken)
@@ -65,19 +92,18 @@ internal sealed partial class StepCommandRunner
             { } planned when KubeAccessAnalyzer.IsLimitedToReads(planned, step.IsRollback) => (KubernetesAccessMode.ReadOnly, null),
             _ => (KubernetesAccessMode.ReadWrite, step.IsPreview ? null : step.KubeInterceptor),
         };
+        var approvedChanges = step is { IsRollback: false, Planned.Preview.IsAuto: true } ? step.ApprovedChanges ?? [] : null;
+        using var scratch = new ScratchDirectory();
+        if (mode == KubernetesAccessMode.Preview && WorkFolderCopier.TryCopy(step, scratch, launcher.User?.Id) is { } copy)
+            step = step with { WorkFolder = copy, HasWorkFolderCopy = true };
         try
         {
             using var session = await OpenKubernetesSessionAsync(step, pump, cancellationToken);
-            using var proxy = new KubernetesProxy(session, mode, interceptor);
+            using var proxy = new KubernetesProxy(session, mode, step.Redactor, interceptor, approvedChanges);
             var result = await RunCoreAsync(step with { KubeProxy = proxy }, null, null, recordStart, ensureLease, pump, cancellationToken);
-            // A script can ignore an error, but approvers must not get a preview that omits part of the change.
-            if (result.Outcome == StepOutcome.Succeeded && proxy.RefusedChange is { } refusal)
-            {
-                session.LastProblem = refusal;
-                result = result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = "the preview is incomplete", Outputs = default };
-            }
-
-            return session.AddToResult(result, step.Redactor);
+            if (step.Redactor.IsMaskingEverything)
+                await pump.WriteStatusAsync("the step handled more Secret values than Cavra can mask, so the rest of its output is hidden. Select fewer Secrets\n");
+            return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor) with { KubePreview = proxy.Preview?.Report };
         }
         catch (KubernetesStartException error)
         {

@@ -294,11 +294,9 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         process.Release();
         var inputTask = WriteScriptToInputAsync(running);
         var stopTask = StopOnCancellationAsync(running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
-        var stdoutTask = running.HostOutputReader is { } lines
-            ? lines.PumpOutputAsync(outSource, output, running.Call!)
-            : step.KubeProxy?.Preview is { } preview ? WritePreviewReportAsync(preview, process, outSource, output, pump)
-            : pump.PumpStreamAsync(snapshots ?? outSource, output);
-        await Task.WhenAll(stdoutTask, pump.PumpStreamAsync(errorSource, error));
+        await (step.KubeProxy?.Preview is not null ? PumpPreviewAsync(running, outSource, errorSource, output, error, pump) : Task.WhenAll(
+            running.HostOutputReader?.PumpOutputAsync(outSource, output, running.Call!) ?? pump.PumpStreamAsync(snapshots ?? outSource, output),
+            pump.PumpStreamAsync(errorSource, error)));
         var exit = await process.Completion;
         var elapsed = time.GetElapsedTime(started);
         await inputTask;

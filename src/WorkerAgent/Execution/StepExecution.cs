@@ -7,6 +7,7 @@ using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Kubernetes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -60,6 +61,12 @@ internal sealed record StepExecution
 
     /// <summary>Runs around each change that the step makes in its Kubernetes cluster. Null if changes are only forwarded.</summary>
     internal IKubernetesMutationInterceptor? KubeInterceptor { get; init; }
+
+    /// <summary>The Kubernetes changes that the step's approved automatic preview showed. Null until the preview has been repeated.</summary>
+    internal IReadOnlyList<PreviewedChange>? ApprovedChanges { get; init; }
+
+    /// <summary>Whether <see cref="WorkFolder"/> is a temporary copy, which an automatic preview may change.</summary>
+    internal bool HasWorkFolderCopy { get; init; }
 
     /// <summary>The Kubernetes objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? SavedObjects { get; init; }
@@ -152,6 +159,9 @@ internal sealed record StepExecutionResult
 
     /// <summary>The artifacts that the step saved, or a default array if there are none.</summary>
     internal ImmutableArray<KeptFile> Artifacts { get; init; }
+
+    /// <summary>What an automatic preview found. Null for any other command.</summary>
+    internal PreviewReport? KubePreview { get; init; }
 
     /// <summary>The number of redactions made in the step's output.</summary>
     internal ImmutableArray<RedactionCount> Redactions { get; init; } = [];

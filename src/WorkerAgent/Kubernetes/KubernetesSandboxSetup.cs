@@ -34,7 +34,7 @@ internal static class KubernetesSandboxSetup
     };
 
     /// <summary>Restricts a preview's sandbox to the proxy and to temporary files.</summary>
-    internal static SandboxRequest RestrictToDryRun(SandboxRequest request) => request with
+    internal static SandboxRequest RestrictToDryRun(SandboxRequest request, bool hasWorkFolderCopy) => request with
     {
         Network = [],
         Credentials = [],
@@ -42,7 +42,7 @@ internal static class KubernetesSandboxSetup
         Writable = [],
         ReadOnlyPaths = [],
         Services = default,
-        IsWorkFolderReadOnly = true,
+        IsWorkFolderReadOnly = !hasWorkFolderCopy,
     };
 
     /// <summary>Returns a kubeconfig without credentials. The proxy needs none, because only the step can reach it.</summary>

@@ -6,6 +6,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes;
 
@@ -24,6 +25,7 @@ internal sealed class KubernetesSession : IDisposable
     private KubernetesSession(KubeAccess access, IPAddress? address, KubernetesAuditTrail auditTrail)
     {
         (Cluster, _auditTrail) = (access.Cluster, auditTrail);
+        OwnCredential = new OwnCredentialGuard(Encoding.UTF8.GetString(access.Credential.Span).Trim());
         var (user, ticket) = (EscapeForHeader(access.Requester ?? "unknown"), EscapeForHeader(access.TicketId));
         Client = new KubernetesApiClient(CreateConnection(access) with { Address = address })
         {
@@ -43,6 +45,8 @@ internal sealed class KubernetesSession : IDisposable
     internal PlannedKubeCluster Cluster { get; }
 
     internal KubernetesApiClient Client { get; }
+
+    internal OwnCredentialGuard OwnCredential { get; }
 
     /// <summary>The reason for the last refused or failed request. Clients often print only a generic message for it.</summary>
     internal string? LastProblem { get; set; }

@@ -82,7 +82,7 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
         var run = await space.RunAsync(sandbox, Preview, "kubectl get secret db -o yaml >&2\n"
             + apply.Replace("VALUES", """ "same":"hunter-1","changed":"hunter-3","added":"hunter-4" """, StringComparison.Ordinal));
 
-        run.ShouldSucceed().Output.ShouldBe(
+        run.ShouldSucceed().Output.ShouldEndWith(
             $"update secrets/db in namespace {space.Name}\n  data:\n+   added: ***\n-   changed: *** (before)\n+   changed: *** (after)\n");
         run.Error.ShouldContain("login: Kioq");
         // "aHVudGVy" is "hunter" in base64.
@@ -116,14 +116,82 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
     }
 
     [RealKubernetesFact]
+    public async Task NewService_ShowsOnlyTheAddressesAndPortsThatItAsksFor()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+
+        var run = await space.RunAsync(sandbox, Preview, """
+            kubectl create service nodeport fixed --tcp=80 --node-port=30123
+            kubectl create service clusterip headless --clusterip=None
+            kubectl expose deployment web --type=NodePort --port=80
+            """);
+
+        run.ShouldSucceed().Output.Split('\n').Select(line => line.Trim('+', ' ', '-'))
+            .Where(line => line.StartsWith("nodePort:", StringComparison.Ordinal) || line.StartsWith("clusterIP:", StringComparison.Ordinal)).ShouldBe([
+                "clusterIP: <assigned by the cluster>", "nodePort: 30123", "clusterIP: None",
+                "clusterIP: <assigned by the cluster>", "nodePort: <assigned by the cluster>",
+            ]);
+    }
+
+    [RealKubernetesFact]
+    public async Task ScriptThatFailsOrSkipsItsChange_NeverSaysNoChanges()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        const string scale = "kubectl scale deployment web --replicas=1";
+        (string Script, string Start)[] cases =
+        [
+            ($"cat missing && {scale}; echo done", "This preview may be incomplete"),
+            ("""kubectl patch deployment web -p '{"spec":{"replicas":-1}}' 2>/dev/null || true""", "This preview may be incomplete"),
+            ($"false && {scale}; echo done", "The script's dry run sent no change"),
+            ($"{scale}; false", "Incomplete preview: the dry run failed. It found these changes first."),
+            ("false", "Incomplete preview: the dry run failed before it found any change."),
+        ];
+
+        foreach (var (script, start) in cases)
+            (await space.RunAsync(sandbox, Preview, script)).Output.ShouldStartWith(start, customMessage: script);
+    }
+
+    [RealKubernetesFact]
+    public async Task LongPreview_StartsWithTotalsAndDeletions()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+
+        var run = await space.RunAsync(sandbox, Preview, """
+            for n in $(seq 12); do echo '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a'$n'"}}'; done | kubectl create -f -
+            kubectl label configmap settings team=shop
+            kubectl delete deployment web
+            """);
+
+        run.ShouldSucceed().Output.ShouldStartWith(
+            $"Objects: 1 to delete, 1 to update, 12 to create\n\ndelete deployments.apps/web in namespace {space.Name}\n");
+    }
+
+    [RealKubernetesFact]
+    public async Task SecretThatRepeatsAnObjectsName_DoesNotHideThatObject()
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+
+        var run = await space.RunAsync(sandbox, Preview, """
+            kubectl create secret generic new --from-literal=password=settings --from-literal=salt=planted-1234
+            kubectl create configmap copy --from-literal=a=planted-1234
+            kubectl delete configmap settings
+            """);
+
+        run.ShouldSucceed().Output.ShouldContain("delete configmaps/settings");
+        run.Output.ShouldNotContain("planted");
+    }
+
+    [RealKubernetesFact]
     public async Task CommandWithoutDryRun_EvenIfItsErrorIsIgnored_FailsThePreview()
     {
         var space = await KubernetesTestNamespace.CreateAsync();
         await space.CreatePodAsync("worker");
 
         var exec = (await space.RunAsync(sandbox, Preview, "kubectl exec worker -- rm -r /data || true")).Result;
-        var read = await space.RunAsync(sandbox, Preview, "kubectl get pods");
+        var step = space.CreateStep(sandbox, Preview, "");
+        var read = await KubernetesTestNamespace.RunAsync(sandbox, step with { Command = new() { Argv = ["kubectl", "get", "pods"] } });
 
+        exec.StdoutTail.ShouldStartWith("Incomplete preview");
         exec.Outcome.ShouldBe(StepOutcome.Failed);
         exec.Detail!.ShouldContain($"pods/worker/exec in namespace {space.Name}' does not support dry runs, so Cavra cannot preview it");
         read.ShouldSucceed().Output.ShouldStartWith("No changes: the command did not try to change the cluster.");
@@ -136,14 +204,13 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
         var (folder, port) = (sandbox.CreateWorkFolder(), space.Cluster.Address.Port);
         Directory.CreateDirectory(folder);
         var script = $"""
-            if touch /work/file; then echo has work >&2; fi
             if touch {folder}/file; then echo has path >&2; fi
             if cat /run/cavra/credentials/other; then echo has file >&2; fi
             if [ -n "$OTHER" ]; then echo has variable >&2; fi
             if bash -c ': >/dev/tcp/127.0.0.1/{port}'; then echo has network >&2; fi
             """;
 
-        foreach (var (mode, count) in new[] { (ReadWrite, 5), (Preview, 0) })
+        foreach (var (mode, count) in new[] { (ReadWrite, 4), (Preview, 0) })
         {
             var run = await KubernetesTestNamespace.RunAsync(sandbox, space.CreateStep(sandbox, mode, script) with
             {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Credentials;
@@ -65,6 +66,22 @@ internal sealed record KubernetesTestNamespace(RealKubernetesFixture Cluster, st
         return new(await sandbox.CreateExecutor(allowedNetworks: "127.0.0.1").RunStepAsync(step, observer, default), observer);
     }
 
+    /// <summary>Runs the automatic preview of a step, and then the step with that preview approved.</summary>
+    internal static async Task<(KubernetesStepRun Preview, KubernetesStepRun Step)> RunWithPreviewAsync(
+        SandboxFixture sandbox, StepExecution step, RecordingStepObserver? observer = null)
+    {
+        var preview = await RunAsync(sandbox, step with { Planned = PreviewStepFactory.CreateFromStep(ApprovePreview(step, "").Planned!) });
+        return (preview, await RunAsync(sandbox, ApprovePreview(step, preview.ShouldSucceed().Result.Outputs.Single().Value), observer));
+    }
+
+    /// <summary>Gives a step an automatic preview whose approved result has the digest.</summary>
+    internal static StepExecution ApprovePreview(StepExecution step, string digest)
+    {
+        const string effect = "steps.preview_1.effect";
+        var planned = step.Planned! with { Preview = new(step.Command, [], effect) { IsAuto = true }, Values = [new(effect, digest)] };
+        return step with { Planned = planned };
+    }
+
     internal KubeAccess CreateAccess(PlannedKubeCluster? planned = null, string? credential = null) => new(planned ?? Planned)
     {
         Credential = Encoding.UTF8.GetBytes(credential ?? Cluster.AdminToken),
@@ -80,6 +97,7 @@ internal sealed record KubernetesTestNamespace(RealKubernetesFixture Cluster, st
         return step with
         {
             Kube = access,
+            FilesFolder = sandbox.CreateWorkFolder(),
             Credentials = [],
             Planned = step.Planned! with
             {

@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Kubernetes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Kubernetes;
@@ -18,9 +20,12 @@ internal sealed class LoopbackKubernetesProxy : IAsyncDisposable
 
     internal KubernetesProxy Proxy { get; private set; } = null!;
 
+    internal Redactor Redactor { get; } = new(RedactionRules.BuiltIn);
+
     internal ConcurrentQueue<KubernetesRequestRecord> Records { get; } = new();
 
-    internal static async Task<LoopbackKubernetesProxy> StartAsync(KubeAccess access, KubernetesAccessMode mode, bool canStoreRecords = true)
+    internal static async Task<LoopbackKubernetesProxy> StartAsync(
+        KubeAccess access, KubernetesAccessMode mode, bool canStoreRecords = true, IEnumerable<PreviewedChange>? approvedChanges = null)
     {
         var started = new LoopbackKubernetesProxy();
         started._session = await KubernetesSession.OpenAsync(access, null, new(record =>
@@ -30,7 +35,8 @@ internal sealed class LoopbackKubernetesProxy : IAsyncDisposable
         }), default);
         var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        (started._endpoint, started.Proxy) = (listener.LocalEndPoint!, new KubernetesProxy(started._session, mode));
+        started._endpoint = listener.LocalEndPoint!;
+        started.Proxy = new KubernetesProxy(started._session, mode, started.Redactor, null, approvedChanges);
         started._server = await KubernetesProxyServer.StartAsync(listener, started.Proxy);
         return started;
     }
@@ -41,6 +47,7 @@ internal sealed class LoopbackKubernetesProxy : IAsyncDisposable
         await _server.DisposeAsync();
         Proxy.Dispose();
         _session.Dispose();
+        Redactor.Dispose();
     }
 
     /// <summary>Sends a request with the target exactly as given. Each character of the body is one byte.</summary>

@@ -15,12 +15,13 @@ public static class PlannedStepFields
 
     /// <summary>The field capabilities that every worker of this release supports.</summary>
     public static ImmutableArray<string> Capabilities { get; } =
-        [.. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability];
+        [.. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, StepPreview.EnforcementCapability];
 
     /// <summary>Returns the worker capabilities that the step's fields require.</summary>
     public static IEnumerable<string> GetRequiredCapabilities(RunbookStep step) =>
         WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
         .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
+        .Concat(step.Preview is { IsAuto: true } ? [StepPreview.EnforcementCapability] : [])
         // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
         .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);
 

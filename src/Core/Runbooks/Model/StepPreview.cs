@@ -23,6 +23,9 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     /// <summary>The worker capability that is required to rerun a preview and compare its result.</summary>
     public const string Capability = "previews";
 
+    /// <summary>The capability of a worker that limits a step to the changes in its automatic preview.</summary>
+    public const string EnforcementCapability = "enforced-previews";
+
     private const string AutoValue = "auto";
 
     private static readonly ValueShape CommandShape = new ObjectShape(

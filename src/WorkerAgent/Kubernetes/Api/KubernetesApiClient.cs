@@ -12,6 +12,8 @@ internal sealed class KubernetesApiClient : IDisposable
     /// <summary>The limit for a response that is read into memory. Responses that the proxy streams have no limit.</summary>
     internal const int MaxBufferedResponseBytes = 32 * 1024 * 1024;
 
+    // Helm lists all revisions of all releases in one request.
+    private const int MaxBufferedListBytes = 128 * 1024 * 1024;
     private const int KeepAliveSeconds = 30;
     private const int MaxClientNameLength = 256;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
@@ -60,9 +62,10 @@ internal sealed class KubernetesApiClient : IDisposable
         deadline.CancelAfter(ResponseTimeout);
         try
         {
-            var (message, auditId) = await SendCoreAsync(request, [new("Accept", "application/json")], deadline.Token);
+            var (message, auditId) = await SendCoreAsync(request, [new("Accept", request.Accept)], deadline.Token);
             using var _ = message;
-            await message.Content.LoadIntoBufferAsync(MaxBufferedResponseBytes, deadline.Token);
+            var limit = request.Info.Verb == "list" ? MaxBufferedListBytes : MaxBufferedResponseBytes;
+            await message.Content.LoadIntoBufferAsync(limit, deadline.Token);
             var response = new KubernetesResponse((int)message.StatusCode, await message.Content.ReadAsByteArrayAsync(deadline.Token))
             {
                 ContentType = message.Content.Headers.ContentType?.ToString() ?? "application/json",
@@ -75,7 +78,7 @@ internal sealed class KubernetesApiClient : IDisposable
                 await AuditTrail!.RecordResponseAsync(auditId, response.StatusCode, created?["metadata"]?["name"]?.ToString());
             }
 
-            return response;
+            return request.Info.IsSecret ? SecretErrorShortener.Shorten(response) : response;
         }
         catch (Exception error) when (IsTransportError(error, cancellationToken))
         {

@@ -9,6 +9,9 @@ internal sealed record KubernetesRequest(KubernetesRequestInfo Info, string? Con
     /// <summary>The client's User-Agent. The API server derives the default field manager from it.</summary>
     internal string? UserAgent { get; init; }
 
+    /// <summary>The JSON form to ask for if the response is read into memory.</summary>
+    internal string Accept { get; init; } = "application/json";
+
     /// <summary>Creates a request of the worker's own.</summary>
     /// <exception cref="KubernetesRefusalException">The path or query is malformed.</exception>
     internal static KubernetesRequest Create(HttpMethod method, string pathAndQuery, JsonNode? body = null, string contentType = "application/json") =>

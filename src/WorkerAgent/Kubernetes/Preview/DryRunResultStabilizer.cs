@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
@@ -9,6 +11,10 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 /// </summary>
 internal static partial class DryRunResultStabilizer
 {
+    /// <summary>Stands for the part of a name that the API server generates.</summary>
+    internal const string RandomSuffix = "<random>";
+
+    private const string AssignedValue = "<assigned by the cluster>";
     private const string RestartAnnotation = "kubectl.kubernetes.io/restartedAt";
     private const int RandomSuffixLength = 5;
     private static readonly string[] TemplateAnnotationsPath = ["spec", "template", "metadata", "annotations"];
@@ -32,10 +38,44 @@ internal static partial class DryRunResultStabilizer
         var isGenerated = prefix is { Length: > 0 } && name?.Length > RandomSuffixLength
             && prefix.StartsWith(name[..^RandomSuffixLength], StringComparison.Ordinal);
         ReplaceStrings(after, text => text == uid ? "<uid>"
-            : isGenerated && text == name ? prefix + "<random>"
+            : isGenerated && text == name ? prefix + RandomSuffix
             : TokenVolumeRegex().IsMatch(text) ? "kube-api-access-<random>"
             : text);
         return after;
+    }
+
+    /// <summary>
+    /// Returns the object without the addresses and node ports that a dry run makes up for a Service. They are the ones that appear neither
+    /// in the request nor in the live object.
+    /// </summary>
+    internal static JsonObject HideAssignedValues(KubernetesRequest request, JsonObject? before, JsonObject after)
+    {
+        if (request.Info is not { Group: "", Resource: "services" })
+            return after;
+        after = after.DeepClone().AsObject();
+        var (sent, live) = (Encoding.Latin1.GetString(request.Body.Span), before?["spec"]?.ToJsonString() ?? "");
+        JsonNode?[] values =
+        [
+            after.Find("spec", "clusterIP"), after.Find("spec", "healthCheckNodePort"), .. after.Find("spec", "clusterIPs") as JsonArray ?? [],
+            .. (after.Find("spec", "ports") as JsonArray ?? []).Select(port => port.Find("nodePort")),
+        ];
+        foreach (var value in values.OfType<JsonValue>())
+        {
+            var isVarint = request.ContentType == DryRunEnforcer.ProtobufType && value.GetValueKind() == JsonValueKind.Number;
+            var text = value.ToString();
+            if (!live.Contains(text, StringComparison.Ordinal) && !sent.Contains(isVarint ? FormatVarint(value) : text, StringComparison.Ordinal))
+                ReplaceChild(value.Parent!, value, AssignedValue);
+        }
+
+        return after;
+    }
+
+    private static string FormatVarint(JsonValue number)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write7BitEncodedInt(number.TryGetValue<int>(out var value) ? value : 0);
+        return Encoding.Latin1.GetString(bytes.ToArray());
     }
 
     private static JsonObject? FindTemplateAnnotations(JsonNode? node) =>

@@ -1,49 +1,47 @@
-using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
-/// <summary>
-/// Sends a preview's dry runs and describes what each would change. The client believes that its changes are real, so objects that it
-/// created or deleted appear that way when it reads them again. Otherwise, <c>kubectl delete</c> would wait forever.
-/// </summary>
-internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
+/// <summary>Sends a preview's dry runs, describes what each would change, and answers later reads as if the changes had been made.</summary>
+internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient client)
 {
-    /// <summary>The limit for the report. An approval must cover the whole output of a preview, which is limited to 1 MiB.</summary>
-    internal const int MaxReportLength = 900_000;
-
-    private const int MaxRememberedBytes = 32 * 1024 * 1024;
     private const int MaxAttempts = 3;
+    private readonly PretendedObjects _pretended = new();
+    private readonly PretendedTypes _newTypes = new();
+    private readonly SecretMasker _masker = new();
 
-    // Sorted, because clients such as Helm send their requests concurrently.
-    private readonly SortedSet<(string Path, string Text)> _changes = new(Comparer<(string Path, string Text)>.Create(
-        (a, b) => string.CompareOrdinal(a.Path, b.Path) is var order and not 0 ? order : string.CompareOrdinal(a.Text, b.Text)));
+    /// <summary>The changes so far. Read it after the proxy has stopped.</summary>
+    internal PreviewReport Report { get; } = new();
 
-    // By object path. Null means that the object was deleted.
-    private readonly ConcurrentDictionary<string, KubernetesResponse?> _pretendedObjects = new(StringComparer.Ordinal);
-    private int _reportLength;
-    private long _rememberedBytes;
+    /// <summary>Returns whether the request is for a type that exists only in this preview. No change to it is sent to the API server.</summary>
+    internal bool IsForNewType(KubernetesRequestInfo request) => _newTypes.Contains(request);
 
-    internal bool HasChanges => _reportLength > 0;
-
-    /// <summary>Returns the text for approvers. Call this after the proxy has stopped.</summary>
-    internal string CreateReport() => HasChanges
-        ? string.Join('\n', _changes.Select(change => change.Text))
-        : "No changes: the command did not try to change the cluster.\n";
+    /// <summary>Returns whether the API server's events for a watch could contradict the preview.</summary>
+    internal bool HandlesWatch(KubernetesRequestInfo request) => request.Verb == "watch" && (_pretended.Affects(request) || IsForNewType(request));
 
     /// <summary>Returns whether a read must go through <see cref="ReadAsync"/> instead of being streamed.</summary>
-    internal bool HandlesRead(KubernetesRequestInfo request) =>
-        request.IsSecret || (request is { Verb: "get", Subresource: "" } && _pretendedObjects.ContainsKey(request.ObjectPath ?? ""));
+    internal bool HandlesRead(KubernetesRequestInfo request) => request.IsSecret || _newTypes.AffectsDiscovery(request) || request switch
+    {
+        { Verb: "get", Subresource: "" } => _pretended.TryFind(request.ObjectPath, out _),
+        { Verb: "list" } => _pretended.Affects(request) || IsForNewType(request),
+        _ => false,
+    };
 
     internal async Task<KubernetesResponse> ReadAsync(KubernetesRequest request, CancellationToken cancellationToken)
     {
         var info = request.Info;
-        var response = info.Verb == "get" && _pretendedObjects.TryGetValue(info.ObjectPath!, out var pretended)
-            ? pretended is null ? CreateNotFound(info) : pretended with { StatusCode = 200 }
-            : await client.SendAsync(request with { Body = default }, cancellationToken);
-        return info.IsSecret ? SecretMasker.MaskResponse(response, KubernetesAccessRules.IsHelmRead(info)) : response;
+        // Only a plain object or list can be masked, and only the original discovery format can be extended.
+        request = request with { Body = default, Accept = info.IsSecret || !info.IsResourceRequest ? DryRunEnforcer.JsonType : request.Accept };
+        var response = info.Verb == "get" && _pretended.TryFind(info.ObjectPath, out var pretended) ? pretended ?? CreateNotFound(info)
+            : info.Verb == "list" && IsForNewType(info) ? _newTypes.CreateList(info)
+            : await client.SendAsync(request, cancellationToken);
+        if (_newTypes.AffectsDiscovery(info))
+            return _newTypes.ApplyToDiscovery(info, response);
+        if (info.Verb == "list" && _pretended.Affects(info))
+            response = _pretended.ApplyToList(info, response);
+        return info.IsSecret ? _masker.MaskResponse(response, KubernetesAccessRules.IsHelmRead(info)) : response;
     }
 
     /// <summary>Sends a dry run, records its effect and returns the response for the client.</summary>
@@ -52,19 +50,19 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
         var info = request.Info;
         if (!info.IsDryRun)
             throw new InvalidOperationException("a preview can send only dry-run requests");
-        if (info.IsSecret)
-            SecretMasker.CheckPatch(request);
-        var response = info.ObjectPath is { } path && _pretendedObjects.TryGetValue(path, out var pretended) ? ChangeAgain(info, pretended)
+        if (info.IsSecret && SecretMasker.CanPatchRevealValues(request))
+            throw new KubernetesRefusalException("in a preview, a JSON patch for a Secret can use only add, remove and replace operations");
+        var isPretended = _pretended.TryFind(info.ObjectPath, out var pretended);
+        var response = isPretended && (pretended is not null || !CanCreate(request)) ? ChangeAgain(info, pretended)
+            : IsForNewType(info) ? ChangeObjectOfNewType(request)
             : info.Method == HttpMethod.Delete || info.Subresource == "eviction" ? await DeleteAsync(request, cancellationToken)
-            : info.Verb == "create" ? await CreateAsync(request, cancellationToken)
+            : info.Verb == "create" || isPretended ? await CreateAsync(request, cancellationToken)
             : await UpdateAsync(request, cancellationToken);
-        return info.IsSecret ? SecretMasker.MaskResponse(response, keepHelmReleases: false) : response;
+        return info.IsSecret ? _masker.MaskResponse(response, keepHelmReleases: false) : response;
     }
 
     private static KubernetesResponse CreateNotFound(KubernetesRequestInfo info) =>
         KubernetesResponse.FromError(404, $"{info.QualifiedResource} \"{info.Name}\" not found");
-
-    private static string? GetMetadata(JsonNode? item, string field) => (item?["metadata"] as JsonObject)?[field]?.ToString();
 
     private static string FormatChange(KubernetesRequestInfo info, JsonObject? before, JsonObject after)
     {
@@ -73,7 +71,9 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
         if (before?["kind"]?.ToString() == "Scale" && before["spec"] is JsonObject scale)
             scale["replicas"] ??= 0;
         var diff = KubernetesObjectDiff.Format(before, after);
-        return info.Subresource is "status" or "approval" ? diff + "  (changes to the status are not shown)\n" : diff.Length > 0 ? diff : "  (no change)\n";
+        return info.Subresource is "status" or "approval" ? diff + "  (changes to the status are not shown)\n"
+            : diff.Length > 0 ? diff
+            : PreviewReport.UnchangedDetails;
     }
 
     private async Task<KubernetesResponse> UpdateAsync(KubernetesRequest request, CancellationToken cancellationToken)
@@ -87,74 +87,47 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
                 return live;
             var response = await client.SendAsync(request, cancellationToken);
             if (!response.IsSuccess || response.ParseObject() is not { } after)
-                return response.IsSuccess ? response : CreateInNewNamespace(request) ?? response;
+                return response.IsSuccess || live.IsSuccess ? response : CreateDespiteError(request, response);
             // Server-side apply creates a missing object.
             if (!live.IsSuccess)
-                return RecordCreation(info, response, after);
+                return RecordCreation(request, response, after);
             // A write between the two requests would appear in the diff as the step's own change.
             var before = live.ParseObject();
-            if (GetMetadata(before, "resourceVersion") != GetMetadata(after, "resourceVersion") && attempt < MaxAttempts)
+            if (before.FindText("metadata", "resourceVersion") != after.FindText("metadata", "resourceVersion") && attempt < MaxAttempts)
                 continue;
-            AddChange(info with { Verb = "update", Subresource = "" }, FormatChange(info, before, DryRunResultStabilizer.Stabilize(before, after)));
+            if (info.IsSecret)
+                _masker.ResolvePlaceholders(before, after);
+            if (info.QualifiedResource == PretendedTypes.DefinitionResource)
+                _changedDefinitions.Add(info.Name);
+            AddDifference(request, info with { Verb = "update", Subresource = "" }, before, DryRunResultStabilizer.Stabilize(before, after));
             return response;
         }
     }
 
-    private async Task<KubernetesResponse> CreateAsync(KubernetesRequest request, CancellationToken cancellationToken)
+    private void AddDifference(KubernetesRequest request, KubernetesRequestInfo shown, JsonObject? before, JsonObject after, string note = "")
     {
-        var response = await client.SendAsync(request, cancellationToken);
-        if (response.IsSuccess)
-            return response.ParseObject() is { } created ? RecordCreation(request.Info, response, created) : response;
-        return CreateInNewNamespace(request) ?? response;
-    }
-
-    /// <summary>
-    /// Records an object in a namespace that the same command creates. The API server rejects its dry run, so the object is shown as it was
-    /// sent. Returns null if the namespace is not new.
-    /// </summary>
-    private KubernetesResponse? CreateInNewNamespace(KubernetesRequest request)
-    {
-        var info = request.Info;
-        if (info.IsNamespaceObject || _pretendedObjects.GetValueOrDefault("/api/v1/namespaces/" + info.Namespace) is null)
-            return null;
-        var isCreation = info.Subresource.Length == 0 && (info.Verb == "create" || request.ContentType == "application/apply-patch+yaml");
-        if (!isCreation || DryRunEnforcer.ParseJson(request.Body) is not JsonObject sent || sent["metadata"] is not JsonObject)
-        {
-            throw new KubernetesRefusalException($"'{info}' cannot be previewed, because the namespace does not exist yet. "
-                + "Create the namespace in an earlier step");
-        }
-
-        if (info.IsSecret)
-            sent["kind"] = "Secret";
-        return RecordCreation(info, KubernetesResponse.FromJson(201, sent), sent, "  (not validated, because the namespace does not exist yet)\n");
-    }
-
-    private KubernetesResponse RecordCreation(KubernetesRequestInfo info, KubernetesResponse response, JsonObject created, string note = "")
-    {
-        var stable = DryRunResultStabilizer.Stabilize(null, created);
-        AddChange(info with { Verb = "create", Name = GetMetadata(stable, "name") ?? "" }, note + FormatChange(info, null, stable));
-        if ((info with { Name = GetMetadata(created, "name") ?? "" }).ObjectPath is { } path && (_rememberedBytes += response.Body.Length) <= MaxRememberedBytes)
-            _pretendedObjects[path] = response;
-        return response;
+        var certain = DryRunResultStabilizer.HideAssignedValues(request, before, after);
+        Report.Add(request.Info, shown, note + FormatChange(request.Info, before, certain),
+            ReferenceEquals(certain, after) ? null : note + FormatChange(request.Info, before, after));
     }
 
     private async Task<KubernetesResponse> DeleteAsync(KubernetesRequest request, CancellationToken cancellationToken)
     {
+        // Helm deletes the object of a hook whether it exists or not, and then watches for it to go away.
+        _pretended.MarkAffected(request.Info);
         var response = await client.SendAsync(request, cancellationToken);
         if (!response.IsSuccess)
             return response;
         var info = request.Info with { Verb = request.Info.Subresource == "eviction" ? "evict" : "delete", Subresource = "" };
-        var names = request.Info.Verb != "deletecollection" ? [info.Name]
-            : (response.ParseObject()?["items"] as JsonArray)?.Select(item => GetMetadata(item, "name") ?? "") ?? [""];
-        foreach (var deleted in names.Select(name => info with { Name = name }))
+        foreach (var deleted in PreviewedChange.ListDeletedNames(request.Info, response).Select(name => info with { Name = name }))
         {
-            AddChange(deleted, info switch
+            Report.Add(request.Info, deleted, info switch
             {
                 { IsNamespaceObject: true } => "  (also deletes every object in the namespace)\n",
-                { QualifiedResource: "customresourcedefinitions.apiextensions.k8s.io" } => "  (also deletes every object of this type)\n",
+                { QualifiedResource: PretendedTypes.DefinitionResource } => "  (also deletes every object of this type)\n",
                 _ => "",
             });
-            _pretendedObjects[deleted.ObjectPath ?? deleted.CollectionPath] = null;
+            _pretended.AddDeleted(deleted);
         }
 
         return response;
@@ -171,22 +144,17 @@ internal sealed class KubernetesPreviewRecorder(KubernetesApiClient client)
                 + "the object first. Make each change in a separate step");
         }
 
-        // Helm updates its record of a release as it proceeds, and deletes the objects of finished hooks.
+        // Helm deletes the objects of finished hooks, and updates its record of a release as it proceeds.
         if (info.Method == HttpMethod.Delete)
         {
-            AddChange(info, "");
-            _pretendedObjects[info.ObjectPath!] = null;
+            Report.Add(info, info, "");
+            _pretended.AddDeleted(info);
+        }
+        else
+        {
+            Report.AddWithoutEntry(info);
         }
 
-        return pretended with { StatusCode = 200 };
-    }
-
-    private void AddChange(KubernetesRequestInfo info, string details)
-    {
-        var text = $"{string.Concat(info.ToString().Select(character => char.IsControl(character) ? '?' : character))}\n{details}";
-        if (_reportLength + text.Length > MaxReportLength)
-            throw new KubernetesRefusalException($"the preview is longer than {MaxReportLength} characters. Split the change into several steps");
-        if (_changes.Add((info.ObjectPath ?? info.CollectionPath, text)))
-            _reportLength += text.Length + 1;
+        return pretended;
     }
 }

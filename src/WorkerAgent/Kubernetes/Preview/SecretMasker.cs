@@ -1,11 +1,13 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 /// <summary>Keeps the values of Secrets out of previews.</summary>
-internal static class SecretMasker
+internal sealed class SecretMasker
 {
     internal const string LastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
     private const string Mask = "***";
@@ -16,25 +18,37 @@ internal static class SecretMasker
     // Tools copy a Secret's values into annotations, so only the annotations that clients act on stay readable.
     private static readonly string[] PublicAnnotationPrefixes = ["meta.helm.sh/", "helm.sh/", "kubernetes.io/service-account."];
 
+    // The hash of the value behind each placeholder that the client has received.
+    private readonly Dictionary<string, string> _hashByPlaceholder = new(StringComparer.Ordinal);
+
+    // The hashes of the values in the Helm releases that the client has read.
+    private readonly HashSet<string> _releasedHashes = new(StringComparer.Ordinal);
+
     internal static bool IsHelmRelease(JsonNode? secret) => secret?["type"]?.ToString() == KubernetesAccessRules.HelmReleaseType;
 
-    /// <summary>Masks the values in a response to a request for Secrets.</summary>
+    /// <summary>
+    /// Replaces the values in a response to a request for Secrets with placeholders. A value that the client has already received as part
+    /// of a Helm release stays, so that a chart's <c>lookup</c> and the checksums that depend on it give their real results.
+    /// </summary>
     /// <param name="keepHelmReleases">Whether Helm's release Secrets stay readable.</param>
-    internal static KubernetesResponse MaskResponse(KubernetesResponse response, bool keepHelmReleases)
+    internal KubernetesResponse MaskResponse(KubernetesResponse response, bool keepHelmReleases)
     {
         if (response.ParseObject() is not { } body)
             return KubernetesResponse.FromError(503, $"the API server's response (HTTP {response.StatusCode}) is not JSON, so Cavra cannot mask it");
-        // The message about an invalid patch quotes the whole patched object.
-        if (response.StatusCode is >= 400 and not (401 or 403 or 404 or 409 or 429))
-            return KubernetesResponse.FromError(response.StatusCode, DescribeWithoutValues(body));
-        foreach (var secret in (body["items"] as JsonArray ?? (IEnumerable<JsonNode?>)[body]).OfType<JsonObject>())
+        foreach (var secret in body.EnumerateObjects())
         {
-            if (!(keepHelmReleases && IsHelmRelease(secret)))
-                MaskForClient(secret);
+            if (keepHelmReleases && IsHelmRelease(secret))
+                _releasedHashes.UnionWith(HelmReleaseReader.ReadSecretValues(secret).Select(value => Hash(Convert.ToBase64String(value.Bytes))));
+            else
+                MaskForClient(secret, (key, value) => CreatePlaceholder(secret, key, value));
         }
 
         return response with { Body = Encoding.UTF8.GetBytes(body.ToJsonString()) };
     }
+
+    /// <summary>Restores each value that the client has written back as the placeholder of an equal value.</summary>
+    internal void ResolvePlaceholders(JsonObject? before, JsonObject after) => ReplaceValues(after["data"], (key, value) =>
+        before.FindText("data", key) is { } live && _hashByPlaceholder.GetValueOrDefault(value) == Hash(live) ? live : value);
 
     /// <summary>Replaces the values in two versions of a Secret with masks that show only whether each value differs.</summary>
     internal static void MaskForDiff(JsonObject? before, JsonObject? after)
@@ -44,20 +58,22 @@ internal static class SecretMasker
         MaskPair(before?["metadata"]?["annotations"], after?["metadata"]?["annotations"], IsPrivateAnnotation);
     }
 
-    /// <summary>Refuses a JSON patch that could copy a value to a field that is not masked, or test a guess.</summary>
-    internal static void CheckPatch(KubernetesRequest request)
-    {
-        if (request.ContentType == DryRunEnforcer.JsonPatchType && !(DryRunEnforcer.ParseJson(request.Body) is JsonArray operations
-            && operations.All(operation => operation is JsonObject fields && fields["op"]?.ToString() is "add" or "remove" or "replace")))
-            throw new KubernetesRefusalException("in a preview, a JSON patch for a Secret can use only add, remove and replace operations");
-    }
+    /// <summary>Returns whether a request is a JSON patch that could copy a value to a field that is not masked, or test a guess.</summary>
+    internal static bool CanPatchRevealValues(KubernetesRequest request) =>
+        request.ContentType == DryRunEnforcer.JsonPatchType && !(DryRunEnforcer.ParseJson(request.Body) is JsonArray operations
+            && operations.All(operation => operation.FindText("op") is "add" or "remove" or "replace"));
+
+    /// <summary>Returns whether a decoded value is a mask or a placeholder that Cavra has put in place of a real value.</summary>
+    internal static bool IsPlaceholder(ReadOnlySpan<byte> value) => value.StartsWith("***"u8) && value.EndsWith("***"u8);
 
     private static bool IsPrivateAnnotation(string name) =>
         !PublicAnnotationPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
-    private static void MaskForClient(JsonObject secret)
+    private static string Hash(string value) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
+
+    private static void MaskForClient(JsonObject secret, Func<string, string, string> maskData)
     {
-        ReplaceValues(secret["data"], (_, _) => EncodedMask);
+        ReplaceValues(secret["data"], maskData);
         ReplaceValues(secret["stringData"], (_, _) => Mask);
         ReplaceValues(secret["metadata"]?["annotations"], (name, value) =>
             name == LastAppliedAnnotation ? MaskLastApplied(value) : IsPrivateAnnotation(name) ? Mask : value);
@@ -68,7 +84,7 @@ internal static class SecretMasker
     {
         if (DryRunEnforcer.ParseJson(Encoding.UTF8.GetBytes(json)) is not JsonObject applied || applied["metadata"] is not JsonObject)
             return "{}";
-        MaskForClient(applied);
+        MaskForClient(applied, (_, _) => EncodedMask);
         return applied.ToJsonString();
     }
 
@@ -88,10 +104,14 @@ internal static class SecretMasker
         ReplaceValues(after, (name, value) => !isPrivate(name) ? value : changed.Contains(name) ? Mask + " (after)" : Mask);
     }
 
-    private static string DescribeWithoutValues(JsonObject status)
+    private string CreatePlaceholder(JsonObject secret, string key, string value)
     {
-        var causes = (status["details"]?["causes"] as JsonArray ?? []).Select(cause => $"{cause?["field"]}: {cause?["reason"]}").ToList();
-        return $"the Secret was not accepted{(causes.Count == 0 ? "" : $" ({string.Join(", ", causes)})")}. "
-            + "Previews omit the API server's full message, because it can contain the Secret's values";
+        var hash = Hash(value);
+        if (_releasedHashes.Contains(hash))
+            return value;
+        var source = $"{secret.FindText("metadata", "namespace")}/{secret.FindText("metadata", "name")}/{key}";
+        var placeholder = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Mask}{source}{Mask}"));
+        _hashByPlaceholder[placeholder] = hash;
+        return placeholder;
     }
 }

@@ -11,13 +11,14 @@ internal static class DryRunEnforcer
 {
     internal const string JsonType = "application/json";
     internal const string JsonPatchType = "application/json-patch+json";
+    internal const string ApplyType = "application/apply-patch+yaml";
+    internal const string YamlType = "application/yaml";
     internal const string ProtobufType = "application/vnd.kubernetes.protobuf";
     private const string Option = "dryRun";
 
     private static readonly string[] SupportedTypes =
     [
-        JsonType, JsonPatchType, ProtobufType, "application/yaml", "application/merge-patch+json", "application/strategic-merge-patch+json",
-        "application/apply-patch+yaml",
+        JsonType, JsonPatchType, ProtobufType, YamlType, "application/merge-patch+json", "application/strategic-merge-patch+json", ApplyType,
     ];
 
     /// <summary>Returns the request to forward. If it is a dry run, its query says so. The body of a DELETE is converted to JSON.</summary>

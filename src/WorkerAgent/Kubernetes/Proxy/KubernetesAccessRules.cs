@@ -32,6 +32,8 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         ? request.Name.StartsWith(HelmReleasePrefix, StringComparison.Ordinal)
         : request.Verb == "list" && request.GetParameter("labelSelector")?.Split(',').Contains("owner=helm") == true;
 
+    internal static bool SupportsDryRun(KubernetesRequestInfo request) => !request.IsConnect && DryRunSubresources.Contains(request.Subresource);
+
     /// <summary>Returns the request to forward, which may be narrower than the original.</summary>
     /// <param name="request">The request, after <see cref="DryRunEnforcer"/> has determined whether it is a dry run.</param>
     /// <exception cref="KubernetesRefusalException">The step is not allowed to send the request.</exception>
@@ -61,7 +63,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
 
     private string? FindModeViolation(KubernetesRequestInfo request)
     {
-        var hasNoDryRun = request.IsConnect || !DryRunSubresources.Contains(request.Subresource);
+        var hasNoDryRun = !SupportsDryRun(request);
         return (mode, request) switch
         {
             (KubernetesAccessMode.Preview, { IsMutating: true }) when hasNoDryRun =>

@@ -1,14 +1,25 @@
+using Cavra.Actors.Redaction;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
+using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 
 /// <summary>Handles the API requests of one step: checks each against the step's plan and forwards it with the cluster's credential.</summary>
-internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAccessMode mode, IKubernetesMutationInterceptor? interceptor = null)
-    : IDisposable
+/// <param name="redactor">Receives the values of the Secrets that the step reads or writes.</param>
+/// <param name="approvedChanges">The only changes that the step can make, or null if it has no automatic preview.</param>
+internal sealed class KubernetesProxy(
+    KubernetesSession session,
+    KubernetesAccessMode mode,
+    Redactor redactor,
+    IKubernetesMutationInterceptor? interceptor = null,
+    IEnumerable<PreviewedChange>? approvedChanges = null) : IDisposable
 {
+    private const string WaitProblem =
+        "the command waits for a change to take effect, but previews do not apply changes. Move the wait to a separate step";
+
     /// <summary>How long a mutating request can continue after its step has ended. Its outcome is then unknown.</summary>
     private static readonly TimeSpan MutationGraceTimeout = TimeSpan.FromSeconds(30);
 
@@ -20,6 +31,8 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
 
     private readonly KubernetesAccessRules _rules = new(session.Cluster, mode);
     private readonly KubernetesApiInspector _inspector = new(session.Client);
+    private readonly ApprovedChangeGuard? _guard = approvedChanges is null ? null : new(approvedChanges, session.Client, new(session.Client));
+    private readonly SecretTrafficFilter _secrets = new(session, redactor);
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _graceExpired = new();
 
@@ -29,8 +42,14 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
     /// <summary>Collects the changes of a preview. Null in the other modes.</summary>
     internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? new(session.Client) : null;
 
-    /// <summary>The reason why a preview could not include one of the command's changes, or null if it includes all of them.</summary>
-    internal string? RefusedChange { get; private set; }
+    /// <summary>
+    /// The reason why a preview could not include one of the command's changes, or why a step went beyond its approved preview. Null if
+    /// neither happened.
+    /// </summary>
+    internal string? RefusedChange { get; set; }
+
+    /// <summary>Whether a request failed for a reason other than an object that is missing or already exists.</summary>
+    internal bool HasFailedRequest { get; private set; }
 
     public void Dispose()
     {
@@ -62,15 +81,20 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
             var (statusCode, message) = error is KubernetesRefusalException refusal
                 ? (refusal.StatusCode, $"Cavra refused this request: {error.Message}")
                 : (StatusCodes.Status503ServiceUnavailable, $"cluster {session.Cluster.Name}: {error.Message}");
-            session.LastProblem = message;
-            if (Preview is not null && info?.IsMutating != false)
-                RefusedChange = message;
+            session.LastProblem = redactor.MaskText(message);
+            HasFailedRequest = true;
+            if ((Preview is not null && info?.IsMutating != false) || error == _guard?.FirstRefusal)
+                RefusedChange = session.LastProblem;
             await KubernetesResponseWriter.WriteAsync(context, KubernetesResponse.FromError(statusCode, message));
         }
         catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException)
         {
             if (!canceled.IsCancellationRequested)
+            {
                 session.LastProblem = $"cluster {session.Cluster.Name}: the API server's response ended early: {error.Message}";
+                HasFailedRequest = true;
+            }
+
             // Reset the connection, so that the client cannot take a partial response for a complete one.
             context.Abort();
         }
@@ -81,6 +105,8 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
             throw;
         }
     }
+
+    private static bool IsFailure(int statusCode) => statusCode is >= 400 and not (StatusCodes.Status404NotFound or StatusCodes.Status409Conflict);
 
     private static void CheckHeaders(HttpContext context, KubernetesRequestInfo info)
     {
@@ -109,36 +135,67 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
         return new(info, context.Request.ContentType, content) { UserAgent = context.Request.Headers.UserAgent };
     }
 
+    /// <summary>Removes the formats that the proxy cannot read from the client's Accept header. Every client can read JSON.</summary>
+    private static string SelectJsonFormats(HttpContext context) => string.Join(',', context.Request.Headers.Accept.ToString()
+        .Split(',', StringSplitOptions.TrimEntries).Where(type => type.StartsWith("application/json;", StringComparison.Ordinal))
+        .Append(DryRunEnforcer.JsonType));
+
     private async Task ForwardAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
     {
         if (info.IsConnect)
         {
             await ConnectAsync(context, info, cancellationToken);
         }
-        else if (info.IsMutating || info.IsSelfReview || Preview?.HandlesRead(info) == true)
+        else if (Preview?.HandlesWatch(info) == true)
+        {
+            await AuthorizeAsync(info with { Verb = "list" }, cancellationToken);
+            // After this error, clients send a list request, which shows the preview's objects.
+            await (info.GetParameter("sendInitialEvents") is null ? HoldWatchAsync(context, cancellationToken)
+                : KubernetesResponseWriter.WriteAsync(context, KubernetesResponse.FromError(422, "sendInitialEvents is not supported in a preview")));
+        }
+        else if (info.IsMutating || info.IsSelfReview || (info is { IsSecret: true, Verb: not "watch" }) || Preview?.HandlesRead(info) == true)
         {
             var response = await SendBufferedAsync(context, info, cancellationToken);
+            HasFailedRequest |= IsFailure(response.StatusCode);
             // A missing object is often expected, for example by `kubectl apply`.
             if (response.StatusCode >= 400 && (info.IsMutating || response.StatusCode != StatusCodes.Status404NotFound))
-                session.LastProblem = $"the API server rejected '{info}': {response.GetErrorMessage()}";
+                session.LastProblem = redactor.MaskText($"the API server rejected '{info}': {response.GetErrorMessage()}");
             await KubernetesResponseWriter.WriteAsync(context, response);
         }
         else
         {
-            var request = new KubernetesRequest(await AuthorizeAsync(info, cancellationToken)) { UserAgent = context.Request.Headers.UserAgent };
-            if (info.Verb == "watch" && Preview?.HasChanges == true)
-                session.LastProblem = "the command waits for a change to take effect, but previews do not apply changes. Move the wait to a separate step";
-            using var response = await OpenStreamAsync(context, request, ForwardedHeaders, cancellationToken);
-            await KubernetesResponseWriter.RelayAsync(context, response, cancellationToken);
+            await StreamAsync(context, await AuthorizeAsync(info, cancellationToken), cancellationToken);
         }
+    }
+
+    private Task HoldWatchAsync(HttpContext context, CancellationToken cancellationToken)
+    {
+        session.LastProblem = WaitProblem;
+        return KubernetesResponseWriter.HoldWatchAsync(context, cancellationToken);
+    }
+
+    private async Task StreamAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
+    {
+        if (info.Verb == "watch" && Preview?.Report.HasChanges == true)
+            session.LastProblem = WaitProblem;
+        // The events about Secrets are filtered line by line.
+        var request = new KubernetesRequest(info.IsSecret ? info.WithParameter("pretty", "false") : info)
+        {
+            UserAgent = context.Request.Headers.UserAgent,
+            Accept = SelectJsonFormats(context),
+        };
+        using var response = await OpenStreamAsync(context, request, ForwardedHeaders, cancellationToken);
+        await KubernetesResponseWriter.RelayAsync(
+            context, response, info.IsSecret ? line => _secrets.FilterEvent(request, line) : null, cancellationToken);
     }
 
     private async Task<KubernetesRequestInfo> AuthorizeAsync(KubernetesRequestInfo info, CancellationToken cancellationToken)
     {
         info = _rules.Authorize(info);
+        session.OwnCredential.CheckTokenRequest(info);
         if (_rules.RequiresClusterScope(info) && !await _inspector.IsClusterScopedAsync(info, cancellationToken))
             throw new KubernetesRefusalException(_rules.DescribeAllNamespacesRefusal(info));
-        if (info is { IsMutating: true, IsDryRun: true })
+        if (info is { IsMutating: true, IsDryRun: true } && Preview?.IsForNewType(info) != true)
             await _inspector.EnsureDryRunIsHonoredAsync(info, cancellationToken);
         return info;
     }
@@ -149,18 +206,15 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
         try
         {
             var request = await ReadBodyAsync(context, info, cancellationToken);
-            if (info.IsMutating)
-                request = DryRunEnforcer.Normalize(request, force: mode == KubernetesAccessMode.Preview);
+            request = info.IsMutating ? DryRunEnforcer.Normalize(request, force: mode == KubernetesAccessMode.Preview)
+                : request with { Accept = SelectJsonFormats(context) };
             request = request with { Info = await AuthorizeAsync(request.Info, cancellationToken) };
-            if (Preview is not null && !info.IsSelfReview)
-                return info.IsMutating
-                    ? await Preview.RecordDryRunAsync(request, cancellationToken) : await Preview.ReadAsync(request, cancellationToken);
-            if (!info.IsMutating || request.Info.IsDryRun)
-                return await session.Client.SendAsync(request, cancellationToken);
-            // Finish a change even if the client disconnects, so that its outcome is known.
-            cancellationToken.ThrowIfCancellationRequested();
-            return await (interceptor?.InterceptAsync(request, session.Client, _graceExpired.Token)
-                ?? session.Client.SendAsync(request, _graceExpired.Token));
+            if (info is { IsSecret: true, IsMutating: true })
+                await _secrets.InspectRequestAsync(request, cancellationToken);
+            var response = await SendAuthorizedAsync(request, cancellationToken);
+            if (info.Subresource == "token")
+                _secrets.ObserveToken(response);
+            return info.IsSecret ? _secrets.FilterResponse(request, response) : response;
         }
         finally
         {
@@ -168,9 +222,28 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
         }
     }
 
+    private Task<KubernetesResponse> SendAuthorizedAsync(KubernetesRequest request, CancellationToken cancellationToken)
+    {
+        var info = request.Info;
+        if (Preview is not null && !info.IsSelfReview)
+            return info.IsMutating ? Preview.RecordDryRunAsync(request, cancellationToken) : Preview.ReadAsync(request, cancellationToken);
+        if (!info.IsMutating || info.IsDryRun)
+            return session.Client.SendAsync(request, cancellationToken);
+        return _guard?.SendAsync(request, SendChangeAsync, cancellationToken) ?? SendChangeAsync(request);
+
+        Task<KubernetesResponse> SendChangeAsync(KubernetesRequest change)
+        {
+            // Finish a change even if the client disconnects, so that its outcome is known.
+            cancellationToken.ThrowIfCancellationRequested();
+            return interceptor?.InterceptAsync(change, session.Client, _graceExpired.Token) ?? session.Client.SendAsync(change, _graceExpired.Token);
+        }
+    }
+
     private async Task ConnectAsync(HttpContext context, KubernetesRequestInfo info, CancellationToken cancellationToken)
     {
         info = await AuthorizeAsync(info, cancellationToken);
+        if (_guard is not null)
+            throw _guard.Refuse(info);
         interceptor?.CheckConnect(info);
         HttpResponseMessage response;
         await _bufferedRequestLock.WaitAsync(cancellationToken);
@@ -188,14 +261,15 @@ internal sealed class KubernetesProxy(KubernetesSession session, KubernetesAcces
         }
 
         using (response)
-            await KubernetesResponseWriter.RelayAsync(context, response, cancellationToken);
+            await KubernetesResponseWriter.RelayAsync(context, response, null, cancellationToken);
     }
 
     private async Task<HttpResponseMessage> OpenStreamAsync(
         HttpContext context, KubernetesRequest request, string[] headerNames, CancellationToken cancellationToken)
     {
         var headers = headerNames.SelectMany(name => context.Request.Headers[name].Select(value => KeyValuePair.Create(name, value!)));
-        var response = await session.Client.OpenStreamAsync(request, headers, cancellationToken);
+        var response = await session.Client.OpenStreamAsync(request, request.Info.IsSecret ? [new("Accept", request.Accept)] : headers, cancellationToken);
+        HasFailedRequest |= request.Info.IsResourceRequest && IsFailure((int)response.StatusCode);
         if (response.StatusCode == System.Net.HttpStatusCode.Unauthorized)
             session.LastProblem = $"cluster {session.Cluster.Name} no longer accepts the credential (401 Unauthorized). It has expired or was revoked";
         return response;

@@ -28,7 +28,9 @@ internal static class KubernetesResponseWriter
     }
 
     /// <summary>Copies a response through a fixed buffer as it arrives. After a protocol upgrade, copies in both directions.</summary>
-    internal static async Task RelayAsync(HttpContext context, HttpResponseMessage response, CancellationToken cancellationToken)
+    /// <param name="filterEvent">Transforms each line of a JSON watch. If null, the body is copied unchanged.</param>
+    internal static async Task RelayAsync(
+        HttpContext context, HttpResponseMessage response, Func<string, string>? filterEvent, CancellationToken cancellationToken)
     {
         context.Response.StatusCode = (int)response.StatusCode;
         foreach (var name in ForwardedHeaders)
@@ -49,7 +51,23 @@ internal static class KubernetesResponseWriter
 
         // The client of a watch waits for the headers, and the first event may be minutes away.
         await context.Response.Body.FlushAsync(cancellationToken);
-        await upstream.CopyToAsync(context.Response.Body, BufferBytes, cancellationToken);
+        if (filterEvent is null)
+        {
+            await upstream.CopyToAsync(context.Response.Body, BufferBytes, cancellationToken);
+            return;
+        }
+
+        using var events = new StreamReader(upstream);
+        while (await events.ReadLineAsync(cancellationToken) is { } line)
+            await context.Response.WriteAsync(filterEvent(line) + "\n", cancellationToken);
+    }
+
+    /// <summary>Answers a watch without sending any event, until the client disconnects or the step ends.</summary>
+    internal static async Task HoldWatchAsync(HttpContext context, CancellationToken cancellationToken)
+    {
+        context.Response.ContentType = DryRunEnforcer.JsonType;
+        await context.Response.Body.FlushAsync(cancellationToken);
+        await Task.Delay(Timeout.Infinite, cancellationToken);
     }
 
     private static async Task TunnelAsync(Stream client, Stream upstream, CancellationToken cancellationToken)
