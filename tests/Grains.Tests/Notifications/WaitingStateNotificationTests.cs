@@ -10,7 +10,6 @@ using Cavra.Actors.Domain.Proposals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
-using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks;

@@ -79,7 +79,7 @@ internal static class StepFieldDefinitions
             StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
         new("on_failure", new ChoiceShape(
             "The action to take if the step fails. In prod, you cannot choose an action that is less strict than the "
-                + "default.", "rollback", "pause", "fail", "continue"),
+                + "default, except `fail` before the run's first change.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.GetEnum<OnFailure>("on_failure"),
             (json, s) => json.WriteString("on_failure", s.OnFailure?.ToWireName())),
         new("approval", StepFieldSchemas.ApprovalShape, (s, read) => s.Quorum = read.GetMap("approval")?.GetString("quorum"),
