@@ -61,6 +61,7 @@ public sealed class ApprovedPreviewTests(SandboxFixture sandbox) : IClassFixture
             """);
 
         preview.Output.ShouldContain($"create configmaps/once-<random> in namespace {space.Name}\n  (2 objects)\n");
+        preview.Output.ShouldContain($"delete secrets/db in namespace {space.Name}\n\ncreate secrets/db");
         preview.Output.ShouldContain("(not validated, because it replaces an object that the command deletes first)\n+ apiVersion: v1\n+ data:\n+   login: ***");
         step.ShouldSucceed();
     }

@@ -30,6 +30,7 @@ internal sealed class PreviewReport
     private static readonly string[] ActionOrder = ["delete", "evict", "update", "create", "unchanged"];
     private readonly List<PreviewedChange> _changes = [];
     private readonly Dictionary<Entry, int> _counts = [];
+    private readonly HashSet<string> _createdPaths = new(StringComparer.Ordinal);
     private Dictionary<Entry, string> _maskedDetails = [];
     private int _length;
 
@@ -46,8 +47,12 @@ internal sealed class PreviewReport
     internal void Add(KubernetesRequestInfo request, KubernetesRequestInfo shown, string details, string? levelSevenDetails = null)
     {
         var heading = string.Concat(shown.ToString().Select(character => char.IsControl(character) ? '?' : character));
-        var entry = new Entry(
-            shown.ObjectPath ?? shown.CollectionPath, details == UnchangedDetails ? "unchanged" : shown.Verb, heading, details, levelSevenDetails);
+        var path = shown.ObjectPath ?? shown.CollectionPath;
+        // A deletion is listed before the creation that replaces the object, and after the creation of a temporary object.
+        var phase = shown.Verb == "create" ? 1 : _createdPaths.Contains(path) ? 2 : 0;
+        if (phase == 1)
+            _createdPaths.Add(path);
+        var entry = new Entry(path, phase, details == UnchangedDetails ? "unchanged" : shown.Verb, heading, details, levelSevenDetails);
         var length = _length + heading.Length + details.Length + 2;
         if (length > MaxLength)
             throw new KubernetesRefusalException($"the preview is longer than {MaxLength} characters. Split the change into several steps");
@@ -102,8 +107,9 @@ internal sealed class PreviewReport
     private string FormatChanges()
     {
         // Sorted, because clients such as Helm send their requests concurrently.
-        var entries = _counts.Keys.Select(entry => (entry.Path, entry.Action, Count: _counts[entry], Text: FormatEntry(entry)))
-            .OrderBy(entry => entry.Path, StringComparer.Ordinal).ThenBy(entry => entry.Text, StringComparer.Ordinal).ToList();
+        var entries = _counts.Keys.Select(entry => (entry.Path, entry.Phase, entry.Action, Count: _counts[entry], Text: FormatEntry(entry)))
+            .OrderBy(entry => entry.Path, StringComparer.Ordinal).ThenBy(entry => entry.Phase).ThenBy(entry => entry.Text, StringComparer.Ordinal)
+            .ToList();
         if (entries.Count <= 1 || (entries.Count <= MaxShortEntries && entries.Sum(entry => entry.Text.Length) <= MaxShortLength))
             return string.Join('\n', entries.Select(entry => entry.Text));
 
@@ -119,5 +125,5 @@ internal sealed class PreviewReport
         ? string.Create(CultureInfo.InvariantCulture, $"{entry.Heading}\n  ({_counts[entry]} objects)\n{_maskedDetails[entry]}")
         : $"{entry.Heading}\n{_maskedDetails[entry]}";
 
-    private sealed record Entry(string Path, string Action, string Heading, string Details, string? LevelSevenDetails);
+    private sealed record Entry(string Path, int Phase, string Action, string Heading, string Details, string? LevelSevenDetails);
 }
