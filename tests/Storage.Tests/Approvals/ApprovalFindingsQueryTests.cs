@@ -91,6 +91,30 @@ public sealed class ApprovalFindingsQueryTests(StorageFixture fixture) : IClassF
         }
     }
 
+    [Theory]
+    [InlineData(1, "chunk 1\n")]
+    [InlineData(2, "[truncated: the beginning of the output is not shown]\n")]
+    public async Task ListInbox_VeryLongPreview_ShowsItsStartUnlessThatIsFromAnEarlierAttempt(int attempt, string start)
+    {
+        var tenant = new TenantId("preview-" + attempt);
+        var create = CreateFirstCommit(NextSessionId(), tenant: tenant);
+        var preview = create.Steps[0].Planned! with { Name = PlannedPreview.StepNamePrefix + "Apply" };
+        create = create with { Plan = create.Plan! with { Steps = create.Plan.Steps.SetItem(0, preview) } };
+        await fixture.Storage.Journal.AppendCommitAsync(create);
+        var chunks = Enumerable.Range(1, 20).Select(n => CreateOutputEvent(0, 1, "stdout", $"chunk {n}\\n{new string('x', 30_000)}\\n"));
+        await fixture.Storage.Journal.AppendCommitAsync(
+            CreateNextCommit(create, [.. chunks]) with { Steps = [CreateStepRow(1, StepState.Succeeded, 0) with { Attempt = attempt }] });
+        var approval = CreatePendingApproval(create.Session, 1, tenant);
+        var step = ApprovalStep.FromPlannedStep(create.Steps[1].Planned!, [new("preview", "auto")]);
+        await fixture.Storage.Approvals.SaveApprovalAsync(
+            approval with { Request = approval.Request with { StepNumbers = [2], Steps = [step] } }, [], []);
+
+        var finding = (await ListInboxAsync(tenant, new())).ShouldHaveSingleItem().Findings!.Steps.ShouldHaveSingleItem();
+
+        (finding.IsPreview, finding.HasMore).ShouldBe((true, true));
+        finding.Output.ShouldStartWith(start);
+    }
+
     private async Task<ApprovalItem[]> ListInboxAsync(TenantId tenant, Queries.ApprovalFilter filter) =>
         [.. (await fixture.Storage.ApprovalReader.ListInboxAsync(tenant, filter, 10, null, default)).Items];
 

@@ -26,19 +26,22 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
 
     private const string IsOutputEventSql = $"event_type = '{EventTypes.StepOutput}' AND chunk_type IN ('stdout', 'stderr')";
 
-    // Loads payloads only for the last output chunks: enough to fill the excerpt, including the chunk in which it starts.
+    // Loads payloads only for the last output chunks: enough to fill the excerpt, including the chunk in which it starts. For a long
+    // preview, loads the first chunks instead, because they contain its totals and deletions. After a retry, those would be out of date.
     private static readonly string SelectFindingsSql = $"""
-        SELECT gate.at, step.step_number, step.name, step.state, step.exit_code, step.ended_at, chunk.bytes, printed.payloads, step.is_preview
+        SELECT gate.at, step.step_number, step.name, step.state, step.exit_code, step.ended_at, chunk.bytes, printed.payloads, step.is_preview,
+            COALESCE(chunk.is_start, false)
         FROM unnest($2::bigint[], $3::integer[], $4::boolean[]) WITH ORDINALITY AS gate(session_id, step_number, has_preview, at)
         CROSS JOIN LATERAL (
             SELECT f.*, count(*) FILTER (WHERE f.is_preview) OVER () AS previews FROM (
-                (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at, true AS is_preview FROM execution_steps s
+                (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at, true AS is_preview, s.attempt <= 1 AS prefers_start
+                FROM execution_steps s
                 WHERE gate.has_preview AND s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
                     AND s.step_number > (SELECT COALESCE(max(b.step_number), 0) FROM execution_steps b
                         WHERE b.session_id = gate.session_id AND b.tenant_id = $1 AND b.step_number < gate.step_number AND NOT b.{IsPreviewSql})
                 ORDER BY s.step_number DESC LIMIT {ApprovalFindings.MaxPreviews + 1})
                 UNION ALL
-                (SELECT o.*, false FROM (
+                (SELECT o.*, false, false FROM (
                     (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at FROM execution_steps s
                     WHERE s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
                         AND NOT (gate.has_preview AND s.{IsPreviewSql})
@@ -54,11 +57,14 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
             ) f
         ) step
         CROSS JOIN LATERAL (
-            SELECT sum(c.output_bytes) + (count(*) = {MaxChunks})::integer AS bytes,
+            SELECT sum(c.output_bytes) + (count(*) = {MaxChunks})::integer AS bytes, bool_or(c.is_start) AS is_start,
                 array_agg(c.event_id) FILTER (
-                    WHERE c.after < CASE WHEN step.is_preview THEN {MaxPreviewReadBytes} / step.previews ELSE {2 * ApprovalFindings.MaxStepOutputLength} END) AS ids
+                    WHERE CASE WHEN c.is_start THEN c.before ELSE c.after END
+                        < CASE WHEN step.is_preview THEN {MaxPreviewReadBytes} / step.previews ELSE {2 * ApprovalFindings.MaxStepOutputLength} END) AS ids
             FROM (
-                SELECT l.event_id, l.output_bytes, sum(l.output_bytes) OVER (ORDER BY l.event_id DESC) - l.output_bytes AS after
+                SELECT l.event_id, l.output_bytes, sum(l.output_bytes) OVER (ORDER BY l.event_id DESC) - l.output_bytes AS after,
+                    sum(l.output_bytes) OVER (ORDER BY l.event_id) - l.output_bytes AS before,
+                    step.prefers_start AND count(*) OVER () < {MaxChunks} AS is_start
                 FROM (
                     SELECT event_id, output_bytes FROM execution_events
                     WHERE session_id = gate.session_id AND tenant_id = $1 AND step_number = step.step_number AND {IsOutputEventSql}
@@ -108,7 +114,7 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
             var (approvalIndex, bytes) = ((int)reader.GetInt64(0) - 1, reader.GetInt64OrNull(6) ?? 0);
             var isPreview = reader.GetBoolean(8);
             var (text, isComplete) = isPreview
-                ? PreviewExcerptBuilder.BuildExcerpt(payloads, bytes)
+                ? PreviewExcerptBuilder.BuildExcerpt(payloads, bytes, reader.GetBoolean(9))
                 : OutputExcerptBuilder.BuildExcerpt(payloads, bytes);
             findings.Add((approvalIndex, new()
             {

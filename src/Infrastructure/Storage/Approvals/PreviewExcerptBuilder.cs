@@ -15,7 +15,8 @@ internal static partial class PreviewExcerptBuilder
     /// <summary>Returns the excerpt and whether it covers the entire preview output.</summary>
     /// <param name="payloads">The payloads of the output events, in order.</param>
     /// <param name="totalBytes">The total size of the step's output, in bytes.</param>
-    public static (string Text, bool IsWhole) BuildExcerpt(IReadOnlyList<string> payloads, long totalBytes)
+    /// <param name="isStart">Whether the payloads start at the beginning of the output, instead of ending at its end.</param>
+    public static (string Text, bool IsWhole) BuildExcerpt(IReadOnlyList<string> payloads, long totalBytes, bool isStart = false)
     {
         var (byHost, bytesRead) = (new SortedDictionary<string, StringBuilder>(StringComparer.Ordinal), 0L);
         foreach (var payload in payloads)
@@ -30,8 +31,7 @@ internal static partial class PreviewExcerptBuilder
 
         var text = string.Join('\n', byHost.GroupBy(h => ExtractChanges(h.Value.ToString()), h => h.Key, StringComparer.Ordinal)
             .Select(group => group.All(h => h.Length == 0) ? group.Key : $"{FormatHostList([.. group])}:\n{group.Key}"));
-        // Only the last chunks of a long output are read.
-        text = bytesRead < totalBytes ? $"[truncated: the beginning of the output is not shown]\n{text}" : text;
+        text = bytesRead < totalBytes && !isStart ? $"[truncated: the beginning of the output is not shown]\n{text}" : text;
         return text.Length <= ApprovalFindings.MaxPreviewLength ? (text, bytesRead >= totalBytes) : (TruncateEnd(text), false);
     }
 
