@@ -15,7 +15,7 @@ namespace Cavra.Actors.Application.Credentials;
 /// Encrypts shell state on its way into the database and decrypts it on its way out. Each tenant has its own key, which workers never
 /// receive.
 /// </summary>
-public sealed class ShellStateProtector(SealedValueService values)
+public sealed class ShellStateProtector(SealedValueService values) : IApprovalStepDecryptor
 {
     // Cannot collide with the scope of a key that workers lease, because those contain a slash.
     private const string StorageScope = "storage";
@@ -59,11 +59,11 @@ public sealed class ShellStateProtector(SealedValueService values)
         };
     }
 
-    /// <summary>Returns approval steps whose shell state is encrypted, as they are stored and exported.</summary>
+    /// <summary>Returns approval steps whose shell state is encrypted, as they are stored.</summary>
     public Task<ImmutableArray<ApprovalStep>> EncryptStepsAsync(TenantId tenant, ImmutableArray<ApprovalStep> steps) =>
         MapTerminalFieldsAsync(tenant, steps, (cipher, text) => cipher.EncryptText(text));
 
-    /// <summary>Returns approval steps as an approver sees them. Secrets remain masked.</summary>
+    /// <inheritdoc/>
     public Task<ImmutableArray<ApprovalStep>> DecryptStepsAsync(TenantId tenant, ImmutableArray<ApprovalStep> steps) =>
         MapTerminalFieldsAsync(tenant, steps, (cipher, text) => cipher.DecryptText(text));
 

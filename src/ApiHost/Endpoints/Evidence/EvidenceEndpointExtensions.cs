@@ -1,4 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Evidence.Bundles;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
@@ -7,6 +9,7 @@ internal static class EvidenceEndpointExtensions
 {
     public static IServiceCollection AddEvidenceEndpoints(this IServiceCollection services) => services
         .AddSingleton<StreamingEvidenceLoader>()
+        .AddSingleton<IApprovalStepDecryptor, ShellStateProtector>()
         .AddSingleton<EvidenceBundleWriter>()
         .AddSingleton<EvidenceControlEndpoints>()
         .AddSingleton<EvidenceReportEndpoints>();

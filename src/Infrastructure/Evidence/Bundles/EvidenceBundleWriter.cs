@@ -14,7 +14,8 @@ namespace Cavra.Actors.Evidence.Bundles;
 /// Writes a session's evidence bundle, up to its chain head, in a single pass. Events are read once and outputs are streamed, so neither is
 /// held in memory in full.
 /// </summary>
-public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEvidenceSigner signer, ICheckpointWriter checkpoints, TimeProvider time)
+public sealed class EvidenceBundleWriter(
+    StreamingEvidenceLoader loader, IEvidenceSigner signer, ICheckpointWriter checkpoints, IApprovalStepDecryptor decryptor, TimeProvider time)
 {
     private const int MaxBufferedEventBytes = 32 << 10;
 
@@ -35,11 +36,15 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
         var (head, view) = (run.Head, run.View);
         var (tenant, session, lastEventId) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
         var now = time.GetUtcNow();
+        // An auditor needs the values that the approver saw, such as the target of `rm "$TARGET"`.
+        var approvals = new List<ApprovalItem>(run.Approvals.Count);
+        foreach (var approval in run.Approvals)
+            approvals.Add(approval with { Steps = await decryptor.DecryptStepsAsync(tenant, approval.Steps) });
         await using var bundle = await SignedZipWriter.CreateAsync(destination, now, cancellationToken);
         await bundle.AddMemberAsync(EvidenceMemberNames.Session, (member, token) => WriteSessionAsync(run, member, token), cancellationToken);
         var summary = new EventScanSummary(new IncrementalChainVerifier(tenant, session));
         await bundle.AddMemberAsync(EvidenceMemberNames.Events, (member, token) => WriteEventsAsync(run, summary, member, token), cancellationToken);
-        await bundle.AddMemberAsync(EvidenceMemberNames.Approvals, SerializeApprovals(run.Approvals), cancellationToken);
+        await bundle.AddMemberAsync(EvidenceMemberNames.Approvals, SerializeApprovals(approvals), cancellationToken);
         await bundle.AddMemberAsync(EvidenceMemberNames.Policy, (member, token) => WritePolicyAsync(run, summary, member, token), cancellationToken);
         await bundle.AddMemberAsync(
             EvidenceMemberNames.Credentials, (member, token) => WriteLeasesAsync(run.Leases, member, token), cancellationToken);
@@ -71,7 +76,7 @@ public sealed class EvidenceBundleWriter(StreamingEvidenceLoader loader, IEviden
     /// </summary>
     private static async Task WriteSessionAsync(RunEvidence run, Stream destination, CancellationToken cancellationToken)
     {
-        // The view has decrypted shell state. Bundles are archived, so they have that state only in their events, where it is encrypted.
+        // The view has decrypted shell state. Bundles are archived, so they show only the state that approvers saw, in their approvals.
         var steps = run.View.Steps.Select(s => s.Fields.IsDefault ? s : s with { Fields = s.Fields.RemoveAll(f => f.Name == "terminal") });
         var session = run.View with { Steps = [.. steps] };
         if (run.Comments.Count == 0 && run.BreakGlass is null)
