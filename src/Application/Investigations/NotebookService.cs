@@ -50,17 +50,23 @@ public sealed class NotebookService(
         if (format.Level < FormatLevel.Seventh)
             return new(null, UpgradingRefusal);
         var (tenant, id) = (author.Actor.Tenant, stored.Investigation.InvestigationId);
-        if (await SealSecretsAsync(tenant, id, change.Values) is not { } values)
-            return EditResult<Notebook>.ForInvalidField(
-                "values", "a secret value cannot be saved because the server has no encryption key; set CAVRA_SECRETS__KEY_FILE on every server");
         var (history, _) = await histories.ReadHistoryAsync(tenant, id, cancellationToken);
         var audit = author.CreateAuditEntry(time.GetUtcNow(), "investigation.notebook", $"investigation:{id}", DescribeChange(change));
         for (var attempt = 0; attempt < MaxUpdateAttempts; attempt++)
         {
-            var progress = ApplyChange(stored.Notebook, change, values, history.NewestSessionId);
+            var progress = ApplyChange(stored.Notebook, change, author.Actor.Person, history.NewestSessionId);
             if (progress.Values.Length > NotebookProgress.MaxValues)
                 return EditResult<Notebook>.ForInvalidField("values", $"an investigation can have at most {NotebookProgress.MaxValues} saved values");
             var notebook = BuildNotebook(stored with { Notebook = progress }, history);
+            if (FindPlainSecrets(progress, change, notebook) is { Count: > 0 } secrets)
+            {
+                if (await SealValuesAsync(tenant, id, progress, secrets) is not { } encrypted)
+                    return EditResult<Notebook>.ForInvalidField(
+                        "values", "a secret value cannot be saved because the server has no encryption key; set CAVRA_SECRETS__KEY_FILE on every server");
+                progress = encrypted;
+                notebook = BuildNotebook(stored with { Notebook = progress }, history);
+            }
+
             var blockIds = notebook.Cells.Select(c => c.Block?.Id).ToHashSet(StringComparer.Ordinal);
             if (change.Skip is { } skipped && !blockIds.Contains(skipped))
                 return EditResult<Notebook>.ForInvalidField("skip", DescribeMissingBlock(skipped));
@@ -95,9 +101,12 @@ public sealed class NotebookService(
             return EditResult<AdHocCommand>.FromRefusal(ApiError.CommandsRunning,
                 $"Run {pending.Id} is still active and may change this block's variables or working directory. Wait for that run to finish, or cancel it.");
         var template = NotebookBuilder.CreateDraftTemplate(block, command.Text);
+        var hidden = FindHiddenNames(notebook);
+        var usable = stored.Notebook with { Values = stored.Notebook.Values.RemoveAll(v => v.SealedValue is null && hidden.Contains(v.Name)) };
+        var suppliers = SavedValueAuthors.FindSuppliers(block, command, stored.Notebook);
         command = command with
         {
-            Block = new(blockId, block.Shell, history.CreateTerminal(GetScope(id), stored.Notebook))
+            Block = new(blockId, block.Shell, history.CreateTerminal(GetScope(id), usable) with { Suppliers = suppliers })
             {
                 Template = template == command.Text ? null : template,
             },
@@ -107,17 +116,28 @@ public sealed class NotebookService(
             : EditResult<AdHocCommand>.ForInvalidField("command", "is too long for one command block; split it into several blocks");
     }
 
-    private static Notebook BuildNotebook(StoredInvestigation stored, NotebookHistory history) =>
-        NotebookBuilder.Build(stored.Investigation.Page ?? "", stored.Notebook, history) with { Cluster = stored.Investigation.Cluster };
+    private Notebook BuildNotebook(StoredInvestigation stored, NotebookHistory history)
+    {
+        var notebook = NotebookBuilder.Build(
+            stored.Investigation.Page ?? "", stored.Notebook, history, command => CommandSecretFinding.FindSecretRanges(command, redaction));
+        return notebook with { Cluster = stored.Investigation.Cluster };
+    }
+
+    private static HashSet<string> FindHiddenNames(Notebook notebook) =>
+        notebook.Cells.SelectMany(c => c.Block?.Placeholders ?? []).Where(p => p.IsSecret).Select(p => p.Name).ToHashSet(StringComparer.Ordinal);
 
     private static string GetScope(SessionId investigation) => $"investigation/{investigation}";
 
     private static string DescribeMissingBlock(string id) =>
         $"the investigation's document has no block with the ID '{id}'; the document may have been replaced, so load it again";
 
-    private static NotebookProgress ApplyChange(NotebookProgress progress, NotebookChange change, List<SavedValue> values, long newestRun) => new()
+    private static NotebookProgress ApplyChange(NotebookProgress progress, NotebookChange change, string person, long newestRun) => new()
     {
-        Values = [.. values.Concat(progress.Values).DistinctBy(v => v.Name, StringComparer.Ordinal)],
+        Values =
+        [
+            .. change.Values.Select(v => SavedValueAuthors.CreateValue(v, person, progress.Values.FirstOrDefault(old => old.Name == v.Name)))
+                .Concat(progress.Values).DistinctBy(v => v.Name, StringComparer.Ordinal),
+        ],
         Hosts = change.Hosts is { } hosts ? [.. hosts] : progress.Hosts,
         Skipped = change.Skip is { } block ? progress.Skipped.RemoveAll(s => s.Id == block).Add(new(block, newestRun)) : progress.Skipped,
         ResetAfterSessionId = change.ResetsShell ? newestRun : progress.ResetAfterSessionId,
@@ -131,21 +151,34 @@ public sealed class NotebookService(
         change.ResetsShell ? "reset shell state" : null,
     }.OfType<string>());
 
-    /// <summary>Encrypts the values that are secrets, as a worker would. Returns null if the server has no key.</summary>
-    private async Task<List<SavedValue>?> SealSecretsAsync(TenantId tenant, SessionId investigation, ImmutableArray<NamedValue> values)
+    /// <summary>Returns the values that are not encrypted yet, and that are secrets because of their name, content or place in a command.</summary>
+    private List<SavedValue> FindPlainSecrets(NotebookProgress progress, NotebookChange change, Notebook notebook)
     {
+        if (change.Values.IsEmpty)
+            return [];
         using var redactor = new Redactor(redaction);
-        var secrets = values.Where(v => v.Value.Length > 0 && (NotebookPlaceholders.IsSecretName(v.Name) || redactor.ContainsSecret(v.Value)))
-            .ToList();
-        List<SavedValue> saved = [.. values.Except(secrets).Select(v => new SavedValue(v.Name, v.Value, null))];
-        if (secrets.Count == 0)
-            return saved;
+        var hidden = FindHiddenNames(notebook);
+        return
+        [
+            .. progress.Values.Where(v => v.Value is { Length: > 0 } value
+                && (hidden.Contains(v.Name) || NotebookPlaceholders.IsSecretName(v.Name) || redactor.ContainsSecret(value))),
+        ];
+    }
+
+    /// <summary>Encrypts values as a worker would. Returns null if the server has no key.</summary>
+    private async Task<NotebookProgress?> SealValuesAsync(
+        TenantId tenant, SessionId investigation, NotebookProgress progress, List<SavedValue> secrets)
+    {
         try
         {
             using var key = await ShellStateKeyProvider.DeriveKeyAsync(sealedValues, tenant, GetScope(investigation));
-            foreach (var (name, value) in secrets)
-                saved.Add(new(name, null, ShellStateCipher.Encrypt(key.GetSpan(), NotebookPlaceholders.GetVariableName(name), value)));
-            return saved;
+            foreach (var secret in secrets)
+            {
+                var ciphertext = ShellStateCipher.Encrypt(key.GetSpan(), NotebookPlaceholders.GetVariableName(secret.Name), secret.Value!);
+                progress = progress with { Values = progress.Values.Replace(secret, secret with { Value = null, SealedValue = ciphertext }) };
+            }
+
+            return progress;
         }
         catch (SealedValueException)
         {

@@ -16,6 +16,19 @@ public sealed record CommandSecretFinding(int Line, int Column, string Rule)
     public static CommandSecretFinding? FindFirstSecret(string command, RedactionRules rules)
     {
         var bytes = Encoding.UTF8.GetBytes(command);
+        if (FindSecrets(bytes, rules).Take(1).ToList() is not [var match]) return null;
+        var lineStart = bytes.AsSpan(0, match.Start).LastIndexOf((byte)'\n') + 1;
+        var column = Encoding.UTF8.GetCharCount(bytes.AsSpan(lineStart..match.Start)) + 1;
+        return new(bytes.AsSpan(0, lineStart).Count((byte)'\n') + 1, column, match.Rule);
+    }
+
+    /// <summary>Returns the character ranges of all secrets in a command, ordered by their start.</summary>
+    public static IReadOnlyList<(int Start, int End)> FindSecretRanges(string command, RedactionRules rules) =>
+        // One byte per character makes the byte offsets of the matches valid string indexes.
+        [.. FindSecrets([.. command.Select(c => char.IsAscii(c) ? (byte)c : (byte)'z')], rules).Select(m => (m.Start, m.End))];
+
+    private static IEnumerable<RedactionRuleMatch> FindSecrets(byte[] bytes, RedactionRules rules)
+    {
         // Decode as Latin-1, one character per byte, so that the byte offsets of the matches are valid string indexes.
         var text = Encoding.Latin1.GetString(bytes);
         using var redactor = new Redactor(rules);
@@ -25,12 +38,8 @@ public sealed record CommandSecretFinding(int Line, int Column, string Rule)
             if (SecretFalsePositiveFilter.IsFalsePositive(text, match)) continue;
             var lineStart = text.AsSpan(0, match.Start).LastIndexOf('\n') + 1;
             var lineEnd = text.IndexOf('\n', match.Start);
-            if (HardcodedSecretFinding.HasSuppressionMarker(text, lineStart, lineEnd < 0 ? text.Length : lineEnd)) continue;
-            var column = Encoding.UTF8.GetCharCount(bytes.AsSpan(lineStart..match.Start)) + 1;
-            return new(text.AsSpan(0, lineStart).Count('\n') + 1, column, match.Rule);
+            if (!HardcodedSecretFinding.HasSuppressionMarker(text, lineStart, lineEnd < 0 ? text.Length : lineEnd)) yield return match;
         }
-
-        return null;
     }
 
     /// <summary>

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.IO.Compression;
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Sessions;
 
@@ -38,6 +40,47 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
 
             output.ShouldBe(await RunInBashAsync(string.Join('\n', blocks.Select(b => b.Script))), page);
         }
+    }
+
+    [Fact]
+    public async Task Approve_BlockUsesValueThatVoterChose_IsRefusedAndEvidenceShowsValue()
+    {
+        const string page = "```bash\nNAME=chosen; OLD_TOKEN=$(echo hidden-value | rev)\n```\n\n```bash\nTARGET=/work/$NAME\n```\n\n"
+            + "```bash\ntouch \"$TARGET\" \"$OLD_TOKEN\"\n```\n\n```bash\nTARGET=/work/other\n```\n\n```bash\ntouch \"$TARGET\"\n```";
+        var cancellation = TestContext.Current.CancellationToken;
+        using var supplier = fixture.Processes.CreateClient("operator_approver");
+        using var auditor = fixture.Processes.CreateClient("auditor");
+        var opened = await SendAsync("/api/v1/investigations", new() { ["ticket_id"] = "GUIDED-OWN", ["environment_profile"] = "dev-flex", ["page"] = page });
+        var path = $"/api/v1/investigations/{opened["investigation_id"]}";
+        var requests = (await SendAsync($"{path}/notebook", null))["cells"]!.AsArray().Select(c => c!["block"]!)
+            .Select(block => new JsonObject { ["block"] = block["id"]!.ToString(), ["command"] = block["command"]!.ToString() }).ToList();
+        async Task<long> StartAsync(int index) => (await SendAsync($"{path}/commands", requests[index]))["session_id"]!.GetValue<long>();
+        async Task<(long Run, string Response)> StartAndVoteAsSupplierAsync(int index)
+        {
+            var run = await StartAsync(index);
+            await fixture.Client.WaitForEventAsync(run, "approval.notified");
+            using var vote = await supplier.PostAsJsonAsync($"/api/v1/executions/{run}/approve", new { step_number = 1, approved = true }, cancellation);
+            return (run, await vote.Content.ReadAsStringAsync(cancellation));
+        }
+
+        using var first = await supplier.PostAsJsonAsync($"{path}/commands", requests[0], cancellation);
+        await ApproveAndGetOutputAsync(JsonNode.Parse(await first.Content.ReadAsStringAsync(cancellation))!["session_id"]!.GetValue<long>());
+        await ApproveAndGetOutputAsync(await StartAsync(1));
+        var both = await StartAndVoteAsSupplierAsync(2);
+        await ApproveAndGetOutputAsync(both.Run);
+        var derived = await StartAndVoteAsSupplierAsync(4);
+        await ApproveAndGetOutputAsync(derived.Run);
+        await ApproveAndGetOutputAsync(await StartAsync(3));
+        var replaced = await StartAndVoteAsSupplierAsync(4);
+
+        both.Response.ShouldContain("self_approval");
+        derived.Response.ShouldContain("a value that you chose ($TARGET)");
+        (await fixture.Client.WaitForEndAsync(replaced.Run))[^1]["event"]!.ToString().ShouldBe("session.completed", replaced.Response);
+        await using var bundle = new ZipArchive(await auditor.GetStreamAsync($"/api/v1/executions/{both.Run}/evidence", cancellation));
+        var approval = (await JsonNode.ParseAsync(await bundle.GetEntry("approvals.json")!.OpenAsync(cancellation), cancellationToken: cancellation))![0]!;
+        approval["values_supplied_by"]!.AsArray().Select(p => p!.ToString()).ShouldBe(["operator_approver", "operator"], ignoreOrder: true);
+        approval["steps"]![0]!["fields"]!.AsArray().Single(f => f!["name"]!.ToString() == "terminal")!["value"]!.ToString()
+            .ShouldBe("OLD_TOKEN=***\nTARGET=/work/chosen");
     }
 
     [Fact]

@@ -134,7 +134,7 @@ public sealed record ApprovalRequest
     /// <summary>Whether policy approved the request automatically. An automatic approval has no approval task.</summary>
     [Id(24), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Automatic { get; init; }
 
-    /// <summary>Users who cannot approve because a covered step depends on their answer. Set when the task opens. Default: none.</summary>
+    /// <summary>Users who cannot approve because a step depends on their answer or value. Set when the task opens. Default: none.</summary>
     [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ValuesSuppliedBy { get; init; }
 
     /// <summary>

@@ -15,7 +15,7 @@ public interface IApproval
     /// <summary>If a service account started the run, the account's owner.</summary>
     string? RequestedByOwner { get; }
 
-    /// <summary>Users who cannot approve because a covered step depends on their answer. Default: none.</summary>
+    /// <summary>Users who cannot approve because a step depends on their answer or value. Default: none.</summary>
     ImmutableArray<string> ValuesSuppliedBy { get; }
 
     /// <summary>The votes cast so far, oldest first.</summary>

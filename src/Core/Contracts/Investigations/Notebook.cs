@@ -143,7 +143,14 @@ public sealed record NotebookProgress
 }
 
 /// <summary>The value of a placeholder: either plain text, or a secret encrypted with the investigation's shell state key.</summary>
-public sealed record SavedValue(string Name, string? Value, string? SealedValue);
+public sealed record SavedValue(string Name, string? Value, string? SealedValue)
+{
+    /// <summary>The people who saved this value. Empty if an earlier release saved it.</summary>
+    public ImmutableArray<string> SetBy { get => field.IsDefault ? [] : field; init; }
+
+    /// <summary>The people who saved the plain values that this one replaced. A client may still show a command with one of those.</summary>
+    public ImmutableArray<string> FormerlySetBy { get => field.IsDefault ? [] : field; init; }
+}
 
 /// <param name="AfterSessionId">The newest run at the time. A later run of the block overrides the skip.</param>
 public sealed record SkippedBlock(string Id, long AfterSessionId);

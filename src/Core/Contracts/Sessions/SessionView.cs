@@ -36,6 +36,9 @@ public sealed record SessionView
     [Id(23)] public ImmutableArray<ApprovalView> Approvals { get; init; } = [];
     [Id(24)] public ImmutableSortedDictionary<int, StepOutputView> Outputs { get; init; } = ImmutableSortedDictionary<int, StepOutputView>.Empty;
 
+    /// <summary>The owner of the service account that requested the run. Absent in lists, and not part of the API.</summary>
+    [Id(116), JsonIgnore] public string? RequestedByOwner { get; init; }
+
     /// <summary>The runbook's title (additive).</summary>
     [Id(25)] public string? Title { get; init; }
 
@@ -228,6 +231,9 @@ public sealed record StepView
 
     /// <summary>The step's changes to shell variables, for the next block of a notebook. Not part of the API.</summary>
     [Id(115), JsonIgnore] public ImmutableArray<ShellState> ShellChanges { get; init; }
+
+    /// <summary>The people who chose the notebook values that the step used. Not part of the API.</summary>
+    [Id(116), JsonIgnore] public ImmutableArray<ValueSupplier> Suppliers { get; init; }
 }
 
 /// <summary>The execution settings of a command.</summary>

@@ -15,4 +15,14 @@ public sealed record SharedTerminal(string Scope)
 
     /// <summary>The worker that has the files of the earlier runs.</summary>
     [Id(3)] public WorkerId? Worker { get; init; }
+
+    /// <summary>The people who chose the placeholder values in the command's text.</summary>
+    [Id(4)] public ImmutableArray<ValueSupplier> Suppliers { get => field.IsDefault ? [] : field; init; }
 }
+
+/// <summary>A person who chose a value that a notebook's block uses.</summary>
+/// <param name="Person">The user, or the owner of the service account that they used.</param>
+/// <param name="Name">One of the person's values, as messages name it: a variable, or a placeholder in angle brackets.</param>
+/// <param name="IsInText">Whether the value is part of the command's text. Otherwise, the command receives it as shell state.</param>
+[GenerateSerializer, Alias("cavra.value-supplier"), Immutable]
+public sealed record ValueSupplier(string Person, string Name, bool IsInText);

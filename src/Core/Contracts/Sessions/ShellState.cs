@@ -45,10 +45,14 @@ public sealed record ShellVariable(string Name)
     [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? StoredValue { get; init; }
 
+    /// <summary>In a <see cref="SharedTerminal"/>, the people who chose the value. Never stored or sent to a worker.</summary>
+    [Id(121), JsonIgnore]
+    public ImmutableArray<string> SetBy { get => field.IsDefault ? [] : field; init; }
+
     /// <summary>Compares all fields, and arrays element by element.</summary>
     public bool Equals(ShellVariable? other) => other is not null
         && (Name, Value, SealedValue, Exported, Problem) == (other.Name, other.Value, other.SealedValue, other.Exported, other.Problem)
-        && StoredValue == other.StoredValue
+        && StoredValue == other.StoredValue && SetBy.AsSpan().SequenceEqual(other.SetBy.AsSpan())
         && Items.IsDefault == other.Items.IsDefault && Items.AsSpan().SequenceEqual(other.Items.AsSpan());
 
     /// <inheritdoc/>
@@ -122,4 +126,8 @@ public sealed record PlannedTerminal
     /// <summary>The preferred worker, which has the files of the scope's earlier runs.</summary>
     [Id(116), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WorkerId? Worker { get; init; }
+
+    /// <summary>The people who chose a value that the step takes from its notebook. They cannot approve the step.</summary>
+    [Id(117), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ValueSupplier> Suppliers { get; init; }
 }

@@ -13,23 +13,30 @@ public sealed partial class NotebookBuilder
     private readonly NotebookHistory _history;
     private readonly ImmutableArray<ShellState> _states;
     private readonly Dictionary<string, SavedValue> _values;
+    private readonly HashSet<string> _secretNames;
     private readonly Dictionary<string, int> _settingBlocks = new(StringComparer.Ordinal);
 
-    private NotebookBuilder(NotebookProgress progress, NotebookHistory history)
+    private NotebookBuilder(NotebookProgress progress, NotebookHistory history, IEnumerable<CommandBlock> blocks, SecretRangeFinder? findSecrets)
     {
         (_progress, _history, _states) = (progress, history, history.GetShellStates(progress));
         _values = progress.Values.ToDictionary(v => v.Name, StringComparer.Ordinal);
+        var commands = blocks.SelectMany(b => new[] { b.Template, b.Rollback }).OfType<string>();
+        _secretNames = findSecrets is null ? [] : SecretPlaceholderFinder.FindNames(commands, _values, findSecrets);
+        // A value that was saved before the document made it a secret is not encrypted. It is hidden, so the user enters it again.
+        foreach (var value in progress.Values.Where(v => v.Value is { Length: > 0 } && _secretNames.Contains(v.Name)))
+            _values.Remove(value.Name);
     }
 
-    public static Notebook Build(string page, NotebookProgress progress, NotebookHistory history)
+    /// <param name="findSecrets">Applies the redaction rules. Without it, only a placeholder's name shows that its value is a secret.</param>
+    public static Notebook Build(string page, NotebookProgress progress, NotebookHistory history, SecretRangeFinder? findSecrets = null)
     {
-        var builder = new NotebookBuilder(progress, history);
         var cells = NotebookReader.Read(page);
+        var builder = new NotebookBuilder(progress, history, (cells ?? []).Select(c => c.Block).OfType<CommandBlock>(), findSecrets);
         return new()
         {
             Cells = [.. (cells ?? [new(1, page)]).Select(c => c.Block is null ? c : c with { Block = builder.CompleteBlock(c.Block) })],
             Hosts = progress.Hosts,
-            ShellState = ShellStateFormatter.FormatMachines(builder._states),
+            ShellState = ShellStateFormatter.FormatMachines(RemoveAuthors(builder._states)),
             Problem = cells is not null ? null
                 : $"The document has more than {MarkdownRunbookParser.MaxBlocks} headings, code blocks and numbered lists, or is nested too deeply. "
                     + "Attach only the part that you need.",
@@ -56,13 +63,20 @@ public sealed partial class NotebookBuilder
         return ShellRestoreScript.InsertAfterShebang(command, string.Concat(assignments)).Argv[0];
     }
 
+    // Hosts with equal values are shown together, whoever set the values.
+    private static ImmutableArray<ShellState> RemoveAuthors(ImmutableArray<ShellState> states) =>
+    [
+        .. ShellStates.MapVariables(states, v => v with { SetBy = [] }).GroupBy(s => s.Hosts.IsEmpty).SelectMany(group =>
+            ShellStates.GroupByVariables(group.SelectMany(s => s.Hosts.DefaultIfEmpty(ShellStates.Worker).Select(host => (host, s.Variables))))),
+    ];
+
     private CommandBlock CompleteBlock(CommandBlock block)
     {
         var hosts = block.Hosts.Select(h => NotebookPlaceholders.Fill(h, _values)).ToImmutableArray();
         var texts = block.Hosts.Prepend(block.Template).Concat(new[] { block.Rollback, block.Cluster, block.Namespace }.OfType<string>());
         var placeholders = texts.SelectMany(NotebookPlaceholders.Find).Select(p => new BlockPlaceholder(p.Name, p.Text))
             .Concat(FindUnsetVariables(block, isOnHosts: !hosts.IsEmpty || !_progress.Hosts.IsEmpty))
-            .Where(p => NotebookPlaceholders.IsValidName(p.Name)).DistinctBy(p => p.Name, StringComparer.Ordinal);
+            .DistinctBy(p => p.Name, StringComparer.Ordinal).Where(p => NotebookPlaceholders.IsValidName(p.Name));
         var run = _history.FindLatestRun(block.Id);
         var isSkipped = _progress.Skipped.Any(s => s.Id == block.Id && s.AfterSessionId >= (run?.Id.Value ?? 0));
         return block with
@@ -85,9 +99,11 @@ public sealed partial class NotebookBuilder
         {
             IsAnswered = true,
             Value = saved.Value,
-            IsSecret = saved.SealedValue is not null || (saved.Value == "" && NotebookPlaceholders.IsSecretName(placeholder.Name)),
+            IsSecret = saved.SealedValue is not null || (saved.Value == "" && IsSecret(placeholder.Name)),
         }
-        : placeholder with { IsSecret = NotebookPlaceholders.IsSecretName(placeholder.Name) };
+        : placeholder with { IsSecret = IsSecret(placeholder.Name) };
+
+    private bool IsSecret(string name) => _secretNames.Contains(name) || NotebookPlaceholders.IsSecretName(name);
 
     /// <summary>Returns the variables that the block expands but that are not set. Bash would silently replace them with nothing.</summary>
     private List<BlockPlaceholder> FindUnsetVariables(CommandBlock block, bool isOnHosts)
@@ -95,7 +111,8 @@ public sealed partial class NotebookBuilder
         var analysis = ShellDefinitionCollector.Analyze(block.Template);
         var known = _states.Where(s => isOnHosts || s.Hosts.IsEmpty).SelectMany(s => s.Variables).Select(v => v.Name)
             .Concat(OptionalOrLocalRegex().Matches(block.Template).Select(m => m.Groups["name"].Value)).Concat(analysis.Assigned.Keys);
-        var expanded = ShellDefinitionCollector.Analyze(CommentOrLiteralTextRegex().Replace(block.Template, "")).Expanded;
+        var code = CommentOrLiteralTextRegex().Replace(block.Template, "");
+        var expanded = (code == block.Template ? analysis : ShellDefinitionCollector.Analyze(code)).Expanded;
         var unset = expanded.Except(known, StringComparer.Ordinal)
             .Where(name => !analysis.AssignsUnknownNames && !ShellVariableRules.IsMachineSetting(name) && !ProvidedVariableRegex().IsMatch(name))
             .OrderBy(name => block.Template.IndexOf(name, StringComparison.Ordinal))

@@ -25,7 +25,12 @@ public sealed record NotebookHistory(ImmutableArray<BlockRun> Runs)
         Defaults =
         [
             .. progress.Values.Where(v => v.SealedValue is not null || v is { Name: ['$', ..], Value.Length: > 0 })
-                .Select(v => new ShellVariable(NotebookPlaceholders.GetVariableName(v.Name)) { Value = v.Value, SealedValue = v.SealedValue }),
+                .Select(v => new ShellVariable(NotebookPlaceholders.GetVariableName(v.Name))
+                {
+                    Value = v.Value,
+                    SealedValue = v.SealedValue,
+                    SetBy = v.SetBy,
+                }),
         ],
         Worker = Runs.LastOrDefault(r => r.LocalWorker is not null)?.LocalWorker,
     };
@@ -69,7 +74,8 @@ public sealed record BlockRun(SessionId Id, string BlockId, CommandBlockState St
             SessionState.Failed or SessionState.Cancelled => CommandBlockState.Failed,
             _ => CommandBlockState.Running,
         };
-        var saves = SharedTerminalBinder.ListSavedNames(ShellBlock.Analyze(step.Command));
+        var block = ShellBlock.Analyze(step.Command);
+        var saves = SharedTerminalBinder.ListSavedNames(block);
         ImmutableArray<string> hosts = step.Hosts.IsDefault ? [] : [.. step.Hosts.Select(h => h.Host)];
         var changes = step.ShellChanges.IsDefault ? [] : step.ShellChanges;
         if (state == CommandBlockState.Succeeded && changes.IsEmpty && !saves.IsEmpty)
@@ -83,9 +89,22 @@ public sealed record BlockRun(SessionId Id, string BlockId, CommandBlockState St
         return new(session.SessionId, JsonElement.Parse(blockId).ToString(), state)
         {
             ChangesShell = !saves.IsEmpty,
-            ShellChanges = changes,
+            ShellChanges = AddAuthors(changes, block, session.RequestedByOwner ?? session.RequestedBy, step.Suppliers),
             IdempotencyKey = session.IdempotencyKey,
             LocalWorker = hosts.IsEmpty && step.StartedAt is not null ? session.WorkerId : null,
         };
+    }
+
+    /// <summary>Attributes each change to the requester, and to everyone who chose a value from which the command may have derived it.</summary>
+    private static ImmutableArray<ShellState> AddAuthors(
+        ImmutableArray<ShellState> changes, ShellBlock block, string requester, ImmutableArray<ValueSupplier> suppliers)
+    {
+        suppliers = suppliers.IsDefault ? [] : suppliers;
+        ImmutableArray<string> ListAuthors(IEnumerable<ValueSupplier> sources) =>
+            [.. sources.Select(s => s.Person).Prepend(requester).Distinct(StringComparer.Ordinal)];
+        var ofText = ListAuthors(suppliers.Where(s => s.IsInText));
+        var ofAll = ListAuthors(suppliers);
+        return ShellStates.MapVariables(
+            changes, v => v with { SetBy = v.Value is { } value && block.Assigned.GetValueOrDefault(v.Name) == value ? ofText : ofAll });
     }
 }

@@ -43,19 +43,34 @@ public static partial class NotebookPlaceholders
     /// <summary>Replaces each placeholder for which <paramref name="getText"/> returns text.</summary>
     internal static string Replace(string command, Func<MarkdownPlaceholder, string?> getText)
     {
-        var result = new StringBuilder(command);
-        foreach (var placeholder in Find(command).AsEnumerable().Reverse())
+        var result = new StringBuilder(command.Length);
+        var position = 0;
+        foreach (var placeholder in Find(command))
         {
-            if (getText(placeholder) is { } text)
-                result.Remove(placeholder.Index, placeholder.Text.Length).Insert(placeholder.Index, text);
+            result.Append(command, position, placeholder.Index - position).Append(getText(placeholder) ?? placeholder.Text);
+            position = placeholder.Index + placeholder.Text.Length;
         }
 
-        return result.ToString();
+        return result.Append(command, position, command.Length - position).ToString();
+    }
+
+    /// <summary>Returns the variable whose value starts at an index, as in <c>NAME="&lt;value&gt;"</c>, or an empty string.</summary>
+    internal static string FindAssignedVariable(string command, int index)
+    {
+        var before = command.AsSpan(0, index);
+        if ((before is [.., '"' or '\''] ? before[..^1] : before) is not [.. var target, '='])
+            return "";
+        var start = target.Length;
+        while (start > 0 && (char.IsAsciiLetterOrDigit(target[start - 1]) || target[start - 1] == '_'))
+            start--;
+        return target[start..].ToString();
     }
 
     /// <summary>Fills in the saved values. A secret becomes a reference to the variable that delivers it.</summary>
     internal static string Fill(string command, IReadOnlyDictionary<string, SavedValue> values)
     {
+        if (values.Count == 0)
+            return command;
         var contexts = values.Values.Any(v => v.SealedValue is not null) ? GetContexts(command, Find(command)) : null;
         return Replace(command, placeholder => values.GetValueOrDefault(placeholder.Name) switch
         {
@@ -67,7 +82,7 @@ public static partial class NotebookPlaceholders
 
     // In `PGPASSWORD=<value>`, only the variable's name shows that the value is a secret.
     private static string ChooseName(string command, MarkdownPlaceholder placeholder) =>
-        AssignmentRegex().Match(command[Math.Max(0, placeholder.Index - 80)..placeholder.Index]).Groups["name"].Value is var variable
+        FindAssignedVariable(command, placeholder.Index) is { Length: > 0 and <= 80 } variable
         && ShellVariableRules.IsSecretName(variable) && !IsSecretName(placeholder.Name) && variable is not ("SECRET" or "secret")
             ? variable
             : placeholder.Name;
@@ -102,9 +117,6 @@ public static partial class NotebookPlaceholders
 
     [GeneratedRegex("[A-Za-z0-9_]{1,40}", RegexOptions.RightToLeft, 1000)]
     private static partial Regex LastWordRegex();
-
-    [GeneratedRegex(@"(?<name>[A-Za-z0-9_]+)=[""']?\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex AssignmentRegex();
 
     // Matches an alert template such as `{{ $labels.pod }}`, a plain `{{ name }}` that is not a Go template keyword, a masked secret,
     // `</path/to/file>`, `[SERVICE_NAME]` and `[the process ID]`.

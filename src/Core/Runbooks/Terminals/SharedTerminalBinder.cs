@@ -15,7 +15,9 @@ internal static class SharedTerminalBinder
             return step;
         var block = ShellBlock.Analyze(step.Command);
         ShellBlock[] readers = step.Rollback is { } rollback ? [block, ShellBlock.Analyze(rollback.Command)] : [block];
-        var state = ShellStates.GroupByVariables(ShellStates.GetMachines(step).Select(m => (m, SelectVariables(shared, m, readers))));
+        var machines = ShellStates.GetMachines(step).Select(m => (Name: m, Variables: SelectVariables(shared, m, readers))).ToList();
+        var state = ShellStates.GroupByVariables(machines.Select(m => (m.Name, m.Variables.Select(v => v with { SetBy = [] }).ToImmutableArray())));
+        var suppliers = ListSuppliers(shared, machines.SelectMany(m => m.Variables), readers);
         return step with
         {
             Terminal = (step.Terminal ?? new()) with
@@ -24,6 +26,7 @@ internal static class SharedTerminalBinder
                 Worker = step.Hosts.IsDefaultOrEmpty ? shared.Worker : null,
                 Saves = ListSavedNames(block),
                 State = state,
+                Suppliers = suppliers.IsEmpty ? default : suppliers,
             },
         };
     }
@@ -44,6 +47,14 @@ internal static class SharedTerminalBinder
             return $"A {interpreter} script cannot receive the variables or working directory of earlier blocks. {remedy}";
         return ShellStates.GetMachines(step).Select(machine => TerminalStepBinder.ValidateState(step, machine, isRollback: false))
             .FirstOrDefault(problem => problem is not null) is { } found ? $"{char.ToUpperInvariant(found[0])}{found[1..]}. {remedy}" : null;
+    }
+
+    private static ImmutableArray<ValueSupplier> ListSuppliers(SharedTerminal shared, IEnumerable<ShellVariable> received, ShellBlock[] readers)
+    {
+        // Every block receives the previous directory, because the shell exports it.
+        var used = received.Where(v => v.Name != ShellVariableRules.PreviousDirectory || Array.Exists(readers, b => b.MayRead(v.Name)));
+        var ofState = used.SelectMany(v => v.SetBy.Select(person => new ValueSupplier(person, ShellStateFormatter.DescribeName(v.Name), false)));
+        return [.. shared.Suppliers.Concat(ofState).DistinctBy(s => (s.Person, s.IsInText))];
     }
 
     private static ImmutableArray<ShellVariable> SelectVariables(SharedTerminal shared, string machine, ShellBlock[] readers)

@@ -101,7 +101,7 @@ internal sealed partial class ShellBlock
         var program = words.Count == 0 || words[0].Dynamic ? "" : words[0].Text;
         // An assignment before a command lasts only for that command, except for the special builtins of a POSIX shell.
         foreach (var name in words.Count == 0 || program is ":" or "export" or "readonly" ? command.Assignments : [])
-            Assign(name, _values[name].ToList() is [var only] ? GetConstant(name, only) : null);
+            Assign(name, _values[name].Take(2).ToList() is [var only] ? GetConstant(name, only) : null);
         if (words.Count == 0)
             return;
         Calls.Add(program);

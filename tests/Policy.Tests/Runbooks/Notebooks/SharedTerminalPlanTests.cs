@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;
@@ -71,6 +72,23 @@ public sealed class SharedTerminalPlanTests
     [InlineData("grep '<none>' pods.txt", true)]
     public void Build_PlaceholderLeftAsWritten_IsRefusedUnlessQuoted(string text, bool isAccepted) =>
         (AdHocRunbookBuilder.BuildRunbook(new(text) { Block = new("a-1", "bash", new("scope")) }, out _) is not null).ShouldBe(isAccepted);
+
+    [Theory]
+    [InlineData("uptime", "web-1", "")]
+    [InlineData("ls $dir", "web-1", "ann")]
+    [InlineData("ls $dir", "web-2", "bob cy")]
+    [InlineData("cd -", "web-1", "dan")]
+    public void Plan_VariablesOfSeveralPeople_ListsOnlyThoseWhoseValuesItReceives(string command, string host, string people)
+    {
+        ShellState[] states =
+        [
+            new() { Variables = [new("dir") { Value = "/a", SetBy = ["ann"] }] },
+            new() { Hosts = ["web-1"], Variables = [new("OLDPWD") { Value = "/", Exported = true, SetBy = ["dan"] }] },
+            new() { Hosts = ["web-2"], Variables = [new("PWD") { Value = "/srv", SetBy = ["bob"] }, new("dir") { Value = "/b", SetBy = ["cy"] }] },
+        ];
+
+        string.Join(' ', Compile(command, [.. states], host).Plan!.GetValueSuppliers([1]).Select(s => s.Person)).ShouldBe(people);
+    }
 
     private static CompiledPlan Compile(string text, ImmutableArray<ShellState> states, params string[] hosts)
     {

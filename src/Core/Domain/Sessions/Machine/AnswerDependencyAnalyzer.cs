@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -5,9 +6,20 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// Traces answers to manual steps through a plan, so that the person who answered cannot also approve a command that depends on the answer.
+/// The same rule applies to a person who chose a value in a notebook.
 /// </summary>
 internal static class AnswerDependencyAnalyzer
 {
+    /// <summary>Returns why a person cannot approve <paramref name="steps"/> because of a value that they supplied, or null.</summary>
+    public static string? DescribeConflict(Session session, string person, ImmutableArray<int> steps)
+    {
+        if (FindDependentStep(session, person, steps) is var (derived, question))
+            return $"step {derived} depends on your answer to step {question}, so another person must approve it";
+        return session.Plan.GetValueSuppliers(steps).FirstOrDefault(s => s.Person == person) is { } supplier
+            ? $"the command depends on a value that you chose ({supplier.Name}), so another person must approve it"
+            : null;
+    }
+
     /// <summary>
     /// Returns the first of <paramref name="steps"/> that depends on an answer from <paramref name="person"/>, and the manual step that was
     /// answered.
@@ -18,13 +30,14 @@ internal static class AnswerDependencyAnalyzer
         return answered.Count == 0 ? null : FindDependentStep(session.Plan, answered, steps);
     }
 
-    /// <summary>Returns the people whose answers any of <paramref name="steps"/> depends on, or a default array if there are none.</summary>
+    /// <summary>Returns the people whose values any of <paramref name="steps"/> depends on, or a default array if there are none.</summary>
     public static ImmutableArray<string> FindRespondents(Session session, ImmutableArray<int> steps)
     {
         ImmutableArray<string> people =
         [
             .. session.Steps.SelectMany(s => s.AnsweredBy).Distinct(StringComparer.Ordinal)
-                .Where(person => person != "system" && FindDependentStep(session, person, steps) is not null),
+                .Where(person => person != "system" && FindDependentStep(session, person, steps) is not null)
+                .Union(session.Plan.GetValueSuppliers(steps).Select(s => s.Person), StringComparer.Ordinal),
         ];
         return people.IsEmpty ? default : people;
     }

@@ -181,10 +181,8 @@ internal static partial class SessionMachine
         var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
         if (refusal is not null) return refusal;
         var open = session.OpenApproval!;
-        if (vote.Approved
-            && AnswerDependencyAnalyzer.FindDependentStep(session, vote.Actor.Subject, open.Request.StepNumbers) is var (derived, question))
-            return SessionTurn.CreateRefusal(ApiError.SelfApproval,
-                $"step {derived} depends on your answer to step {question}, so another person must approve it");
+        if (vote.Approved && AnswerDependencyAnalyzer.DescribeConflict(session, vote.Actor.Subject, open.Request.StepNumbers) is { } conflict)
+            return SessionTurn.CreateRefusal(ApiError.SelfApproval, conflict);
         return open.Request.StepNumbers.Contains(vote.StepNumber) && (vote.ApprovalId is null || vote.ApprovalId == open.Id)
             ? new SessionDecision.ForwardVote(open.Id)
             : RefuseUnmatchedVote(session, vote);

@@ -44,6 +44,7 @@ internal static class SessionViewBuilder
             AssignmentRetryCount = session.AssignmentRetries,
             IdempotencyKey = session.IdempotencyKey,
             RequestedBy = session.RequestedBy,
+            RequestedByOwner = session.RequestedByOwner,
             CreatedAt = session.CreatedAt,
             StartedAt = session.StartedAt,
             CompletedAt = session.CompletedAt,
@@ -97,6 +98,7 @@ internal static class SessionViewBuilder
             Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
             KeptFiles = step.KeptFiles.IsEmpty ? default : step.KeptFiles,
             ShellChanges = planned.Terminal?.Scope is null ? default : step.ShellChanges,
+            Suppliers = planned.Terminal?.Suppliers ?? default,
             Rollback = view.Rollback is not { } rollback ? null : rollback with
             {
                 State = step.RollbackState,
