@@ -9,6 +9,7 @@ namespace Cavra.Actors.Runbooks.Notebooks;
 internal static partial class BlockCommandExtractor
 {
     private const string OutputNote = "Lines that look like sample output are left out of the command.";
+    private const string SqlNote = "SQL statements are left out of the command. To run one, edit the command to pass it to a database client.";
     private const string UnmarkedNote = "The document does not mark this block as a shell command. Check that it is a command before you run it.";
     private const string RootPromptNote = "The # at the start of a line is treated as a root prompt, not as a comment.";
     private const string CommentNote = "Lines that start with # are comments and do not run. If the # is a root prompt, edit the command to remove it.";
@@ -42,19 +43,48 @@ internal static partial class BlockCommandExtractor
         }
 
         var code = source == block.Text && block.Code is { } parsed ? parsed : MarkdownCommandBlock.Parse(lines, block.Line);
-        var isShell = code.IsMarkedShell || block.Shell is not null || (words is [var language, ..] && ShellLanguageRegex().IsMatch(language));
-        if (!isShell && words.Length > 0 && !PlainLanguageRegex().IsMatch(words[0]) && !StartsWithProgram(code.Script))
+        var language = words.FirstOrDefault() ?? "";
+        var isShell = code.IsMarkedShell || block.Shell is not null || ShellLanguageRegex().IsMatch(language);
+        if (!isShell && language.Length > 0 && !PlainLanguageRegex().IsMatch(language) && !IsMislabeledCommand(lines))
             return null;
         if (code.IsMarkedRun || code.Script.StartsWith("#!", StringComparison.Ordinal))
             return (code.Script, null);
-        if (code.Transcript.HasPrompts)
-            return HasCommand(code.Script) ? (code.Script, code.Script.Split('\n').Any(IsRootCommand) ? CommentNote : null) : null;
-        if (ReadRootPrompts(lines) is { } asRoot)
-            return (asRoot, RootPromptNote);
-        var (command, isCertain) = RemoveOutput(code.Script, isShell, isScript: block.Shell is not null);
+        var found = ForeignCodeDetector.IsSql(lines, language) ? ExtractAfterSql(lines, block.Line)
+            : ForeignCodeDetector.IsConfiguration(lines) ? ExtractRootCommands(block, lines)
+            : code.Transcript.HasPrompts ? ExtractPromptedCommands(code)
+            : ExtractRootCommands(block, lines) ?? ExtractScript(block, code, isShell, label);
+        // A prompt can also be a database client's.
+        return found is var (command, _) && ForeignCodeDetector.IsSql(command.Split('\n'), language) ? null : found;
+    }
+
+    /// <summary>Returns whether a block in another language starts with a command. A comment in that language is not a root prompt.</summary>
+    private static bool IsMislabeledCommand(List<string> lines) => lines.Find(l => !ForeignCodeDetector.IsBlankOrComment(l)) is { } first
+        && new ShellTranscript([first], 1).Lines is [var command] && StartsWithProgram(command);
+
+    /// <summary>Returns the shell commands in a block that starts with SQL. Only a prompt distinguishes them from the SQL.</summary>
+    private static (string Command, string? Note)? ExtractAfterSql(List<string> lines, int firstLine) =>
+        MarkdownCommandBlock.Parse(lines.FindAll(l => !ForeignCodeDetector.HasSqlPrompt(l)), firstLine) is { Transcript.HasPrompts: true } code
+        && HasCommand(code.Script) ? (code.Script, SqlNote) : null;
+
+    private static (string Command, string? Note)? ExtractPromptedCommands(MarkdownCommandBlock code)
+    {
+        var lines = code.Script.Split('\n');
+        var command = string.Join('\n', SplitStatements(lines).Where(statement => !ForeignCodeDetector.StartsWithSql(statement)));
+        var note = command != code.Script ? SqlNote : lines.Any(RootPromptReader.IsRootCommand) ? CommentNote : null;
+        return HasCommand(command) ? (command, note) : null;
+    }
+
+    private static (string Command, string? Note)? ExtractRootCommands(MarkdownBlock block, List<string> lines) =>
+        RootPromptReader.ReadCommands(lines, isScript: block.Shell is not null) is { } commands ? (commands, RootPromptNote) : null;
+
+    private static (string Command, string? Note)? ExtractScript(MarkdownBlock block, MarkdownCommandBlock code, bool isShell, string label)
+    {
+        var (command, isCertain, hasSql) = RemoveOutput(code.Script, isShell, isScript: block.Shell is not null);
         if (!HasCommand(command) || (!isCertain && (code.IsMarkedShell ? block.Command is null : OutputLabelRegex().IsMatch(label))))
             return null;
-        return (command, command != code.Script.TrimEnd() ? OutputNote : isShell || isCertain ? null : UnmarkedNote);
+        if (code.Transcript.HasRootPrompts)
+            return IsProse(command) && !ShellLineClassifier.HasOption(command) ? null : (command, RootPromptNote);
+        return (command, hasSql ? SqlNote : command != code.Script.TrimEnd() ? OutputNote : isShell || isCertain ? null : UnmarkedNote);
     }
 
     /// <summary>Splits a script into its top-level commands, comments and lines of output.</summary>
@@ -79,7 +109,11 @@ internal static partial class BlockCommandExtractor
     /// <summary>Returns whether the first command starts with a known program that is not also a keyword of other languages.</summary>
     public static bool StartsWithProgram(string script) => MarkdownRunbookHeuristics.GetCommandLines(script).FirstOrDefault() is { } first
         && ShellLineClassifier.StartsWithKnownProgram(first) && ShellLineClassifier.Classify(first) == ShellLineKind.Command
-        && !KeywordRegex().IsMatch(first);
+        && !StartsWithKeyword(first);
+
+    public static bool StartsWithKeyword(string line) => KeywordRegex().IsMatch(line);
+
+    public static bool IsProse(string line) => ProseRegex().IsMatch(line);
 
     /// <summary>Removes a closing backtick that is left over from inline code. Returns null if the command has none, or is valid with it.</summary>
     private static string? RemoveStrayBacktick(string command) =>
@@ -91,67 +125,39 @@ internal static partial class BlockCommandExtractor
 
     private static bool HasCommand(string script) => MarkdownRunbookHeuristics.GetCommandLines(script).Any();
 
-    private static bool IsRootCommand(string line) => line.TrimStart() is ['#', ' ', .. var text]
-        && ShellLineClassifier.Classify(text) == ShellLineKind.Command && !KeywordRegex().IsMatch(text) && !ProseRegex().IsMatch(text);
-
     // A line of output can start with a word that could be the name of a program.
     private static bool IsProbablyOutput(string statement, bool mayFollowCommand) =>
         (mayFollowCommand && (!statement.Trim().Contains(' ', StringComparison.Ordinal) || ProseRegex().IsMatch(statement)))
         || HasSyntaxError(statement);
 
-    /// <summary>Returns the commands of a block in which every command follows a <c>#</c> prompt, or null for any other block.</summary>
-    private static string? ReadRootPrompts(List<string> lines)
-    {
-        var (commands, hasProgram) = (new List<string>(), false);
-        for (var index = 0; index < lines.Count; index++)
-        {
-            if (!IsRootCommand(lines[index]))
-            {
-                if (StartsWithProgram(lines[index]) || (!hasProgram && ShellLineClassifier.Classify(lines[index]) != ShellLineKind.Empty))
-                    return null;
-                continue;
-            }
-
-            commands.Add(SplitStatements(lines.Skip(index + 1).Prepend(lines[index].TrimStart()[2..])).First());
-            index += commands[^1].Count(c => c == '\n');
-            hasProgram = true;
-        }
-
-        // A comment above a command can also start with the name of a program, as in `# set the namespace`.
-        var next = lines.Find(
-            l => ShellLineClassifier.Classify(l) != ShellLineKind.Empty && !commands.Exists(c => c.Contains(l, StringComparison.Ordinal)));
-        var isBeforeCommand = next is not null && ShellLineClassifier.Classify(next) switch
-        {
-            ShellLineKind.Command => true,
-            ShellLineKind.UnknownProgram => next.Trim().Contains(' ', StringComparison.Ordinal) && !ProseRegex().IsMatch(next),
-            _ => false,
-        };
-        return hasProgram && !isBeforeCommand ? string.Join('\n', commands) : null;
-    }
-
-    /// <summary>Removes sample output from a block without prompts. Also returns whether the rest is recognizably a command.</summary>
+    /// <summary>Removes sample output and SQL from a block without prompts, and returns whether the rest is recognizably a command.</summary>
     /// <param name="isScript">Whether the block is marked as a script. Other blocks are more likely to contain output.</param>
-    private static (string Command, bool IsCertain) RemoveOutput(string script, bool isShell, bool isScript)
+    private static (string Command, bool IsCertain, bool HasSql) RemoveOutput(string script, bool isShell, bool isScript)
     {
         if (JsonStartRegex().IsMatch(script))
-            return ("", false);
+            return ("", false, false);
         var (kept, isInOutput, isCertain, isAfterBreak) = (new List<string>(), false, false, true);
-        foreach (var statement in SplitStatements(script.Split('\n')))
+        var (hasSql, isInYamlText) = (false, false);
+        var statements = SplitStatements(script.Split('\n')).ToList();
+        foreach (var (index, statement) in statements.Index())
         {
             var line = statement.Split('\n')[0];
+            var isSql = line.Trim().Length > 0 && ForeignCodeDetector.StartsWithSql($"{line}\n{statements.ElementAtOrDefault(index + 1)}");
+            hasSql |= isSql;
+            isInYamlText = (isInYamlText && line is "" or [' ', ..]) || ForeignCodeDetector.StartsYamlText(line);
             // In a script, a line that starts with a quote or an input redirection is not output.
             var kind = isScript && isCertain && !isInOutput && line is ['\'', ..] or ['<', ' ', ..]
                 ? ShellLineKind.Command
                 : ShellLineClassifier.Classify(line);
             var isProgram = kind == ShellLineKind.Command && (StartsWithProgram(line) || ShellLineClassifier.HasOption(line));
             isInOutput = kind is ShellLineKind.Output or ShellLineKind.Sentence || (!isScript && LogLineRegex().IsMatch(line))
-                || ListingTotalRegex().IsMatch(line)
+                || isSql || isInYamlText || ListingTotalRegex().IsMatch(line)
                 || (kind == ShellLineKind.UnknownProgram && IsProbablyOutput(statement, mayFollowCommand: isCertain && !isScript))
                 || (isInOutput && !(isAfterBreak && isProgram) && !(StartsWithProgram(line) && ShellLineClassifier.HasOption(line)));
             // Output that mentions a command is not a command block, and neither is a list of single words.
             if (!isShell && !isCertain
                 && (isInOutput || (kind == ShellLineKind.UnknownProgram && !line.Trim().Contains(' ', StringComparison.Ordinal))))
-                return ("", false);
+                return ("", false, false);
             if (!isInOutput)
                 kept.Add(statement);
             isCertain |= !isInOutput
@@ -159,7 +165,7 @@ internal static partial class BlockCommandExtractor
             isAfterBreak = kind == ShellLineKind.Empty;
         }
 
-        return (string.Join('\n', kept).TrimEnd(), isCertain);
+        return (string.Join('\n', kept).TrimEnd(), isCertain, hasSql);
     }
 
     [GeneratedRegex(@"^\W*(k?sh|bash|zsh|shell|console|terminal|cli|command|cmd|linux|unix)", RegexOptions.ExplicitCapture, 1000)]

@@ -22,12 +22,17 @@ internal static class CommandWarnings
                 + "the client. Edit the command to pipe those lines to the client, or run it yourself.";
         if (NeverExits(command))
             return $"This command does not exit by itself. Cavra stops it when the timeout expires ({ShortTimeout} by default) and marks the run as failed.";
-        if (lines.Exists(MarkdownRunbookHeuristics.PrintsSecret))
+        if (SecretOutputDetector.PrintsSecret(command))
             return "This command may print a secret. Its output is stored, and only secrets that match a redaction rule are masked.";
         if (MarkdownRunbookHeuristics.GetManualOnlyReason(command) is not null)
             return "This command is interactive, but blocks run without a terminal or input. Edit the command so that it does not prompt, or run it yourself.";
         return ShellDefinitionCollector.Analyze(command) is { LastingSetting: { } setting } ? $"`{setting}` applies only to this block." : null;
     }
+
+    /// <summary>Returns a warning about a character that a word processor probably inserted, or null.</summary>
+    public static string? DescribeTypography(string command) => TypographyDetector.FindCharacter(command) is { } character
+        ? $"This command contains {character}, which the shell treats as an ordinary letter. Edit the command to use the ASCII character."
+        : null;
 
     private static bool StartsDialog(string line) =>
         line.Split(' ')[0] is "telnet" or "ftp" or "sftp" && !line.Contains("<<", StringComparison.Ordinal);

@@ -16,7 +16,8 @@ internal static partial class InlineCommandFinder
             var lastLine = paragraph.Line + 1 + MarkdownText.GetSource(text, paragraph).Count(c => c == '\n');
             var commands = (paragraph.Inline?.Descendants<CodeInline>() ?? []).Where(code => code.Parent is not LinkInline)
                 .Select(code => (Text: code.Content.Trim() is ['$', ' ', .. var rest] ? rest : code.Content.Trim(), Code: code))
-                .Where(found => IsCommand(found.Text, found.Code, paragraph)).Select(found => found.Text);
+                .Where(found => IsCommand(found.Text, found.Code, paragraph) && !ForeignCodeDetector.StartsWithSql(found.Text))
+                .Select(found => found.Text);
             foreach (var command in commands.Distinct(StringComparer.Ordinal))
                 yield return new(lastLine + 1, lastLine, command, command);
         }

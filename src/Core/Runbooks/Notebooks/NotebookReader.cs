@@ -48,7 +48,8 @@ internal static partial class NotebookReader
         Template = found.Command,
         Command = found.Command,
         IsInline = found.IsInline,
-        Notes = [.. new[] { found.Note, CommandWarnings.Describe(found.Command) }.OfType<string>()],
+        Notes = [.. new[] { found.Note, CommandWarnings.Describe(found.Command), CommandWarnings.DescribeTypography(found.Command) }
+            .OfType<string>()],
         Hosts = found.Block?.Hosts ?? [],
         Cluster = GetField(found.Block, "cluster"),
         Namespace = GetField(found.Block, "namespace"),

@@ -29,23 +29,22 @@ internal static partial class MarkdownRunbookHeuristics
                 return "it wants a terminal";
             if (NonTerminatingCommandRegex().IsMatch(line) || NonTerminatingCommandRegex().IsMatch(containerCommand))
                 return "it does not end by itself";
-            if (PrintsSecretRegex().IsMatch(line) || (OpensShellRegex().IsMatch(line) && PrintsSecretRegex().IsMatch(containerCommand)))
+            if (OpensShellRegex().IsMatch(line) && SecretOutputDetector.PrintsSecret(containerCommand))
                 return "it prints a secret";
         }
 
-        return null;
+        return SecretOutputDetector.PrintsSecret(script) ? "it prints a secret" : null;
     }
 
     /// <summary>Returns whether a command keeps running until it is interrupted.</summary>
     public static bool NeverExits(string line) =>
         NonTerminatingCommandRegex().IsMatch(line) || NonTerminatingCommandRegex().IsMatch(ContainerCommandRegex().Match(line).Groups["command"].Value);
 
-    /// <summary>Returns whether a command is known to print secrets.</summary>
-    public static bool PrintsSecret(string line) => PrintsSecretRegex().IsMatch(line);
-
     /// <summary>Returns whether the text before a command makes it conditional, or introduces it as an example or a rollback.</summary>
-    public static bool NeedsConfirmation(string precedingText) =>
-        ConditionalPhraseRegex().IsMatch(precedingText) || ExamplePhraseRegex().IsMatch(precedingText) || DescribesRollback(precedingText);
+    public static bool NeedsConfirmation(string precedingText) => StatesCondition(precedingText) || ExamplePhraseRegex().IsMatch(precedingText);
+
+    /// <summary>Returns whether the text before a command makes it conditional, as a rollback is.</summary>
+    public static bool StatesCondition(string precedingText) => ConditionalPhraseRegex().IsMatch(precedingText) || DescribesRollback(precedingText);
 
     /// <summary>Returns whether the text before a command describes a rollback.</summary>
     public static bool DescribesRollback(string precedingText) => RollbackPhraseRegex().IsMatch(precedingText);
@@ -121,12 +120,6 @@ internal static partial class MarkdownRunbookHeuristics
         @"^(?!timeout\b).*(\b(tail|journalctl)\b|\b(docker|podman|kubectl|oc|compose|pm2)\b[^|;&]*\slogs\b)[^|;&]*\s(-[a-zA-Z]*[fF]\b|--follow)|^(sudo\s+)?watch\b|\bport-forward\b|\bkubectl\s+proxy\b|\b(get|stern)\b[^|;&]*\s(-w|--watch)\b|^stern\b",
         RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex NonTerminatingCommandRegex();
-
-    [GeneratedRegex(
-        @"\b(kubectl|oc)\b.*\bget\s+secrets?\b.*\s(-o|--output)|\b(vault\s+(read|kv\s+get)|credhub\s+get|pass\s+show|gopass\s+show|get-secret-value|secrets\s+versions\s+access)\b"
-            + @"|^(sudo\s+)?(env|printenv)\s*$|\bcat\b[^<>|]*(id_rsa|id_ed25519|\.pem|\.key|/shadow|\.env|credentials|kubeconfig)\b|\bgit-crypt\b",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PrintsSecretRegex();
 
     [GeneratedRegex(
         @"^\W{0,5}(option|alternative|method|case) ([a-z]|\d+)\b|\bskip this\b"

@@ -33,6 +33,11 @@ internal static partial class MarkdownSectionClassifier
     /// <summary>Returns whether a label introduces a rollback or one of several alternatives.</summary>
     public static bool IsBranchLabel(string label) => RollbackRegex().IsMatch(label) || AlternativeRegex().IsMatch(label);
 
+    /// <summary>Returns whether a heading says that its section applies only in some cases.</summary>
+    public static bool StatesCondition(MarkdownSection section) => !IsTitle(section) && RemoveNumber(section.Name) is var name
+        && (ConditionalRegex().IsMatch(name) || OptionalRegex().IsMatch(name)
+            || AlternativeRegex().IsMatch(name) || EnvironmentRegex().IsMatch(name));
+
     /// <summary>Returns whether the blocks directly under a heading are a list of unrelated commands.</summary>
     public static bool IsCommandList(MarkdownSection section) => MenuRegex().IsMatch(section.Name);
 

@@ -23,6 +23,9 @@ internal sealed partial class ShellTranscript
 
     public bool HasPrompts { get; }
 
+    /// <summary>Whether <see cref="Lines"/> are lines that started with <c>#</c>, which could also be comments.</summary>
+    public bool HasRootPrompts { get; private set; }
+
     /// <summary>The lines that a person would type, including comments.</summary>
     public List<string> Lines { get; } = [];
 
@@ -67,6 +70,7 @@ internal sealed partial class ShellTranscript
         var startsWithOutput = isJson || (starts is [{ Kind: ShellLineKind.Output }, ..] && !HasKnownCommand);
         if ((starts.Count == 0 || startsWithOutput) && lines.FindIndex(IsRootPrompt) is >= 0 and var rootPrompt)
         {
+            HasRootPrompts = true;
             Lines.AddRange(lines.Where(IsRootPrompt).Select(l => l.TrimStart()[2..]));
             _commandKinds.Add(ShellLineKind.Command);
             Ambiguity = $"the `#` on line {_firstLine + rootPrompt} could be a root prompt or a comment; replace it with `$` to run the command, or "
