@@ -15,14 +15,26 @@ namespace Cavra.Actors.Application.Investigations;
 public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentStore comments, ServiceAccountAuthorizer accounts)
 {
     /// <summary>The maximum number of commands in a draft. The run of each command is loaded in full.</summary>
-    public const int MaxCommands = 200;
+    public const int MaxCommands = NotebookHistoryReader.MaxCommands;
+
+    private const int PageSize = 200;
 
     public async Task<string> BuildMarkdownDraftAsync(Actor actor, StoredInvestigation stored, CancellationToken cancellationToken)
     {
         var (tenant, investigation) = (actor.Tenant, stored.Investigation);
         var timeline = new List<(DateTimeOffset At, object What)>();
-        var filter = new SessionFilter { ParentId = investigation.InvestigationId, Limit = MaxCommands, IncludeSteps = false };
-        foreach (var session in (await sessions.ListSessionsAsync(tenant, filter, cancellationToken)).Items)
+        var filter = new SessionFilter { ParentId = investigation.InvestigationId, Limit = PageSize, IncludeSteps = false };
+        var listed = new List<SessionView>();
+        for (var pages = 0; pages < MaxCommands / PageSize && (pages == 0 || filter.Cursor is not null); pages++)
+        {
+            var page = await sessions.ListSessionsAsync(tenant, filter, cancellationToken);
+            listed.AddRange(page.Items);
+            filter = filter with { Cursor = page.NextCursor };
+        }
+
+        if (filter.Cursor is not null)
+            timeline.Add((DateTimeOffset.MinValue, new DraftComment("Cavra", $"This draft covers only the last {MaxCommands} commands.")));
+        foreach (var session in listed.OrderBy(s => s.SessionId.Value))
         {
             if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, session.LastEventSeq, cancellationToken) is { } fullView)
                 timeline.AddRange(
@@ -80,6 +92,7 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
         {
             Runbook = isCommand ? null : session.RunbookId,
             Become = GetInput("become"),
+            Timeout = GetInput("timeout"),
             Cluster = GetInput("cluster"),
             Namespace = GetInput("namespace"),
             Block = isCommand && GetInput(NotebookBlockRef.IdInput) is { } block

@@ -15,6 +15,9 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
 {
     private const int MaxPrintedWords = 20_000;
 
+    // The regex engine rejects a pattern that is much longer.
+    private const int MaxTemplateLength = 1500;
+
     private readonly Dictionary<string, string> _namesByValue = alertValues.Where(a => a.Value.Length > 2)
         .GroupBy(a => a.Value, StringComparer.Ordinal)
         .ToDictionary(a => a.Key, a => a.First().Key, StringComparer.Ordinal);
@@ -91,6 +94,8 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     /// <summary>Returns the value entered for each placeholder, or null if the typed command does not match the template.</summary>
     private static Dictionary<string, string>? ExtractPlaceholderValues(string template, string typed)
     {
+        if (template.Length > MaxTemplateLength)
+            return template.Trim() == typed.Trim() ? [] : null;
         var (pattern, placeholders, position) = (new StringBuilder(@"\A"), MarkdownPlaceholderParser.FindBracketed(template).ToList(), 0);
         foreach (var (_, index, text) in placeholders)
         {

@@ -26,8 +26,8 @@ public static partial class MarkdownPlanReviewer
             return [];
         var code = page.Blocks.Where(b => b.Command is not null).ToList();
         var commands = code.FindAll(b => b is { Kind: MarkdownBlockKind.Command, Code.IsMarkedRun: false });
-        // Step fields and rollbacks show that the author wrote the block for Cavra.
-        var unprepared = commands.FindAll(b => b.Code!.Fields.Count == 0 && !HasRollback(code, b));
+        // A rollback shows that the author considered the block's effect. A setting such as a timeout does not.
+        var unprepared = commands.FindAll(b => !HasRollback(code, b));
         Assumption[] assumptions =
         [
             new(page.Blocks, b => DescribeOmission(page, b), "Some commands or code blocks in the document are not part of the plan",
@@ -46,7 +46,9 @@ public static partial class MarkdownPlanReviewer
                 "Some variables are not set by an earlier block, so a step may fail", "Set each variable in an earlier block, or replace it with a placeholder"),
             new(unprepared, b => DescribeInstructionToEdit(b.Introduction),
                 "The document says to edit some commands, but they will run exactly as written", "Replace the values that need editing with placeholders, such as <name>"),
-            new(unprepared.Where(b => !IsConfirmedByOperator(b)), DescribeChange,
+            new(code.Where(b => b.Kind is MarkdownBlockKind.Command or MarkdownBlockKind.Rollback), b => TypographyDetector.FindCharacter(b.Command!),
+                "Some commands contain characters that the shell treats as ordinary letters", "Replace them with ASCII spaces, quotes and hyphens"),
+            new(unprepared.Where(b => !IsConfirmedByOperator(b) && !HasField(b, "when")), DescribeChange,
                 "Some commands may make changes. They will run in document order, and the operator is not asked whether each one applies",
                 "If a command is optional or an alternative, start the sentence that introduces it with \"If\" or \"Optionally\""),
         ];
@@ -64,7 +66,9 @@ public static partial class MarkdownPlanReviewer
     }
 
     private static bool HasRollback(List<MarkdownBlock> code, MarkdownBlock block) =>
-        code.Find(b => b.Line > block.Line) is { Kind: MarkdownBlockKind.Rollback };
+        HasField(block, "rollback") || code.Find(b => b.Line > block.Line) is { Kind: MarkdownBlockKind.Rollback, Command.Length: > 0 };
+
+    private static bool HasField(MarkdownBlock block, string name) => block.Code!.Fields.Any(f => f.Name == name);
 
     // A question about a whole section does not show the operator each of its commands.
     private static bool IsConfirmedByOperator(MarkdownBlock block) =>
@@ -73,7 +77,7 @@ public static partial class MarkdownPlanReviewer
     private static string? DescribeChange(MarkdownBlock block)
     {
         var command = AdHocRunbookBuilder.ToStepCommand(MarkdownValueResolver.InsertSampleValues(block.Command!));
-        return ReadOnlyStepAnalyzer.AppearsReadOnly(command, PolicyData.Default) ? null : GetFirstLine(block.Command!);
+        return ReadOnlyStepAnalyzer.AppearsReadOnly(command, PolicyData.Default, isOnHosts: true) ? null : GetFirstLine(block.Command!);
     }
 
     // An unset variable in upper case is an error. One in lower case may belong to another language, such as awk or jq.

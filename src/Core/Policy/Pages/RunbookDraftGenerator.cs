@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
+using static Cavra.Actors.Policy.Pages.DraftText;
 
 namespace Cavra.Actors.Policy.Pages;
 
@@ -22,6 +23,9 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
 
     /// <summary>The user that the command ran as.</summary>
     public string? Become { get; init; }
+
+    /// <summary>The command's timeout, if it was not the default.</summary>
+    public string? Timeout { get; init; }
 
     /// <summary>The command that rolls this command back.</summary>
     public string? Rollback { get; init; }
@@ -64,12 +68,14 @@ public sealed record RunbookDraftSource(string Id, string Title, string Environm
 /// <summary>
 /// Drafts a Markdown runbook from an investigation. Each successful command appears once, after the comments that preceded it. Values from
 /// the alert or from earlier output become <c>&lt;name&gt;</c> placeholders. Comments become block quotes, so they are never parsed as
-/// commands.
+/// commands. A condition becomes a question heading, because <c>run</c> after a block's language removes every other kind of question.
 /// </summary>
 public static partial class RunbookDraftGenerator
 {
     private const int MaxTitleLength = 150;
     private const int MaxIdLength = 40;
+    private const string SearchNote =
+        "This step fails, and the run stops, if the search finds no match. If that is an acceptable result, add `|| true` to the search.";
 
     /// <summary>Derives a runbook ID from free text.</summary>
     public static string CreateRunbookId(string text)
@@ -90,9 +96,11 @@ public static partial class RunbookDraftGenerator
         AppendFrontMatter(page, source, singleHost);
         // Strip the question mark: under a question heading, the commands would be parsed as alternatives to choose from.
         page.Append(CultureInfo.InvariantCulture, $"\n# {ToSingleLine(source.Title).TrimEnd('?', ' ')}\n");
-        var seen = new HashSet<(string?, string?, string)>();
+        var seen = new HashSet<CommandIdentity>();
         var comments = new List<DraftComment>();
-        var blocks = new DraftBlockCatalog(source);
+        var finder = new DraftConditionFinder(source.Page ?? "");
+        var blocks = new DraftBlockCatalog(source, finder);
+        IReadOnlyList<string> conditions = [];
         foreach (var entry in source.Entries)
         {
             if (entry is DraftComment comment)
@@ -101,30 +109,50 @@ public static partial class RunbookDraftGenerator
                 continue;
             if (command.Succeeded && seen.Add(GetIdentity(command)))
             {
-                // A block that ran several times keeps its first position and its last wording.
+                // A block that ran several times keeps its first position and its last settings.
                 var latest = command.Block is null ? command : succeeded.FindLast(c => GetIdentity(c) == GetIdentity(command))!;
-                AppendStep(page, latest, comments, extractor, singleHost, blocks.Describe(latest, extractor)
-                    ?? DescribeTypedCommand(latest, extractor, pageCommands));
+                var step = blocks.Describe(latest, extractor) ?? DescribeTypedCommand(latest, extractor, pageCommands, finder);
+                ChangeConditions(page, conditions, step.Conditions);
+                conditions = step.Conditions;
+                AppendStep(page, latest, comments, extractor, singleHost, step);
                 comments.Clear();
             }
 
             extractor.RecordCommand(command);
         }
 
-        foreach (var comment in comments)
-            AppendComment(page, comment);
+        AppendComments(page, comments);
+        ChangeConditions(page, conditions, []);
         AppendOtherCommands(page, commands.Where(c => !c.Succeeded && !seen.Contains(GetIdentity(c))));
         return MarkCommandsAsSteps(page.ToString());
     }
 
-    private static (string?, string?, string) GetIdentity(DraftCommand command) =>
-        (command.Block?.Id ?? command.Text, command.Runbook, string.Join(' ', command.Hosts));
+    private static CommandIdentity GetIdentity(DraftCommand command) => new(
+        command.Block?.Id, command.Block?.Template ?? command.Text, command.Runbook, string.Join(' ', command.Hosts), command.Cluster,
+        command.Namespace, command.Become);
 
-    private static DraftStep DescribeTypedCommand(DraftCommand command, DraftPlaceholderExtractor extractor, List<PageFinding> pageCommands)
+    /// <summary>Ends the previous step's question and starts the next one. Steps with equal conditions share a question.</summary>
+    private static void ChangeConditions(StringBuilder page, IReadOnlyList<string> previous, IReadOnlyList<string> next)
+    {
+        if (previous.SequenceEqual(next, StringComparer.Ordinal))
+            return;
+        if (previous.Count > 0)
+            page.Append("\n### No\n");
+        if (next.Count == 0)
+            return;
+        var summary = MarkdownText.Truncate(ToSingleLine(MarkdownText.ToPlainText(next[^1])).TrimEnd(':', '.', '?'), MaxTitleLength);
+        page.Append(CultureInfo.InvariantCulture, $"\n## Does this apply: \"{summary}\"?\n");
+        foreach (var condition in next)
+            page.Append(FormatQuote(condition));
+        page.Append("\n### Yes\n");
+    }
+
+    private static DraftStep DescribeTypedCommand(
+        DraftCommand command, DraftPlaceholderExtractor extractor, List<PageFinding> pageCommands, DraftConditionFinder finder)
     {
         var text = command.Text ?? "";
         return pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, text)) is { } pageCommand
-            ? new(pageCommand.Heading, "sh", extractor.ApplyTemplate(pageCommand.Text, text))
+            ? new(pageCommand.Heading, "sh", extractor.ApplyTemplate(pageCommand.Text, text)) { Conditions = finder.FindConditions(pageCommand.Line) }
             : new("", "sh", extractor.ParameterizeCommand(text));
     }
 
@@ -134,8 +162,8 @@ public static partial class RunbookDraftGenerator
         var lines = page.Split('\n');
         foreach (var block in MarkdownPageReader.Read(page)?.Blocks ?? [])
         {
-            var isPlainStep = block is { Kind: not (MarkdownBlockKind.Ignored or MarkdownBlockKind.Unclear), Conditions.IsEmpty: true }
-                && !block.Placeholders.Any(p => p.IsGuessed);
+            var isPlainStep = block is { Kind: not (MarkdownBlockKind.Ignored or MarkdownBlockKind.Unclear) }
+                && block.Conditions.All(c => !c.Question.Answers.IsEmpty) && !block.Placeholders.Any(p => p.IsGuessed);
             if (!isPlainStep && block.CodeBlockLine is { } line && line <= lines.Length && lines[line - 1] is ['`', .., 's', 'h'])
                 lines[line - 1] += " run";
         }
@@ -155,9 +183,9 @@ public static partial class RunbookDraftGenerator
 
     private static void AppendFrontMatter(StringBuilder page, RunbookDraftSource source, string? singleHost)
     {
-        page.Append(CultureInfo.InvariantCulture, $"---\nrunbook:\n  id: {source.Id}\n  environments: [{source.Environment}]\n");
+        page.Append(CultureInfo.InvariantCulture, $"---\nrunbook:\n  id: {FormatYaml(source.Id)}\n  environments: [{source.Environment}]\n  sequential: true\n");
         if (singleHost is not null)
-            page.Append(CultureInfo.InvariantCulture, $"  inputs: [{{name: server, type: hosts, default: {singleHost}}}]\n");
+            page.Append(CultureInfo.InvariantCulture, $"  inputs: [{{name: server, type: hosts, default: {FormatYaml(singleHost)}}}]\n");
         page.Append("---\n");
     }
 
@@ -174,35 +202,44 @@ public static partial class RunbookDraftGenerator
         }
 
         var (script, heading) = (step.Script, ToSingleLine(step.Heading).TrimEnd('?', ' '));
-        page.Append(CultureInfo.InvariantCulture, $"\n## {(heading.Length > 0 ? heading : FormatHeading(script))}\n");
-        if (step.Introduction is { } introduction)
-            page.Append(CultureInfo.InvariantCulture, $"\n> {introduction.Replace("\n", "\n> ", StringComparison.Ordinal)}\n");
+        var level = step.Conditions.Count > 0 ? "####" : "##";
+        page.Append(CultureInfo.InvariantCulture, $"\n{level} {(heading.Length > 0 ? heading : FormatHeading(script))}\n");
+        if (step.Introduction is { } introduction && !step.Conditions.Contains(introduction))
+            page.Append(FormatQuote(introduction));
         AppendComments(page, comments);
-        var options = step.Options.ToList();
-        if (command.Hosts is { IsDefaultOrEmpty: false } hosts)
-            options.Add("# hosts: " + (hosts is [var only] ? FormatHost(only) : $"[{string.Join(", ", hosts.Select(FormatHost))}]"));
-        if (command.Cluster is { } cluster)
-            options.Add("# cluster: " + cluster);
-        if (command.Namespace is { } kubeNamespace)
-            options.Add("# namespace: " + kubeNamespace);
-        if (command.Become is { } account)
-            options.Add("# become: " + account);
-        if (command.NoRollbackReason is not null)
-            options.Add("# irreversible: true");
-        if (command.Rollback == AutomaticRollback.Keyword)
-            options.Add("# rollback: auto");
-        AppendCodeBlock(page, step.Shell, options, script);
+        if (FailsWithoutMatch(script))
+            page.Append(FormatQuote(SearchNote));
+        AppendCodeBlock(page, step.Shell, [.. step.Options, .. FormatOptions(command, singleHost)], script);
         if (command.Rollback == AutomaticRollback.Keyword)
             return;
         if (command.NoRollbackReason is { } reason)
             page.Append(CultureInfo.InvariantCulture, $"\n> No rollback: {ToSingleLine(reason)}\n");
         else if (command.Rollback is { } rollback)
             AppendRollback(page, step.Shell, extractor.ParameterizeCommand(rollback), text.Split().Except(script.Split(), StringComparer.Ordinal));
-        else if (!ReadOnlyStepAnalyzer.AppearsReadOnly(MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default))
+        else if (!ReadOnlyStepAnalyzer.AppearsReadOnly(
+            MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default, isOnHosts: !command.Hosts.IsDefaultOrEmpty))
             AppendCodeBlock(page, step.Shell, ["# rollback"], "");
-
-        string FormatHost(string host) => host == singleHost ? "<server>" : host;
     }
+
+    private static IEnumerable<string> FormatOptions(DraftCommand command, string? singleHost)
+    {
+        if (command.Hosts is [var only])
+            yield return "# hosts: " + (only == singleHost ? "<server>" : FormatYaml(only));
+        else if (command.Hosts.Length > 1)
+            yield return $"# hosts: [{string.Join(", ", command.Hosts.Select(FormatYaml))}]";
+        (string Name, string? Value)[] fields =
+            [("cluster", command.Cluster), ("namespace", command.Namespace), ("become", command.Become), ("timeout", command.Timeout)];
+        foreach (var (name, value) in fields.Where(f => f.Value is not null))
+            yield return $"# {name}: {FormatYaml(value!)}";
+        if (command.NoRollbackReason is not null)
+            yield return "# irreversible: true";
+        if (command.Rollback == AutomaticRollback.Keyword)
+            yield return "# rollback: auto";
+    }
+
+    /// <summary>Returns whether a search decides a command's exit code. It found a match during the incident, but may not next time.</summary>
+    private static bool FailsWithoutMatch(string script) =>
+        MarkdownRunbookHeuristics.GetCommandLines(script).Any(line => FinalSearchRegex().IsMatch(QuotedTextRegex().Replace(line, "x")));
 
     /// <summary>Appends a rollback block, which is left empty if the rollback refers to a value that was replaced by a placeholder.</summary>
     /// <param name="replacedWords">The words of the command that were replaced by placeholders.</param>
@@ -212,7 +249,7 @@ public static partial class RunbookDraftGenerator
         var isIncidentSpecific = replacedWords.Select(word => word.TrimEnd('/').Split('/')[^1])
             .Any(name => name.Length > 0 && rollback.Contains(name, StringComparison.Ordinal));
         if (isIncidentSpecific)
-            page.Append(CultureInfo.InvariantCulture, $"\n> Rollback used in the investigation: {string.Join("\n> ", rollback.Split('\n'))}\n");
+            page.Append(FormatQuote($"Rollback used in the investigation: {rollback}"));
         AppendCodeBlock(page, shell, ["# rollback"], isIncidentSpecific ? "" : rollback);
     }
 
@@ -238,27 +275,32 @@ public static partial class RunbookDraftGenerator
             return;
         page.Append("\n## Other commands from the investigation\n");
         foreach (var line in lines)
-            page.Append(CultureInfo.InvariantCulture, $"\n> {string.Join("\n> ", line.Split('\n'))}\n");
+            page.Append(FormatQuote(line));
     }
 
     private static void AppendComments(StringBuilder page, IEnumerable<DraftComment> comments)
     {
         foreach (var comment in comments)
-            AppendComment(page, comment);
+            page.Append(FormatQuote($"{comment.Text.Trim()} ({comment.Author})"));
     }
-
-    private static void AppendComment(StringBuilder page, DraftComment comment) =>
-        page.Append(CultureInfo.InvariantCulture,
-            $"\n> {string.Join("\n> ", comment.Text.ReplaceLineEndings("\n").Trim().Split('\n'))} ({comment.Author})\n");
 
     private static string FormatHeading(string script)
     {
-        var name = AdHocRunbookBuilder.FormatStepName(script).Replace('`', '\'');
+        var name = AdHocRunbookBuilder.FormatStepName(script.ReplaceLineEndings("\n")).Replace('`', '\'');
         return $"`{(name.Length <= MaxTitleLength ? name : name[..(MaxTitleLength - 4)] + " ...")}`";
     }
 
-    private static string ToSingleLine(string text) =>
-        string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).TrimStart('#', ' ');
+    /// <summary>Commands with the same identity are repetitions, and become one step.</summary>
+    private sealed record CommandIdentity(
+        string? Block, string? Text, string? Runbook, string Hosts, string? Cluster, string? Namespace, string? Become);
+
+    // Matches grep at the end of a pipeline, unless a condition or `||` handles its exit code.
+    [GeneratedRegex(@"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s([^|;&]|>&|&>)*(;|$)",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex FinalSearchRegex();
+
+    [GeneratedRegex("""'[^']*'|"(?!\$\()[^"]*"|\\.""", RegexOptions.None, 1000)]
+    private static partial Regex QuotedTextRegex();
 
     [GeneratedRegex("[^a-z0-9]+", RegexOptions.None, 1000)]
     private static partial Regex InvalidIdCharactersRegex();

@@ -50,8 +50,8 @@ public static class ReadOnlyStepAnalyzer
             && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program));
 
     /// <summary>Returns whether a standalone command seems to have no side effects. This is not a proof, so use it only for advice.</summary>
-    internal static bool AppearsReadOnly(StepCommand command, PolicyData data) =>
-        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command, isOnHosts: false, tools: data.Tools), data) is not null;
+    internal static bool AppearsReadOnly(StepCommand command, PolicyData data, bool isOnHosts) =>
+        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command, isOnHosts, tools: data.Tools), data) is not null;
 
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>

@@ -144,13 +144,13 @@ public sealed class NotebookBuilderTests
     [Fact]
     public void Draft_BlocksThatRan_IsValidRunbookWithPlaceholdersAndCredentials()
     {
-        const string page = "## Rollback?\n\nFor example:\n\n```bash\n[[ -d /srv/<app> ]] && echo $ZONE\n```\n\n```sh\necho <token> | wc -c\n```";
+        const string page = "## Zone?\n\nFor example:\n\n```bash\n[[ -d /srv/<app> ]] && echo $ZONE\n```\n\n```sh\necho <token> | wc -c\n```";
         var commands = GetBlocks(page, new("app", "shop", null), new("$ZONE", "fra", null), new("token", null, "sealed")).Select(block =>
             new DraftCommand(block.Command, []) { Block = new(block.Id, block.Shell, NotebookBuilder.CreateDraftTemplate(block, block.Command)) });
 
         var draft = RunbookDraftGenerator.GenerateMarkdown(new("rb-a", "Disk", "dev", [.. commands]) { Page = page, SecretVariables = ["input_token"] });
 
-        draft.ShouldContain("## Rollback\n\n> For example:\n\n```bash run\nZONE=\"<zone>\"\n[[ -d /srv/<app> ]] && echo $ZONE\n```");
+        draft.ShouldContain("## Zone\n\n> For example:\n\n```bash\nZONE=\"<zone>\"\n[[ -d /srv/<app> ]] && echo $ZONE\n```");
         draft.ShouldContain("# credentials: [{id: cred-token, env: input_token}]\necho \"${input_token}\" | wc -c\n");
         var loaded = RunbookLoader.Load(draft, RunbookFormat.Markdown);
         loaded.Problems.ShouldBeEmpty(draft);

@@ -14,6 +14,9 @@ public sealed class MarkdownPlanReviewerTests
     [InlineData("```sh\nkubectl logs $pod\n```", "so a step may fail: line 7 ($pod)")]
     [InlineData("Adjust the namespace:" + Read, "edit some commands, but they will run exactly as written: line 9")]
     [InlineData("To free the slot, run:\n\n```sh\nkubectl delete job backup\n```", "whether each one applies: line 9 (kubectl delete job backup)")]
+    [InlineData("```sh\n# timeout: 1h\nkubectl delete job backup\n```", "whether each one applies: line 8 (kubectl delete job backup)")]
+    [InlineData("```sh\n# hosts: role=web\nservice web restart\n```\n\n```sh\n# rollback\n```", "whether each one applies: line 8")]
+    [InlineData("```sh\nkubectl get pods -l \u201Capp\u201D\n```", "ordinary letters: line 7 (a curly quote (U+201C))")]
     [InlineData("Run `kubectl drain node` first." + Read, "not part of the plan: line 6 (kubectl drain node)")]
     [InlineData("```sql\nVACUUM;\n```" + Read, "not part of the plan: line 7 (VACUUM;)")]
     [InlineData("- Set the size:\n  ```yaml\n  size: 1\n  ```" + Read, "not part of the plan: line 8 (size: 1)")]
@@ -32,7 +35,7 @@ public sealed class MarkdownPlanReviewerTests
     [InlineData("```sh\nns=shop\n```\n\n```sh\nkubectl -n $ns logs <pod> | base64 -d\n```\n\n```text\nready\n```")]
     [InlineData("If it is stuck:\n\n```sh\nkubectl delete job backup\n```")]
     [InlineData("```sh run\nreboot worker-3\n```\n\n```sql ignore\nVACUUM;\n```")]
-    [InlineData("```sh\n# hosts: web-1\nservice web restart\n```")]
+    [InlineData("```sh\n# hosts: web-1\nsudo du -sh /var/log\n```")]
     [InlineData("```sh\nkubectl cordon <node>\n```\n\n```sh\n# rollback\nkubectl uncordon <node>\n```")]
     public void FindWarnings_ClearPage_HasNone(string markdown) => MarkdownPlanReviewer.FindWarnings(CreatePage(markdown, "")).ShouldBeEmpty();
 

@@ -21,7 +21,7 @@ public sealed class RunbookDraftGeneratorTests
             new DraftCommand("gzip /data/logs/app.log.1", ["web-2"]),
             new DraftCommand("df -h /data", ["web-2"]));
 
-        page.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [prod]\n  inputs: [{name: server, type: hosts, default: web-2}]\n---\n\n# Checkout is slow\n");
+        page.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [prod]\n  sequential: true\n  inputs: [{name: server, type: hosts, default: web-2}]\n---\n\n# Checkout is slow\n");
         page.ShouldContain("```sh\n# hosts: <server>\ngzip <path>\n```\n\n```sh\n# rollback\n```\n");
         page.ShouldContain("## Other commands from the investigation\n\n> ls /nowhere\n");
         var problems = RunbookLoader.Load(page, RunbookFormat.Markdown).Problems;

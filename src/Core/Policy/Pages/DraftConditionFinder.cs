@@ -1,0 +1,52 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Notebooks;
+using Cavra.Actors.Runbooks.Pages;
+
+namespace Cavra.Actors.Policy.Pages;
+
+/// <summary>
+/// Finds the conditions that a document states for a command. A command that applied to one incident may not apply to the next, so the
+/// draft must ask. This also covers the commands that a runbook would ignore, such as inline code.
+/// </summary>
+internal sealed partial class DraftConditionFinder(string page)
+{
+    private const int MaxConditionLength = 1000;
+
+    private readonly ImmutableArray<MarkdownBlock> _blocks = MarkdownPageReader.Read(DirectiveUnwrapper.Unwrap(page))?.Blocks ?? [];
+
+    /// <summary>Returns the conditions of the command at a line, outermost first.</summary>
+    public List<string> FindConditions(int line)
+    {
+        var before = _blocks.Where(b => (b.CodeBlockLine ?? b.Line) <= line).ToList();
+        if (before is not [.., var block])
+            return [];
+        IEnumerable<string> texts = block.CodeBlockLine is null
+            ? [block.Text]
+            : before.SkipLast(1).Reverse().TakeWhile(b => b is { CodeBlockLine: null, Kind: not MarkdownBlockKind.Heading }).Reverse()
+                .Select(b => b.Text).Append(block.Introduction);
+        var ofListItems = block.Conditions.Where(c => c.Question.IsFromParagraph).Select(c => c.Question.Text);
+        var conditions = block.Section.GetPath().Select(DescribeSection).OfType<string>().Concat(ofListItems.Concat(texts).Where(StatesCondition))
+            .Select(text => MarkdownText.Truncate(ListMarkerRegex().Replace(text, "").Trim(), MaxConditionLength));
+        return [.. conditions.Distinct(StringComparer.Ordinal)];
+    }
+
+    private static string? DescribeSection(MarkdownSection section) => section.Condition is { Question: { Answers.IsEmpty: false } question }
+        ? $"{question.Text} {section.Name}"
+        : section.Level > 0 && (MarkdownSectionClassifier.StatesCondition(section) || ConditionRegex().IsMatch(section.Name)) ? section.Name : null;
+
+    private static bool StatesCondition(string text) => CodeRegex().Replace(MarkdownText.Truncate(text, 4 * MaxConditionLength), "code") is var prose
+        && (MarkdownRunbookHeuristics.StatesCondition(prose) || ConditionRegex().IsMatch(prose));
+
+    // "Check if it is running" describes the command. It is not a condition.
+    [GeneratedRegex(
+        @"(?<!\b(check|checks|checking|see|verify|test|determine|confirm|know|out|show|shows|even|as)\s+)\bif\b"
+            + @"|\b(unless|otherwise|in case|last resort|optional(ly)?|alternative(ly)?|only (when|after|on|for)|failing that|(when|as) (needed|necessary|required))\b"
+            + @"|(^|[.!]\s)\W*(should (the|it|this|that|you|there)|still)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ConditionRegex();
+
+    [GeneratedRegex("`[^`]*`", RegexOptions.None, 1000)]
+    private static partial Regex CodeRegex();
+
+    [GeneratedRegex(@"\A\s*(\d+[.)]|[-*+>])\s+", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ListMarkerRegex();
+}
