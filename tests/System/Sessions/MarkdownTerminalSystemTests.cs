@@ -81,7 +81,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
         approval.ShouldContain($"export ZONE={value}");
         replayed.ShouldContain($"export ZONE={value}");
         (await VaultInstallationFixture.DumpDatabaseAsync(installation) + await ReadLockedFileAsync(journal)).ShouldNotContain(value);
-        (await ReadEvidenceAsync(run)).Split(value).Length.ShouldBe(2, "only the approval shows the value");
+        (await ReadEvidenceAsync(run)).Split(value).Length.ShouldBe(3, "only the approval shows the value, in two variables");
     }
 
     [Fact]
