@@ -36,6 +36,17 @@ public class ReadOnlyStepMessageTests
     }
 
     [Fact]
+    public void StepResult_UnknownOutcomeOfPreview_AsksForNoReview()
+    {
+        var change = Running(2, "touch") with { Preview = new(new() { Argv = ["terraform", "plan"] }, [], "{{steps.look.effect}}") };
+        var scenario = Start(Plan(Running(1, "terraform") with { StepId = "look" }, change));
+
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Unknown, null, StepReason.Timeout));
+
+        scenario.Current.Detail.ShouldNotBeNull().ShouldContain("it only reads");
+    }
+
+    [Fact]
     public void StepResult_UnknownOutcomeOfScheduledReadAfterAChange_Pauses()
     {
         var scenario = Start(Plan(Running(1, "touch"), Running(2, "grep")), isScheduled: true).SucceedStep();

@@ -6,12 +6,12 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Determines which of a run's steps can have changed something, so that no message attributes changes to a read.</summary>
 internal static class RunChangeAnalyzer
 {
-    /// <summary>Returns whether the step can make changes. Without a policy, only steps that the worker restricts to reading cannot.</summary>
+    /// <summary>Returns whether the step can make changes. Previews and steps that the worker restricts to reading never do.</summary>
     public static bool CanMakeChanges(SessionTurn turn, int number)
     {
         var plan = turn.Session.Plan;
         var step = plan.Steps[number - 1];
-        if (step.EnforceReadOnly || step.IsDryRun) return false;
+        if (step.EnforceReadOnly || (step.StepId is { } id && plan.Steps.Any(s => s.Preview?.PreviewStepId == id))) return false;
         return turn.DecisionContext.Policy is not { } policy || StepEffectAnalyzer.CanMakeChanges(step, plan.EnvironmentProfile, policy);
     }
 
