@@ -14,6 +14,7 @@ internal static class KubeRbacCommand
             HelpName = "NAME",
         };
         var readOnly = new Option<bool>("--read-only") { Description = "Grant only read access. Previews and dry runs will not work, because they need write access." };
+        var manageRoles = new Option<bool>("--manage-roles") { Description = "Also allow changing Roles and RoleBindings, which many Helm charts contain" };
         var impersonate = new Option<bool>("--impersonate") { Description = "Grant the permissions required to impersonate users (needed if you add the cluster with --impersonate)" };
         var users = new Option<string[]>("--user")
         {
@@ -27,7 +28,7 @@ internal static class KubeRbacCommand
         };
         var command = new Command("rbac", "Print the Kubernetes manifest that gives Cavra access to a cluster\nTo apply the manifest, pipe the output to `kubectl apply -f -`.")
         {
-            namespaces, readOnly, impersonate, users, account,
+            namespaces, readOnly, manageRoles, impersonate, users, account,
         };
         command.SetAction(parsed =>
         {
@@ -35,6 +36,7 @@ internal static class KubeRbacCommand
             {
                 Namespaces = [.. (parsed.GetValue(namespaces) ?? []).SelectMany(list => list.Split(',')).Distinct(StringComparer.Ordinal)],
                 IsReadOnly = parsed.GetValue(readOnly),
+                ManagesRoles = parsed.GetValue(manageRoles),
                 Impersonates = parsed.GetValue(impersonate),
                 Users = [.. parsed.GetValue(users) ?? []],
                 ExistingAccount = parsed.GetValue(account) is { } text ? ParseAccount(text) : null,
@@ -43,6 +45,8 @@ internal static class KubeRbacCommand
                 throw new CliFailureException($"--namespace '{invalid}' is not a valid namespace name.", ExitCodes.Usage);
             if (manifest is { Users.IsEmpty: false, Impersonates: false })
                 throw new CliFailureException("--user requires --impersonate.", ExitCodes.Usage);
+            if (manifest is { IsReadOnly: true, ManagesRoles: true })
+                throw new CliFailureException("--manage-roles cannot be combined with --read-only.", ExitCodes.Usage);
             context.Out.Write(manifest.ToYaml());
             return ExitCodes.Ok;
         });

@@ -45,10 +45,21 @@ internal sealed record KubeRbacManifest
           - {apiGroups: [""], resources: [nodes], verbs: [patch, update]}
         """;
 
+    private const string NamespaceReadRules = """
+          # The types that the edit role cannot read. Helm reads a chart's roles, and Cavra looks for dependents before a deletion.
+          - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [get, list, watch]}
+          - {apiGroups: [""], resources: [podtemplates], verbs: [get, list, watch]}
+          - {apiGroups: [storage.k8s.io], resources: [csistoragecapacities], verbs: [get, list, watch]}
+          - {apiGroups: [resource.k8s.io], resources: [resourceclaims, resourceclaimtemplates], verbs: [get, list, watch]}
+        """;
+
     /// <summary>The only namespaces to grant access in. Empty means the whole cluster.</summary>
     public ImmutableArray<string> Namespaces { get; init; } = [];
 
     public bool IsReadOnly { get; init; }
+
+    /// <summary>Whether steps can change Roles and RoleBindings. Kubernetes lets them grant only permissions that they have.</summary>
+    public bool ManagesRoles { get; init; }
 
     /// <summary>Whether the account only impersonates, and the impersonated group has the permissions.</summary>
     public bool Impersonates { get; init; }
@@ -74,9 +85,16 @@ internal sealed record KubeRbacManifest
         if (ExistingAccount is null)
             yield return AccountDocuments;
         // The role is part of the binding's name, because Kubernetes does not allow changing the role of an existing binding.
-        var role = IsReadOnly ? "view" : "edit";
+        var role = IsReadOnly ? "view" : ManagesRoles ? "admin" : "edit";
         foreach (var space in Namespaces.Cast<string?>().DefaultIfEmpty())
             yield return FormatBinding("cavra-" + role, role, space, StepSubject);
+        if (!IsReadOnly)
+        {
+            yield return FormatRole("cavra-reader", NamespaceReadRules);
+            foreach (var space in Namespaces.Cast<string?>().DefaultIfEmpty())
+                yield return FormatBinding("cavra-reader", "cavra-reader", space, StepSubject);
+        }
+
         string?[] rules = [ApiServiceRule, Namespaces.IsEmpty ? ClusterReadRules : null, Namespaces.IsEmpty && !IsReadOnly ? NodeWriteRule : null];
         yield return FormatRole("cavra-cluster", string.Join('\n', rules.OfType<string>()));
         yield return FormatBinding("cavra-cluster", "cavra-cluster", null, StepSubject);
