@@ -15,6 +15,9 @@ internal static class NextActionFormatter
         if (RunAnswerCommand.FindStepAwaitingAnswer(session) is { } step)
             return [$"to continue: {RunAnswerCommand.FormatAnswerCommand(session, step)}   # to see the question: {CliExecutable.Name} run show {id}"];
         var choices = session.GetItems("directives").Select(d => (Command: FormatCommand(session, d.GetText("directive")), Effect: d.GetText("effect")))
+            .Concat(session.GetItems("directives").Where(d => d.GetText("conflict_id").Length > 0).Select(d => (
+                Command: $"rollback {id} --restore-anyway {d.GetText("conflict_id")}",
+                Effect: $"overwrite the changes shown by '{CliExecutable.Name} run logs {id} --step {d.GetText("conflict_step")}'")))
             .Select(choice => $"  {CliExecutable.Name} run {choice.Command} -r REASON  # {choice.Effect}").ToList();
         // Servers on earlier releases do not report which actions they accept.
         return choices.Count == 0 ? [$"to see how to continue: {CliExecutable.Name} run directive --help"] : ["to continue, run one of:", .. choices];

@@ -59,8 +59,14 @@ internal static class RunControlCommands
             Description = "Roll back only this step (default: all steps that ran, in reverse order)",
             HelpName = "N",
         };
-        return CreateControlCommand(context, "rollback", "Roll back the changes made by an active run", [step], call => json =>
+        var conflict = new Option<string?>("--restore-anyway")
         {
+            Description = "Overwrite the changes by others that stopped an automatic rollback. The rollback's output shows them, with the conflict's ID.",
+            HelpName = "CONFLICT",
+        };
+        return CreateControlCommand(context, "rollback", "Roll back the changes made by an active run", [step, conflict], call => json =>
+        {
+            if (call.GetValue(conflict) is { } id) json.WriteString("restore_anyway", id);
             if (call.GetValue(step) is { } number) json.WriteNumber("step_number", number);
         });
     }

@@ -65,7 +65,12 @@ internal sealed class SessionCommandRequestHandler(
     public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body)) { Actor = actor };
 
     public static RollBackSession ReadRollbackCommand(JsonBody body, Actor actor) =>
-        new(body.ReadInt32("step_number", "Roll back only this step", int.MinValue, int.MaxValue), ReadReason(body)) { Actor = actor };
+        new(body.ReadInt32("step_number", "Roll back only this step", int.MinValue, int.MaxValue), ReadReason(body))
+        {
+            Actor = actor,
+            AcceptedConflictId = body.ReadName("restore_anyway",
+                "The 'conflict_id' of the paused run's rollback directive. The rollback then overwrites the changes that its output showed", MaxNameLength),
+        };
 
     /// <summary>Reads a command from the request body, authorizes it, executes it on the session and writes the response.</summary>
     public async Task ExecuteCommandAsync(HttpContext context, int successStatus, Func<JsonBody, Actor, SessionCommand> readCommand)

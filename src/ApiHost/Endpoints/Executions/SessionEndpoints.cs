@@ -141,7 +141,11 @@ internal sealed class SessionEndpoints(
             .RequireAuthorization(AccessPolicies.Operator);
         // Responds with 202 because the rollback commands run after the response is sent.
         MapCommand("rollback", SessionCommandRequestHandler.ReadRollbackCommand,
-            CreateRouteDocWithReason("Roll back one step, or all executed steps in reverse order") with { Status = 202 })
+            CreateRouteDocWithReason("Roll back one step, or all executed steps in reverse order") with
+            {
+                Status = 202,
+                ErrorCodes = [ApiError.AlreadyEnded, ApiError.NoSuchConflict],
+            })
             .RequireAuthorization(AccessPolicies.Operator);
 
         IEndpointConventionBuilder MapCommand(string verb, Func<JsonBody, Actor, SessionCommand> readCommand, RouteDoc doc) =>

@@ -49,5 +49,7 @@ export function useCommands() {
     direct: (session: number, directive: 'retry' | 'rollback' | 'resume' | 'cancel', reason: string) =>
       shown(post('/api/v1/executions/{id}/directive', { params: of(session), body: { directive, reason } })),
     rollBack: (session: number, reason: string, step?: number) => shown(post('/api/v1/executions/{id}/rollback', { params: of(session), body: { reason, step_number: step } })),
+    restoreAnyway: (session: number, reason: string, conflict: string) =>
+      shown(post('/api/v1/executions/{id}/rollback', { params: of(session), body: { reason, restore_anyway: conflict } })),
   }
 }

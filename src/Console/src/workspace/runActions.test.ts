@@ -6,7 +6,7 @@ import { actionsOf } from './runActions'
 const hosts = (...states: StepHost['state'][]) => states.map((state, n) => ({ host: `web-${n + 1}`, state }))
 const run = (state: Session['state'], steps: object[], more: object = {}) =>
   ({ session_id: 7, state, reason: null, steps: steps.map((s, n) => ({ step_number: n + 1, state: 'pending', rollback: null, ask: null, ...s })), ...more }) as unknown as Session
-const commands = () => ({ pause: vi.fn(), direct: vi.fn(), cancel: vi.fn(), rollBack: vi.fn() }) as unknown as ReturnType<typeof useCommands>
+const commands = () => ({ pause: vi.fn(), direct: vi.fn(), cancel: vi.fn(), rollBack: vi.fn(), restoreAnyway: vi.fn() }) as unknown as ReturnType<typeof useCommands>
 const words = (session: Session) => {
   const { next, rest } = actionsOf(session, commands())
   return [next?.word, ...rest.map((r) => r.word)]
@@ -52,6 +52,14 @@ describe('a paused run', () => {
   it('whose rollback failed offers that again first', () => {
     const session = run('paused', undone, { reason: 'rollback_failed', ...accepts(['rollback', [1]], ['retry', [2]], ['resume', [2]], ['cancel', []]) })
     expect(words(session)).toEqual(['Retry rollback', 'Retry step 2', 'Skip step 2', 'Cancel run'])
+  })
+  it('whose rollback has a conflict offers to restore anyway, for that conflict only', () => {
+    const asked = commands()
+    const directives = [{ directive: 'rollback', steps: [1], effect: '', conflict_id: '0a1b', conflict_step: 1 }]
+    const { next, rest } = actionsOf(run('paused', undone, { reason: 'rollback_failed', directives }), asked)
+    expect([next?.word, ...rest.map((r) => r.word)]).toEqual(['Retry rollback', 'Restore anyway', 'Cancel run'])
+    void rest[0]?.ask.run('why', '')
+    expect(asked.restoreAnyway).toHaveBeenCalledWith(7, 'why', '0a1b')
   })
   it('that a person paused is resumed, also after steps that it went on without', () => {
     expect(words(run('paused', undone, accepts(['resume', [1, 2]], ['retry', [1, 2]])))).toEqual(['Resume', 'Retry steps 1, 2', 'Cancel run'])

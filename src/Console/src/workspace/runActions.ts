@@ -49,7 +49,7 @@ export function actionsOf(session: Session, run: Commands): RunActions {
     },
   }
   if (isPaused) {
-    const all = accepted.map((d) => directed(session, run, d, hosts))
+    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(id, run, d)])
     // The answer to a question stands below, and comes first.
     return openQuestion(session) ? { next: undefined, rest: [...all, cancel] } : { next: all[0], rest: [...all.slice(1), cancel] }
   }
@@ -127,6 +127,14 @@ const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollou
     run: (reason) => run.rollBack(id, reason),
   },
 })
+
+/** Offered only while an automatic rollback is paused at a change by somebody else. */
+function restoreAnywayActions(id: number, run: Commands, { conflict_id: conflict, conflict_step: step }: Directive): RunAction[] {
+  if (!conflict) return []
+  const effect = `The output of step ${step} shows the changes by others that will be overwritten, as conflict ${conflict}. If the difference has changed, the run pauses again. Otherwise, the rollback continues and the run is marked as failed.`
+  const ask = { title: `Restore the objects of step ${step} anyway?`, effect, verb: 'Restore anyway', danger: true, run: (reason: string) => run.restoreAnyway(id, reason, conflict) }
+  return [{ word: 'Restore anyway', ask }]
+}
 
 const mostNamed = 3
 const stepsWord = (told: Directive): string => (told.steps.length > mostNamed ? `${told.step_count ?? told.steps.length} steps` : stepsText(told))

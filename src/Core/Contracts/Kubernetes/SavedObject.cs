@@ -20,6 +20,12 @@ public sealed record SavedObject(long Position, byte[] Content)
     /// <summary>The number of positions that are reserved for each attempt of a step.</summary>
     public const int PositionsPerAttempt = 1_000_000;
 
+    /// <summary>The output in which a failed rollback reports the ID of its conflict, a hash of the difference that it showed.</summary>
+    public const string ConflictOutputName = "conflict";
+
+    /// <summary>The maximum length of a conflict's ID.</summary>
+    public const int MaxConflictIdLength = 64;
+
     /// <summary>Returns the position of an attempt's change. Changes are numbered from 1.</summary>
     public static long GetPosition(int attempt, int change) => ((long)attempt * PositionsPerAttempt) + change;
 

@@ -137,7 +137,11 @@ public sealed record CancelSession(string Reason, bool Backout = false) : Sessio
 
 /// <summary>Rolls back one step, or all executed steps in reverse order.</summary>
 [GenerateSerializer, Alias("cavra.rollback-session"), Immutable]
-public sealed record RollBackSession(int? StepNumber, string Reason) : SessionCommand;
+public sealed record RollBackSession(int? StepNumber, string Reason) : SessionCommand
+{
+    /// <summary>The conflict of an automatic rollback to overwrite, or null to overwrite none.</summary>
+    [Id(2)] public string? AcceptedConflictId { get; init; }
+}
 
 /// <summary>The result of a command sent to a run.</summary>
 [GenerateSerializer, Alias("cavra.session-reply"), Immutable]

@@ -101,6 +101,15 @@ public sealed record DirectiveView(DirectiveKind Directive, string Effect, Immut
 {
     /// <summary>The total number of steps. Present only if the brief form lists just the first steps (additive).</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
+
+    /// <summary>
+    /// Present if an automatic rollback stopped at a change by somebody else. The step's output shows the difference. To overwrite that change,
+    /// send this ID as <c>restore_anyway</c> in a rollback request.
+    /// </summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ConflictId { get; init; }
+
+    /// <summary>The step whose rollback has the conflict.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? ConflictStep { get; init; }
 }
 
 /// <summary>A requested pause or rollback that is waiting for running work to finish.</summary>

@@ -169,6 +169,10 @@ public sealed record CommandFrame : SessionFrame
     /// <summary>For a rollback, the shell variables that were set by the step being rolled back. They are included in the digest.</summary>
     [Id(21), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> ShellChanges { get; init; }
+
+    /// <summary>The conflict that an automatic rollback may overwrite. A worker that ignores it reports the conflict again.</summary>
+    [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AcceptedConflictId { get; init; }
 }
 
 /// <summary>A step's rollback.</summary>

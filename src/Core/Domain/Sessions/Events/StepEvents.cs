@@ -285,6 +285,10 @@ internal sealed record RollbackStarted : ReasonedEvent
     /// <summary>The reason for pausing the run after the rollback, if the run will pause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionReason? Cause { get; init; }
+
+    /// <summary>The conflict that an operator allowed this rollback to overwrite ("restore anyway").</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AcceptedConflictId { get; init; }
 }
 
 /// <summary>Recorded when the rollback of a step finishes, whether or not it succeeded.</summary>
@@ -292,4 +296,8 @@ internal sealed record RollbackCompleted : RunEnded
 {
     public override string Type => EventTypes.RollbackCompleted;
     public StepReason? Reason { get; init; }
+
+    /// <summary>Identifies the difference in the output, if an automatic rollback stopped at a change by somebody else.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ConflictId { get; init; }
 }

@@ -105,4 +105,8 @@ internal sealed record StopRequest(int? RollbackStep, DateTimeOffset StopBy, str
 /// <param name="Remaining">The steps still to roll back, starting with the current one.</param>
 /// <param name="Then">What the session does after the rollback.</param>
 /// <param name="Cause">The reason for the pause, if the session pauses afterwards.</param>
-internal sealed record RollbackProgress(ImmutableArray<int> Remaining, AfterRollback Then, SessionReason? Cause);
+internal sealed record RollbackProgress(ImmutableArray<int> Remaining, AfterRollback Then, SessionReason? Cause)
+{
+    /// <summary>The conflict that an operator allowed this rollback to overwrite, or null.</summary>
+    public string? AcceptedConflictId { get; init; }
+}

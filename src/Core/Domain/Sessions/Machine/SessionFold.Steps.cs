@@ -140,6 +140,7 @@ internal static partial class SessionFold
                     RollbackState = null,
                     RollbackOutcome = null,
                     RollbackExitCode = null,
+                    RollbackConflictId = null,
                     Unsettled = null,
                     Hosts = StepHostFold.ResetHostsForRetry(session.Plan.Steps[s.Number - 1], s),
                 }
@@ -150,7 +151,7 @@ internal static partial class SessionFold
 
     private static Session ApplyRollbackStarted(Session session, RollbackStarted e) => session with
     {
-        Rollback = new(e.StepNumbers, e.Then, e.Cause),
+        Rollback = new(e.StepNumbers, e.Then, e.Cause) { AcceptedConflictId = e.AcceptedConflictId },
         PauseRequested = null,
     };
 
@@ -168,6 +169,7 @@ internal static partial class SessionFold
             RollbackState = succeeded ? StepState.Succeeded : StepState.Failed,
             RollbackOutcome = e.Outcome,
             RollbackExitCode = e.ExitCode,
+            RollbackConflictId = e.ConflictId,
             RollbackAttempt = e.Attempt,
             Unsettled = MayReceiveLateResult(e) ? session.Run?.Key : s.Unsettled,
             Settled = MayReceiveLateResult(e) || session.Run is null ? s.Settled : s.Settled.Add(session.Run.Key),

@@ -84,6 +84,7 @@ internal static class SessionFrameFactory
             ShellState = step.Terminal?.State ?? default,
             ShellChanges = isRollback ? step.Terminal?.Changes ?? default : default,
             Hosts = StepHostFold.SelectHostsForCommand(session, step, isRollback),
+            AcceptedConflictId = isRollback ? RollbackConflictRules.FindAcceptedId(session, step.Number) : null,
             Hold = ShouldHoldCommand(session, execution),
         };
     }

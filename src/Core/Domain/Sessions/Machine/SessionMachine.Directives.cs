@@ -20,6 +20,8 @@ internal static partial class SessionMachine
         var resume = question is not null ? null : CreateResumeDirective(session, prefix, retrySteps);
         var rollback = rollbackSteps.IsEmpty ? null : new DirectiveView(
             DirectiveKind.Rollback, $"{(rollbackFailed ? "retry the rollback: " : "")}roll back {StepNumberFormatter.FormatStepNumbers(rollbackSteps)}, then mark the run as failed", rollbackSteps);
+        if (rollback is not null && RollbackConflictRules.FindConflictingStep(session, rollbackSteps) is { } conflicting)
+            rollback = rollback with { ConflictId = conflicting.RollbackConflictId, ConflictStep = conflicting.Number };
         DirectiveView?[] all = rollbackFailed
             ? [rollback, retry, resume]
             : session.Reason is null ? [resume, retry, rollback] : [retry, resume, rollback];

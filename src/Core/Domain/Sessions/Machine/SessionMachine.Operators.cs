@@ -156,6 +156,7 @@ internal static partial class SessionMachine
             return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no rollback is defined for the steps that ran");
         }
 
+        if (RollbackConflictRules.FindProblem(session, command) is { } problem) return SessionTurn.CreateRefusal(ApiError.NoSuchConflict, problem);
         if (session.Run is { Stop.Pauses: false }) return SessionTurn.CreateNoOp("already_stopping");
         turn.EmitEvent(new SessionDirective
         {
@@ -164,12 +165,12 @@ internal static partial class SessionMachine
             RollbackStep = command.StepNumber,
             StopBy = session.Run is null ? null : turn.Now + turn.Options.StopTimeout,
         });
-        if (session.Run is null) StartRequestedRollback(turn, command.StepNumber, workerLost: false);
+        if (session.Run is null) StartRequestedRollback(turn, command.StepNumber, workerLost: false, command.AcceptedConflictId);
         return turn.ToAcceptedDecision();
     }
 
     /// <summary>Starts the rollback that an operator requested, now that no command is running.</summary>
-    private static void StartRequestedRollback(SessionTurn turn, int? onlyStep, bool workerLost)
+    private static void StartRequestedRollback(SessionTurn turn, int? onlyStep, bool workerLost, string? acceptedConflictId = null)
     {
         var session = turn.Session;
         var rollbackSteps = onlyStep is { } number
@@ -177,7 +178,7 @@ internal static partial class SessionMachine
             : RollbackStepSelector.SelectAllSteps(session);
         var then = workerLost || onlyStep is not null ? AfterRollback.Pause : AfterRollback.Fail;
         if (!rollbackSteps.IsEmpty)
-            StartRollback(turn, rollbackSteps, then, workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack);
+            StartRollback(turn, rollbackSteps, then, workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack, acceptedConflictId);
         else
             turn.EmitEvent(
                 new SessionPaused

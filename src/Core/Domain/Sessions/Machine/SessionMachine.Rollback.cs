@@ -9,10 +9,11 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>Starts a rollback. If a worker is ready, the first rollback command is dispatched in the same turn.</summary>
-    private static void StartRollback(SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause)
+    private static void StartRollback(
+        SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null)
     {
         VoidOpenApproval(turn);
-        AdvanceRollback(turn, new(steps, then, cause));
+        AdvanceRollback(turn, new(steps, then, cause) { AcceptedConflictId = acceptedConflictId });
     }
 
     private static void AdvanceRollback(SessionTurn turn, RollbackProgress progress)
@@ -50,6 +51,7 @@ internal static partial class SessionMachine
             StepNumbers = progress.Remaining,
             Then = progress.Then,
             Cause = progress.Cause,
+            AcceptedConflictId = progress.AcceptedConflictId,
         });
         if (question is not null) PauseForManualRollback(turn, number, question);
         else if (!ready) QueueForWorker(turn);
@@ -176,6 +178,7 @@ internal static partial class SessionMachine
                 Truncated = frame.Truncated,
                 Redactions = frame.Redactions,
                 Detail = frame.Detail,
+                ConflictId = RollbackConflictRules.ReadId(turn.Session, frame),
             }
         );
         if (verdict.Outcome == StepOutcome.Succeeded)

@@ -36,6 +36,9 @@ internal sealed record StepProgress
     public StepOutcome? RollbackOutcome { get; init; }
     public int? RollbackExitCode { get; init; }
 
+    /// <summary>The conflict at which the last automatic rollback stopped, or null.</summary>
+    public string? RollbackConflictId { get; init; }
+
     /// <summary>The output size of the last execution, in bytes.</summary>
     public long OutputBytes { get; init; }
     public bool OutputTruncated { get; init; }

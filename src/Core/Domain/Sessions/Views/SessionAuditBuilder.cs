@@ -64,6 +64,7 @@ internal static class SessionAuditBuilder
         PauseSession => "session.pause",
         AnswerStep => "session.answer",
         CancelSession => "session.cancel",
+        RollBackSession { AcceptedConflictId: not null } => "session.rollback.restore_anyway",
         RollBackSession => "session.rollback",
         _ => "session.command",
     };
