@@ -145,7 +145,8 @@ internal sealed partial class StepRunner(
                 Files = inputFiles,
                 FilesFolder = folders.GetFilesFolderPath(command.AssignmentId),
                 SavedObjects = savedObjects,
-                KubeInterceptor = savedObjects is null ? null : new ObjectSavingInterceptor(savedObjects),
+                KubeInterceptor = savedObjects is null ? null : new ObjectSavingInterceptor(savedObjects, time),
+                AcceptedConflictId = command.AcceptedConflictId,
                 Uploader = files.CreateArtifactUploader(
                 command, step!, time),
                 LaterSteps = execution.LaterSteps,

@@ -1,3 +1,4 @@
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Kubernetes;
@@ -41,9 +42,11 @@ internal sealed partial class StepCommandRunner
         StepExecutionResult result;
         try
         {
-            result = await restorer.RestoreAllAsync(linkedCts.Token) is { } problem
+            result = await restorer.RestoreAllAsync(step.AcceptedConflictId, linkedCts.Token) is { } problem
                 ? new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = step.Redactor.MaskText(problem) }
                 : new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
+            if (restorer.ConflictId is { } conflict)
+                result = result with { Outputs = [new(SavedObject.ConflictOutputName, conflict)] };
         }
         catch (OperationCanceledException) when (linkedCts.IsCancellationRequested)
         {

@@ -71,6 +71,9 @@ internal sealed record StepExecution
     /// <summary>The Kubernetes objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? SavedObjects { get; init; }
 
+    /// <summary>The conflict that an operator allowed an automatic rollback to overwrite, or null.</summary>
+    internal string? AcceptedConflictId { get; init; }
+
     /// <summary>The proxy through which the step reaches its Kubernetes cluster. Set only while the command runs.</summary>
     internal KubernetesProxy? KubeProxy { get; init; }
 

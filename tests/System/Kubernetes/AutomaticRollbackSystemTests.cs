@@ -11,7 +11,7 @@ public sealed class AutomaticRollbackSystemTests
     private static readonly Poller Poller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
 
     [RealKubernetesFact]
-    public async Task Step_WorkerKilled_AnotherWorkerRestoresObjectsAfterConflictIsResolved()
+    public async Task Step_WorkerKilled_AnotherWorkerRestoresObjectsAfterConflictIsAccepted()
     {
         var starting = RealKubernetesFixture.GetSharedAsync();
         await using var installation = await RunningInstallation.StartAsync(
@@ -54,16 +54,19 @@ public sealed class AutomaticRollbackSystemTests
 
         await client.ReadEventsUntilAsync(run, e => e["payload"]?["reason"]?.ToString() == "rollback_failed");
         (await client.GetSessionAsync(run))["detail"]!.ToString().ShouldContain($"configmaps/app in namespace {name} was not restored: another user or process");
-        (await RunCliAsync("run", "logs", $"{run}", "--step", "1")).ShouldMatch(@"- +mode: new\s.*\+ +mode: theirs");
+        (await RunCliAsync("run", "logs", $"{run}", "--step", "1")).ShouldMatch(@"- +mode: theirs\s.*\+ +mode: old");
         (await cluster.SendAsync(HttpMethod.Get, maps + "/added")).Status.ShouldBe(404);
         Convert.FromBase64String((string)(await cluster.GetAsync(secrets + "/db"))["data"]!["password"]!).ShouldBe("planted-value"u8.ToArray());
 
-        await cluster.PatchAsync(maps + "/app", """{"data":{"mode":"new"}}""");
-        await client.SendDirectiveAsync(run, "rollback");
+        var conflict = (await client.GetSessionAsync(run))["directives"]![0]!["conflict_id"]!.ToString();
+        (await RunCliAsync("run", "show", $"{run}")).ShouldContain($"run rollback {run} --restore-anyway {conflict}");
+        await RunCliAsync("run", "rollback", $"{run}", "--restore-anyway", conflict, "--reason", "their change is wrong");
 
         var events = await client.WaitForEndAsync(run);
         events[^1]["payload"]!["reason"]!.ToString().ShouldBe("rolled_back");
         ((string?)(await cluster.GetAsync(maps + "/app"))["data"]!["mode"]).ShouldBe("old");
+        using var auditor = installation.CreateClient("auditor");
+        (await auditor.GetStringAsync(new Uri("/api/v1/audit?limit=200", UriKind.Relative))).ShouldContain("session.rollback.restore_anyway");
         new JsonArray([.. events.Select(e => e.DeepClone())]).ToJsonString().ShouldNotContain(Convert.ToBase64String("planted-value"u8));
 
         Task<string> RunCliAsync(params string[] arguments) => SystemTestCliRunner.RunSuccessfulCommandAsync(installation, cluster.Folder, arguments);

@@ -6,8 +6,8 @@ using Cavra.Actors.Testing.Kubernetes;
 namespace Cavra.Actors.SystemTests.Kubernetes;
 
 /// <summary>
-/// A server and a worker with the real cluster in their inventory, added as the guide describes: <c>prod-eu</c> with impersonation, and
-/// <c>staging-eu</c> with a client certificate.
+/// A server and a worker with the real cluster in their inventory, added as the guide describes: <c>prod-eu</c> and <c>dev-eu</c> with
+/// impersonation, and <c>staging-eu</c> with a client certificate.
 /// </summary>
 public sealed class KubeInstallationFixture : IAsyncLifetime
 {
@@ -41,6 +41,7 @@ public sealed class KubeInstallationFixture : IAsyncLifetime
         var (certificate, key) = Cluster.AdminCertificate;
         var certificateUser = $"client-certificate-data: {Encode(certificate)}, client-key-data: {Encode(key)}";
         await AddClusterAsync("prod", Cluster.CreateKubeconfig(Token), "--impersonate");
+        await AddClusterAsync("dev", Cluster.CreateKubeconfig(Token), "--impersonate");
         await AddClusterAsync("staging", Cluster.CreateKubeconfig("").Replace("token: \"\"", certificateUser, StringComparison.Ordinal));
     }
 

@@ -6,7 +6,7 @@ using Cavra.Actors.Testing.Kubernetes;
 namespace Cavra.Actors.SystemTests.Kubernetes;
 
 /// <summary>Tests Kubernetes as a target from end to end: the CLI, a server, a worker, kubectl and a real API server.</summary>
-public sealed class KubernetesTargetTests(KubeInstallationFixture fixture) : IClassFixture<KubeInstallationFixture>
+public sealed partial class KubernetesTargetTests(KubeInstallationFixture fixture) : IClassFixture<KubeInstallationFixture>
 {
     [RealKubernetesFact]
     public async Task ScaleInProd_CheckFails_ShowsDiffForOneApprovalAndRestoresDeployment()

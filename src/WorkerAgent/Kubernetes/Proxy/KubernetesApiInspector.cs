@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 /// <summary>Asks the API server for the facts about a resource that a URL does not show. Only positive answers are cached.</summary>
 internal sealed class KubernetesApiInspector(KubernetesApiClient client)
 {
-    private static readonly FrozenSet<string> BuiltInGroups = FrozenSet.Create(
+    internal static readonly FrozenSet<string> BuiltInGroups = FrozenSet.Create(
         StringComparer.Ordinal, "", "apps", "autoscaling", "batch", "policy", "admissionregistration.k8s.io", "apiextensions.k8s.io",
         "apiregistration.k8s.io", "authentication.k8s.io", "authorization.k8s.io", "certificates.k8s.io", "coordination.k8s.io", "discovery.k8s.io",
         "events.k8s.io", "flowcontrol.apiserver.k8s.io", "networking.k8s.io", "node.k8s.io", "rbac.authorization.k8s.io", "resource.k8s.io",

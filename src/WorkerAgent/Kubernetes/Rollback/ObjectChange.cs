@@ -20,6 +20,8 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
 
     internal string Path => $"{CollectionPath}/{Name}";
 
+    internal KubernetesRequestInfo Address => KubernetesRequestParser.Parse("GET", CollectionPath) with { Name = Name };
+
     /// <summary>Reads a record that <see cref="Serialize"/> wrote.</summary>
     internal static ObjectChange Deserialize(byte[] content)
     {
@@ -56,7 +58,7 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
     /// <summary>Names the object for messages, such as <c>deployments.apps/web in namespace shop</c>.</summary>
     public override string ToString()
     {
-        var collection = KubernetesRequestParser.Parse("GET", CollectionPath);
+        var collection = Address;
         return collection.QualifiedResource + (Name.Length == 0 ? "" : $"/{Name}")
             + (collection.Namespace.Length == 0 ? "" : $" in namespace {collection.Namespace}");
     }

@@ -8,6 +8,8 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// </summary>
 internal static class ObjectComparer
 {
+    internal const string LastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
+
     private static readonly string[] ServerMetadata = ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"];
     private static readonly string[] ServerAnnotations = ["deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"];
 
@@ -17,38 +19,37 @@ internal static class ObjectComparer
     /// <summary>Returns whether two versions have the same content.</summary>
     internal static bool AreEquivalent(JsonObject first, JsonObject second) => FindChangedFields(first, second).Count == 0;
 
-    /// <summary>Returns whether every field that the step changed has its earlier value again.</summary>
-    internal static bool IsReverted(JsonObject before, JsonObject after, JsonObject current)
-    {
-        var stepFields = FindChangedFields(before, after);
-        return !FindChangedFields(before, current).Exists(field => stepFields.Exists(own => Overlaps(own, field)));
-    }
+    /// <summary>Like <see cref="AreEquivalent"/>, but also compares system taints. Null is an object that does not exist.</summary>
+    internal static bool AreIdentical(JsonObject? first, JsonObject? second) =>
+        first is null || second is null ? first == second : CreatePatch(first, second).Count == 0;
 
-    /// <summary>
-    /// Returns whether somebody else changed the object after the step. A field that the control plane set counts only if the step changed
-    /// it too, so an autoscaler blocks the rollback of a replica count but not the rollback of an image.
-    /// </summary>
-    /// <param name="before">The object before the step, or null if the step created it.</param>
-    internal static bool WasChangedByOthers(JsonObject? before, JsonObject after, JsonObject current)
-    {
-        var stepFields = before is null ? [] : FindChangedFields(before, after);
-        return FindChangedFields(after, current).Exists(field => stepFields.Exists(own => Overlaps(own, field)) || !IsBookkeeping(field, current));
-    }
+    /// <summary>Returns whether somebody made a change that deleting or replacing the object would lose. Bookkeeping does not count.</summary>
+    internal static bool WasChangedByOthers(JsonObject earlier, JsonObject current) =>
+        FindChangedFields(earlier, current).Exists(field => !IsBookkeeping(field, earlier, current));
 
-    /// <summary>Returns a JSON merge patch that reverts the fields that the step changed. It applies only to this version of the object.</summary>
-    internal static JsonObject CreateRevertPatch(JsonObject before, JsonObject after, JsonObject current)
+    /// <summary>Returns the JSON merge patch that turns one version into another.</summary>
+    internal static JsonObject CreatePatch(JsonObject current, JsonObject target)
     {
-        var patch = new JsonObject { ["metadata"] = new JsonObject { ["resourceVersion"] = current["metadata"]?["resourceVersion"]?.DeepClone() } };
-        var earlier = Normalize(before);
-        foreach (var field in FindChangedFields(before, after))
+        var (patch, wanted, fields) = (new JsonObject(), RemoveServerFields(target), new List<string[]>());
+        AddChangedFields(RemoveServerFields(current), wanted, [], fields);
+        foreach (var field in fields)
         {
-            var value = FindValue(earlier, field)?.DeepClone();
-            if (field is ["spec", "taints"] && IsNode(current))
-                value = new JsonArray([.. (value as JsonArray ?? []).Concat(GetTaints(current).Where(IsSystemTaint)).Select(t => t?.DeepClone())]);
-            field[..^1].Aggregate((JsonNode)patch, (parent, name) => parent[name] ??= new JsonObject())[field[^1]] = value;
+            var parent = field[..^1].Aggregate((JsonNode)patch, (node, name) => node[name] ??= new JsonObject());
+            parent[field[^1]] = FindValue(wanted, field)?.DeepClone();
         }
 
         return patch;
+    }
+
+    private static JsonObject RemoveServerFields(JsonObject source)
+    {
+        var copy = source.DeepClone().AsObject();
+        copy.Remove("status");
+        foreach (var name in ServerMetadata)
+            (copy["metadata"] as JsonObject)?.Remove(name);
+        foreach (var name in ServerAnnotations)
+            (copy["metadata"]?["annotations"] as JsonObject)?.Remove(name);
+        return copy;
     }
 
     private static List<string[]> FindChangedFields(JsonObject first, JsonObject second)
@@ -74,14 +75,10 @@ internal static class ObjectComparer
         }
     }
 
-    private static JsonObject Normalize(JsonObject source)
+    /// <summary>Returns a copy without anything that the control plane maintains.</summary>
+    internal static JsonObject Normalize(JsonObject source)
     {
-        var copy = source.DeepClone().AsObject();
-        copy.Remove("status");
-        foreach (var name in ServerMetadata)
-            (copy["metadata"] as JsonObject)?.Remove(name);
-        foreach (var name in ServerAnnotations)
-            (copy["metadata"]?["annotations"] as JsonObject)?.Remove(name);
+        var copy = RemoveServerFields(source);
         // The node controller adds and removes these taints, for example after a cordon.
         if (IsNode(copy) && copy["spec"] is JsonObject spec)
             spec["taints"] = new JsonArray([.. GetTaints(source).Where(taint => !IsSystemTaint(taint)).Select(taint => taint?.DeepClone())]);
@@ -94,14 +91,14 @@ internal static class ObjectComparer
 
     private static bool IsSystemTaint(JsonNode? taint) => taint?["key"]?.ToString().StartsWith("node.kubernetes.io/", StringComparison.Ordinal) == true;
 
-    private static bool IsBookkeeping(string[] field, JsonObject current) =>
-        field is ["metadata", "finalizers"] || (field is ["spec", "nodeName"] && current["kind"]?.ToString() == "Pod")
+    private static bool IsBookkeeping(string[] field, JsonObject earlier, JsonObject current) =>
+        field is ["metadata", "finalizers" or "ownerReferences"] or ["metadata", "annotations", LastAppliedAnnotation]
+        || (field is ["metadata", "annotations", _] && FindValue(earlier, field) is null)
+        || (field is ["spec", "nodeName"] && current["kind"]?.ToString() == "Pod")
         || (current["metadata"]?["managedFields"] as JsonArray ?? []).Any(entry =>
             ControlPlaneManagers.Contains(entry?["manager"]?.ToString())
             && FindValue(entry!["fieldsV1"], field.Select(name => "f:" + name)) is not null);
 
     private static JsonNode? FindValue(JsonNode? root, IEnumerable<string> path) =>
         path.Aggregate(root, (parent, name) => (parent as JsonObject)?[name]);
-
-    private static bool Overlaps(string[] first, string[] second) => first.Zip(second).All(pair => pair.First == pair.Second);
 }

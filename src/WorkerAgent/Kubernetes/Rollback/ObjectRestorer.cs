@@ -4,147 +4,174 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
-/// <summary>The result of undoing one change.</summary>
+/// <summary>The result of undoing the changes to one object.</summary>
 /// <param name="Summary">One line that names the object and says what happened to it.</param>
-/// <param name="Details">The differences to show if the change was not undone. Secret values are masked.</param>
-internal sealed record RestoreResult(bool IsRestored, string Summary, string Details = "");
+/// <param name="Conflict">What restoring the object anyway would change, or empty if there is no conflict. Secret values are masked.</param>
+internal sealed record RestoreResult(bool IsRestored, string Summary, string Conflict = "");
 
 /// <summary>
-/// Undoes single changes. Each write has the object's current version as a precondition, so it never overwrites a change that it has not
-/// examined. Undoing a change twice has no further effect.
+/// Undoes the changes to single objects. Each write has the object's current version as a precondition, so it never overwrites a change
+/// that it has not examined. Undoing a change twice has no further effect.
 /// </summary>
 internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider time)
 {
     private const string MergePatch = "application/merge-patch+json";
+    private const string MissingOwner = "its owner does not exist, so Kubernetes would delete it. Restore the owner first";
     private const int MaxAttempts = 60;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private readonly OwnerResolver _owners = new(client);
 
-    // The new UIDs of recreated objects. The garbage collector would delete an object whose owner reference has the old one.
-    private readonly Dictionary<string, string> _newUids = new(StringComparer.Ordinal);
-
-    /// <summary>Undoes a change, unless somebody else has changed the object since.</summary>
-    /// <param name="canWrite">If false, only checks whether the change is already undone.</param>
+    /// <summary>Undoes the changes to one object, as far as they do not conflict with what somebody else has changed since.</summary>
+    /// <param name="changes">The changes, newest first.</param>
+    /// <param name="acceptedConflict">A conflict to overwrite. Any other conflict is reported.</param>
     /// <exception cref="KubernetesConnectionException">The API server sent no usable response.</exception>
-    internal async Task<RestoreResult> RestoreAsync(ObjectChange change, bool canWrite, CancellationToken cancellationToken)
+    internal async Task<RestoreResult> RestoreAsync(
+        ImmutableArray<ObjectChange> changes, string? acceptedConflict, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var read = await client.GetAsync(change.Path, cancellationToken);
-            var current = read.IsSuccess ? read.ParseObject() : null;
-            if (current is null && read.StatusCode != 404)
-                return CreateFailure(change, read.GetErrorMessage());
-            var problem = "it is still being deleted. Check its finalizers";
-            if (change.Before is null || !IsTerminating(current))
-            {
-                if (IsAlreadyUndone(change, current))
-                    return new(true, $"{change} is already in its original state");
-                if (!canWrite || HasConflict(change, current))
-                    return CreateConflict(change, current);
-                var (action, response) = await UndoAsync(change, current, cancellationToken);
-                if (response.IsSuccess)
-                    return new(true, $"{action} {change}");
-                problem = response.GetErrorMessage();
-                // A controller may have updated the status since the read.
-                if (response.StatusCode is not (409 or 429))
-                    return CreateFailure(change, problem);
-            }
-
-            if (attempt == MaxAttempts)
-                return CreateFailure(change, problem);
+            var (result, canRetry) = await TryRestoreAsync(changes, acceptedConflict, cancellationToken);
+            if (!canRetry || attempt == MaxAttempts)
+                return result;
             await Task.Delay(attempt == 1 ? TimeSpan.Zero : RetryDelay, time, cancellationToken);
         }
     }
 
-    private static bool IsTerminating(JsonObject? item) => item?["metadata"]?["deletionTimestamp"] is not null;
-
     private static string? GetMetadata(JsonObject? item, string name) => item?["metadata"]?[name]?.ToString();
-
-    private static bool IsAlreadyUndone(ObjectChange change, JsonObject? current) => (change.Before, current) switch
-    {
-        (null, _) => current is null || IsTerminating(current),
-        (_, null) => false,
-        var (before, _) when change.IsDeletion =>
-            GetMetadata(before, "uid") == GetMetadata(current, "uid") || !ObjectComparer.WasChangedByOthers(null, before, current),
-        var (before, _) => ObjectComparer.IsReverted(before, change.After ?? current, current),
-    };
-
-    private static bool HasConflict(ObjectChange change, JsonObject? current) => change.IsDeletion
-        ? current is not null
-        : current is null || change.After is null || ObjectComparer.WasChangedByOthers(change.Before, change.After, current);
 
     private static RestoreResult CreateFailure(ObjectChange change, string reason) => new(false, $"{change} was not restored: {reason}");
 
-    private static RestoreResult CreateConflict(ObjectChange change, JsonObject? current)
-    {
-        if (change is { IsDeletion: false, After: null } or { IsDeletion: true })
-        {
-            var reason = change.IsDeletion ? "another user or process recreated it after the step deleted it"
-                : "the result of the step's request is unknown, so Cavra cannot tell who changed the object";
-            return CreateFailure(change, reason) with
-            {
-                Details = $"Changes compared with the object's state before the step:\n{KubernetesObjectDiff.Format(change.Before, current)}",
-            };
-        }
+    // The message about an invalid Secret can quote its values.
+    private static string DescribeError(ObjectChange change, KubernetesResponse response) =>
+        change.Address.IsSecret && response.StatusCode is not (401 or 403 or 404 or 409 or 429)
+            ? $"the API server rejected the Secret (HTTP {response.StatusCode})"
+            : response.GetErrorMessage();
 
-        return CreateFailure(change, $"another user or process {(current is null ? "deleted" : "changed")} it after the step") with
+    private static string DescribeConflict(JsonObject? current, JsonObject? original) => original is null
+        ? $"Restoring it anyway deletes it, because the step created it:\n{KubernetesObjectDiff.Format(current, null)}"
+        : $"Restoring it anyway {(current is null ? "creates it again" : "makes this change")}:\n{KubernetesObjectDiff.Format(current, original)}";
+
+    private static RestoreResult CreateConflict(ObjectChange change, JsonObject? current, JsonObject? original)
+    {
+        var reason = change switch
         {
-            Details = (current is null ? "" : $"Changed after the step:\n{KubernetesObjectDiff.Format(change.After, current)}")
-                + (change.Before is null ? "The step created this object, so the rollback would delete it.\n"
-                    : $"The rollback would make this change:\n{KubernetesObjectDiff.Format(change.After, change.Before)}"),
+            _ when current is null => "another user or process deleted it after the step",
+            { IsDeletion: true } => "another user or process recreated it after the step deleted it",
+            { After: null } => "the result of the step's request is unknown, so Cavra cannot tell who changed the object",
+            _ => "another user or process changed it after the step",
         };
+        return CreateFailure(change, reason) with { Conflict = DescribeConflict(current, original) };
     }
 
-    private async Task<(string Action, KubernetesResponse Response)> UndoAsync(
-        ObjectChange change, JsonObject? current, CancellationToken cancellationToken)
+    private async Task<(RestoreResult Result, bool CanRetry)> TryRestoreAsync(
+        ImmutableArray<ObjectChange> changes, string? acceptedConflict, CancellationToken cancellationToken)
     {
-        if (current is null)
-            return ("recreated", await RecreateAsync(change, cancellationToken));
-        var version = new JsonObject { ["resourceVersion"] = GetMetadata(current, "resourceVersion") };
-        if (change.Before is not { } before)
+        var change = changes[0];
+        var read = await client.GetAsync(change.Path, cancellationToken);
+        var current = read.IsSuccess ? read.ParseObject() : null;
+        if (current is null && read.StatusCode != 404)
+            return (CreateFailure(change, read.GetErrorMessage()), false);
+        if (GetMetadata(current, "deletionTimestamp") is not null)
         {
-            // Without this policy, the pods of a job would stay.
-            var options = new JsonObject { ["propagationPolicy"] = "Background", ["preconditions"] = version };
-            return ("deleted", await client.SendAsync(KubernetesRequest.Create(HttpMethod.Delete, change.Path, options), cancellationToken));
+            if (changes[^1].Before is not null)
+                return (CreateFailure(change, "it is still being deleted. Check its finalizers"), true);
+            current = null;
         }
 
-        var response = change.PreviousScale is { } replicas
-            ? await PatchAsync(
-                change.Path + "/scale", new() { ["metadata"] = version, ["spec"] = new JsonObject { ["replicas"] = replicas } }, cancellationToken)
-            : await PatchAsync(change.Path, ObjectComparer.CreateRevertPatch(before, change.After!, current), cancellationToken);
-        if (response.IsSuccess)
-            await RestoreFieldOwnersAsync(change, cancellationToken);
-        return ("restored", response);
+        if (await RemoveIfAbandonedAsync(change, current, cancellationToken) is { } abandoned)
+            return abandoned;
+        var (target, original) = (UndoPlanner.UndoAll(changes, current, false), UndoPlanner.UndoAll(changes, current, true));
+        if (acceptedConflict is not null
+            && (DescribeConflict(target, original) == acceptedConflict || DescribeConflict(current, original) == acceptedConflict))
+            target = original;
+        var hasConflict = !ObjectComparer.AreIdentical(target, original);
+        if (ObjectComparer.AreIdentical(current, target))
+        {
+            return (hasConflict ? CreateConflict(change, current, original)
+                : await FinishAsync(changes, current, $"{change} is already in its original state", cancellationToken), false);
+        }
+
+        if (await WriteAsync(changes, current, target, cancellationToken) is not { } response)
+            return (CreateFailure(change, MissingOwner), false);
+        // Some fields are valid only together with a conflicting one.
+        if (hasConflict && response.StatusCode == 422)
+            return (CreateConflict(change, current, original), false);
+        // A controller may have updated the status since the read.
+        if (!response.IsSuccess)
+            return (CreateFailure(change, DescribeError(change, response)), response.StatusCode is 409 or 429);
+        var action = current is null ? "recreated" : target is null ? "deleted" : "restored";
+        var result = await FinishAsync(changes, target is null ? null : response.ParseObject(), $"{action} {change}", cancellationToken);
+        return (hasConflict ? CreateConflict(change, target, original) : result, false);
     }
 
     /// <summary>
-    /// Gives the reverted fields back to their earlier managers. Otherwise the next server-side apply, such as a Helm upgrade, would conflict
-    /// with the rollback. The object is already restored, so an error response is ignored.
+    /// Handles a saved dependent that the garbage collector has not reached yet. It looks restored, but would disappear after the rollback.
+    /// Returns null for any other object.
     /// </summary>
-    private async Task RestoreFieldOwnersAsync(ObjectChange change, CancellationToken cancellationToken)
+    private async Task<(RestoreResult, bool)?> RemoveIfAbandonedAsync(ObjectChange change, JsonObject? current, CancellationToken cancellationToken)
     {
-        if (change.Before!["metadata"]?["managedFields"] is JsonArray owners && owners.Any(owner => owner?["operation"]?.ToString() == "Apply"))
-            await PatchAsync(change.Path, new() { ["metadata"] = new JsonObject { ["managedFields"] = owners.DeepClone() } }, cancellationToken);
+        if (!change.IsDeletion || current is null || GetMetadata(current, "uid") != GetMetadata(change.Before, "uid"))
+            return null;
+        var owners = await _owners.UpdateReferencesAsync(current.DeepClone().AsObject(), cancellationToken);
+        if (owners != OwnerState.Recreated)
+            return owners == OwnerState.Intact ? null : (CreateFailure(change, MissingOwner), false);
+        await DeleteAsync(change, current, cancellationToken);
+        return (CreateFailure(change, "it still refers to its deleted owner. Retry the rollback after Kubernetes has deleted it"), true);
+    }
+
+    /// <summary>Creates, deletes or patches the object. Returns null if it cannot be created because its owners are missing.</summary>
+    private async Task<KubernetesResponse?> WriteAsync(
+        ImmutableArray<ObjectChange> changes, JsonObject? current, JsonObject? target, CancellationToken cancellationToken)
+    {
+        var change = changes[^1];
+        if (target is null)
+            return await DeleteAsync(change, current!, cancellationToken);
+        target = target.DeepClone().AsObject();
+        if (!JsonNode.DeepEquals(current?["metadata"]?["ownerReferences"], target["metadata"]?["ownerReferences"])
+            && await _owners.UpdateReferencesAsync(target, cancellationToken) == OwnerState.Missing)
+            return null;
+        if (current is null)
+        {
+            target.Remove("status");
+            foreach (var name in (string[])["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"])
+                target["metadata"]!.AsObject().Remove(name);
+            return await client.SendAsync(KubernetesRequest.Create(HttpMethod.Post, change.CollectionPath, target), cancellationToken);
+        }
+
+        // A custom resource can keep its replica count in any field.
+        var isScale = changes.All(each => each is { PreviousScale: not null, After: not null });
+        var patch = isScale
+            ? new JsonObject { ["spec"] = new JsonObject { ["replicas"] = change.PreviousScale } }
+            : ObjectComparer.CreatePatch(current, target);
+        (patch["metadata"] ??= new JsonObject())["resourceVersion"] = GetMetadata(current, "resourceVersion");
+        var response = await PatchAsync(change.Path + (isScale ? "/scale" : ""), patch, cancellationToken);
+        return isScale && response.IsSuccess ? await client.GetAsync(change.Path, cancellationToken) : response;
+    }
+
+    /// <summary>Gives the restored fields back to their managers, also if an earlier attempt stopped before it could.</summary>
+    private async Task<RestoreResult> FinishAsync(
+        ImmutableArray<ObjectChange> changes, JsonObject? restored, string summary, CancellationToken cancellationToken)
+    {
+        if (changes[^1] is { Before: null, Address.QualifiedResource: "jobs.batch" })
+            return new(true, summary + "; the work that the job did is not undone");
+        if (restored is null || changes[^1].Before is not { } before || !FieldOwners.HasWorkerEntry(restored))
+            return new(true, summary);
+        var metadata = new JsonObject { ["managedFields"] = FieldOwners.Restore(before, changes[0].After, restored) };
+        var response = await PatchAsync(changes[0].Path, new() { ["metadata"] = metadata }, cancellationToken);
+        return new(true, response.IsSuccess ? summary : $"{summary}, but not its field managers: {DescribeError(changes[0], response)}");
+    }
+
+    private Task<KubernetesResponse> DeleteAsync(ObjectChange change, JsonObject current, CancellationToken cancellationToken)
+    {
+        // Without this policy, the pods of a job would stay.
+        var options = new JsonObject
+        {
+            ["propagationPolicy"] = "Background",
+            ["preconditions"] = new JsonObject { ["resourceVersion"] = GetMetadata(current, "resourceVersion") },
+        };
+        return client.SendAsync(KubernetesRequest.Create(HttpMethod.Delete, change.Path, options), cancellationToken);
     }
 
     private Task<KubernetesResponse> PatchAsync(string path, JsonObject patch, CancellationToken cancellationToken) =>
         client.SendAsync(KubernetesRequest.Create(HttpMethod.Patch, path, patch, MergePatch), cancellationToken);
-
-    private async Task<KubernetesResponse> RecreateAsync(ObjectChange change, CancellationToken cancellationToken)
-    {
-        var item = change.Before!.DeepClone().AsObject();
-        var metadata = item["metadata"]!.AsObject();
-        item.Remove("status");
-        foreach (var name in (string[])["uid", "resourceVersion", "generation", "creationTimestamp"])
-            metadata.Remove(name);
-        foreach (var owner in (metadata["ownerReferences"] as JsonArray ?? []).OfType<JsonObject>())
-        {
-            if (_newUids.TryGetValue(owner["uid"]?.ToString() ?? "", out var uid))
-                owner["uid"] = uid;
-        }
-
-        var response = await client.SendAsync(KubernetesRequest.Create(HttpMethod.Post, change.CollectionPath, item), cancellationToken);
-        if (response.IsSuccess && (GetMetadata(change.Before, "uid"), GetMetadata(response.ParseObject(), "uid")) is ({ } oldUid, { } newUid))
-            _newUids[oldUid] = newUid;
-        return response;
-    }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
@@ -9,7 +10,7 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// Saves each object on the Cavra server before a step with <c>rollback: auto</c> changes it (ADR 37). The record includes the result of a
 /// dry run, so a rollback can recognize the step's change even if this worker dies before the API server responds.
 /// </summary>
-internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubernetesMutationInterceptor
+internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvider time) : IKubernetesMutationInterceptor
 {
     /// <summary>The maximum number of objects that one <c>deletecollection</c> request can delete.</summary>
     internal const int MaxCollectionSize = 500;
@@ -19,6 +20,8 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
 
     /// <summary>How many times a request is sent for one saved object whose status keeps changing.</summary>
     private const int MaxSendsPerSave = 5;
+
+    private DependentGuard? _dependents;
 
     public void CheckConnect(KubernetesRequestInfo request) => ReversibilityRules.CheckRequest(request);
 
@@ -138,7 +141,9 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         }
 
         var change = await DescribeWriteAsync(request.Info, predicted, client, cancellationToken);
-        var position = await SaveAsync(request.Info, change, cancellationToken);
+        ReversibilityRules.CheckChange(request.Info, change);
+        await GetDependentGuard(client).CheckWriteAsync(request.Info, change, cancellationToken);
+        var position = await SaveAsync(change, cancellationToken);
         var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
         if (response is null || IsRejected(response))
             await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
@@ -175,12 +180,36 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         if (await ReadAsync(client, target.ObjectPath!, cancellationToken) is not { } before)
             return KubernetesResponse.FromError(404, $"{target.QualifiedResource} \"{target.Name}\" not found");
         var change = new ObjectChange(target.CollectionPath, target.Name, before, null) { IsDeletion = true };
-        var position = await SaveAsync(target, change, cancellationToken);
+        var positions = await SaveDeletionsAsync(request, [change], client, cancellationToken);
         var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
-        if (response is null || IsRejected(response))
+        foreach (var position in response is null || IsRejected(response) ? positions : [])
             await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
         return response;
     }
+
+    /// <summary>Saves the objects of a delete request with their dependents, and returns the positions. A refusal saves nothing.</summary>
+    private async Task<List<long>> SaveDeletionsAsync(
+        KubernetesRequest request, List<ObjectChange> deletions, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        var changes = new List<ObjectChange>();
+        foreach (var deletion in deletions)
+        {
+            ReversibilityRules.CheckChange(request.Info, deletion);
+            var dependents = await GetDependentGuard(client).PlanDeletionAsync(request, deletion, cancellationToken);
+            if (!ReversibilityRules.IsDisposableHook(deletion))
+                changes.AddRange([.. dependents, deletion]);
+            if (changes.Count > SavedObject.MaxPerRun)
+                throw ReversibilityRules.CreateRefusal(request.Info, $"it deletes more than {SavedObject.MaxPerRun} objects");
+        }
+
+        var positions = new List<long>();
+        foreach (var change in changes)
+            positions.Add(await SaveAsync(change, cancellationToken));
+        return positions;
+    }
+
+    // A step uses one client for all of its changes.
+    private DependentGuard GetDependentGuard(KubernetesApiClient client) => _dependents ??= new(client, time);
 
     /// <summary>Saves the selected objects, and limits the request to exactly the version of the collection that was saved.</summary>
     private async Task<KubernetesResponse> DeleteCollectionAsync(
@@ -194,15 +223,17 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         if (list["metadata"]?["continue"]?.ToString() is { Length: > 0 })
             throw new KubernetesRefusalException(
                 $"'rollback: auto' can save at most {MaxCollectionSize} objects for one request, but '{target}' selects more. Use a narrower selector");
+        var deletions = new List<ObjectChange>();
         foreach (var item in (list["items"] as JsonArray ?? []).OfType<JsonObject>())
         {
             // The items of a built-in list have no type of their own.
             item["apiVersion"] ??= list["apiVersion"]?.DeepClone();
             item["kind"] ??= list["kind"]?.ToString()[..^"List".Length];
             var collection = (target with { Namespace = item["metadata"]?["namespace"]?.ToString() ?? "" }).CollectionPath;
-            await SaveAsync(target, new(collection, GetName(item), item, null) { IsDeletion = true }, cancellationToken);
+            deletions.Add(new(collection, GetName(item), item, null) { IsDeletion = true });
         }
 
+        await SaveDeletionsAsync(request, deletions, client, cancellationToken);
         var pinned = target.WithParameter("continue", null).WithParameter("resourceVersionMatch", "Exact")
             .WithParameter("resourceVersion", list["metadata"]?["resourceVersion"]?.ToString());
         // Without a body, the API server would also read resourceVersion as a precondition for each object.
@@ -216,9 +247,8 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved) : IKubern
         return await client.SendAsync(request with { Info = pinned }, cancellationToken);
     }
 
-    private async Task<long> SaveAsync(KubernetesRequestInfo request, ObjectChange change, CancellationToken cancellationToken)
+    private async Task<long> SaveAsync(ObjectChange change, CancellationToken cancellationToken)
     {
-        ReversibilityRules.CheckChange(request, change);
         try
         {
             return await saved.AddAsync(change, cancellationToken);

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
-/// <summary>Refuses the requests that restoring a saved object cannot undo. Every method throws <see cref="KubernetesRefusalException"/>.</summary>
+/// <summary>Refuses the requests that restoring a saved object cannot undo. The checks throw <see cref="KubernetesRefusalException"/>.</summary>
 internal static class ReversibilityRules
 {
     /// <summary>Checks what the request's verb and resource alone reveal.</summary>
@@ -13,7 +14,8 @@ internal static class ReversibilityRules
         { IsResourceRequest: false } => "the request does not change a Kubernetes object",
         { Subresource: "eviction" } => "an evicted pod cannot be restored",
         { Subresource: not ("" or "scale") } => $"changes through the {request.Subresource} subresource cannot be undone",
-        { Verb: "delete" or "deletecollection" } => ExplainDeletion(request),
+        // A single object may be missing or a Helm hook, so CheckChange decides on it.
+        { Verb: "deletecollection" } => ExplainDeletion(request),
         _ => null,
     });
 
@@ -22,23 +24,34 @@ internal static class ReversibilityRules
     {
         ThrowIfIrreversible(request, KubernetesRequestParser.IsAllowedInPath(change.Name) ? null
             : "the object's name contains a character that must be percent-encoded in a URL");
-        if (change.Before is not { } before)
+        if (change.Before is not { } before || IsDisposableHook(change))
             return;
         var after = change.After;
-        var retention = (request.Group, request.Resource) is ("apps", "statefulsets") ? before["spec"]?["persistentVolumeClaimRetentionPolicy"] : null;
         ThrowIfIrreversible(request, true switch
         {
             _ when before["metadata"]?["deletionTimestamp"] is not null => "the object is already being deleted",
-            _ when change.IsDeletion => (string?)retention?["whenDeleted"] == "Delete" ? "deleting this StatefulSet also deletes its volumes" : null,
+            _ when change.IsDeletion => ExplainDeletion(request),
             _ when after is null || request.Group is not ("" or "apps") => null,
-            _ when (string?)retention?["whenScaled"] == "Delete" && (int?)after["spec"]?["replicas"] < (int?)before["spec"]?["replicas"] =>
-                "scaling down this StatefulSet also deletes volumes",
             _ when (bool?)after["immutable"] == true && (bool?)before["immutable"] != true => "an object cannot be restored after it is made immutable",
             _ when request.Resource == "persistentvolumeclaims" && !JsonNode.DeepEquals(before["spec"]?["resources"], after["spec"]?["resources"]) =>
                 "an expanded volume cannot be shrunk",
             _ => null,
         });
     }
+
+    /// <summary>
+    /// Returns whether a change deletes the job or pod of a Helm hook. Helm replaces these on every release, and restoring one would run the
+    /// hook again, so they are not saved.
+    /// </summary>
+    internal static bool IsDisposableHook(ObjectChange change) => change is { IsDeletion: true, Address.QualifiedResource: "jobs.batch" or "pods" }
+        && change.Before?["metadata"]?["annotations"]?["helm.sh/hook"] is not null;
+
+    /// <summary>Returns why a deleted dependent could not be restored, or null if it can.</summary>
+    internal static string? ExplainLoss(Dependent dependent) =>
+        dependent.IsAccountToken ? "its token does not work for a recreated service account" : ExplainDeletion(dependent.Address);
+
+    internal static KubernetesRefusalException CreateRefusal(KubernetesRequestInfo request, string reason) => new(
+        $"'rollback: auto' cannot undo '{request}': {reason}. Make this change in a step that has 'irreversible: true' or its own rollback command");
 
     private static string? ExplainDeletion(KubernetesRequestInfo request) => (request.Group, request.Resource) switch
     {
@@ -55,7 +68,6 @@ internal static class ReversibilityRules
     private static void ThrowIfIrreversible(KubernetesRequestInfo request, string? reason)
     {
         if (reason is not null)
-            throw new KubernetesRefusalException(
-                $"'rollback: auto' cannot undo '{request}': {reason}. Make this change in a step that has 'irreversible: true' or its own rollback command");
+            throw CreateRefusal(request, reason);
     }
 }

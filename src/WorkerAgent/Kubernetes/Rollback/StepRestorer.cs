@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
@@ -11,71 +12,96 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// <param name="waitForLease">Completes when this worker is still allowed to act for the run.</param>
 internal sealed class StepRestorer(SavedObjectClient saved, ObjectRestorer objects, Func<string, Task> writeOutput, Func<Task> waitForLease)
 {
-    private const string Advice = "To continue, undo the conflicting change or restore the object yourself, and then retry the rollback.\n";
+    // The objects that were not restored, by path, in the order to restore them.
+    private readonly OrderedDictionary<string, BlockedObject> _blocked = new(StringComparer.Ordinal);
 
-    // The objects that were not restored, by path.
-    private readonly Dictionary<string, BlockedObject> _blocked = new(StringComparer.Ordinal);
+    /// <summary>A hash of the conflicts as the output shows them, or null if there are none.</summary>
+    internal string? ConflictId => string.Concat(_blocked.Where(pair => pair.Value.Result.Conflict.Length > 0)
+        .OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}\n{pair.Value.Result.Conflict}")) is { Length: > 0 } text
+        ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 6))
+        : null;
 
     /// <summary>Returns null if every change was undone, or else one line that says what was not.</summary>
-    internal async Task<string?> RestoreAllAsync(CancellationToken cancellationToken)
+    /// <param name="acceptedConflictId">The conflicts to overwrite. If the current ones differ, none is overwritten.</param>
+    internal async Task<string?> RestoreAllAsync(string? acceptedConflictId, CancellationToken cancellationToken)
     {
-        var (position, count) = (long.MaxValue, 0);
         try
         {
-            for (; await saved.LoadPreviousAsync(position, cancellationToken) is var (found, change); count++)
+            await RestoreSavedChangesAsync(cancellationToken);
+            if (acceptedConflictId is not null && acceptedConflictId == ConflictId)
             {
-                position = found;
-                await waitForLease();
-                cancellationToken.ThrowIfCancellationRequested();
-                await RestoreAsync(position, change, cancellationToken);
+                foreach (var blocked in _blocked.Values.Where(blocked => !blocked.Positions.IsEmpty).ToList())
+                    await RestoreAsync(blocked.Changes, blocked.Positions, blocked.Result.Conflict, cancellationToken);
             }
         }
         catch (Exception error) when (error is OrchestratorClientException or KubernetesConnectionException or KubernetesRefusalException)
         {
+            // The conflicts so far were not shown, so nobody can accept them.
+            _blocked.Clear();
             var message = error is OrchestratorClientException ? $"cannot access the saved objects: {error.Message}" : error.Message;
             await writeOutput(message + "\n");
             return message;
         }
 
-        if (count == 0)
-            await writeOutput("nothing to restore: the step changed no Kubernetes objects\n");
         foreach (var result in _blocked.Values.Select(blocked => blocked.Result))
-            await writeOutput($"{result.Summary}\n{result.Details}");
-        if (_blocked.Values.Any(blocked => blocked.Result.Details.Length > 0))
-            await writeOutput(Advice);
+            await writeOutput($"{result.Summary}\n{result.Conflict}");
+        if (ConflictId is { } id)
+        {
+            await writeOutput((acceptedConflictId is null ? "" : $"The objects have changed since conflict {acceptedConflictId} was shown.\n")
+                + $"This is conflict {id}. To make the changes above, restore anyway. Or resolve the conflict yourself, and retry the rollback.\n");
+        }
+
         return _blocked.Count == 0 ? null
-            : _blocked.Values.First().Result.Summary + (_blocked.Count == 1 ? "" : $" (objects not restored: {_blocked.Count})");
+            : _blocked.GetAt(0).Value.Result.Summary + (_blocked.Count == 1 ? "" : $" (objects not restored: {_blocked.Count})");
     }
 
-    private async Task RestoreAsync(long position, ObjectChange change, CancellationToken cancellationToken)
+    private async Task RestoreSavedChangesAsync(CancellationToken cancellationToken)
     {
-        if (change.Name.Length == 0)
+        var position = long.MaxValue;
+        while (await saved.LoadPreviousAsync(position, cancellationToken) is var (found, change))
         {
-            // A retry would know no more than this attempt, so report it only once.
-            var prefix = change.After?["metadata"]?["generateName"] is { } name ? $" with a name that starts with '{name}'" : "";
-            _blocked[$"{change.Path}{position}"] = new(change, [], new(
-                false, $"the step may have created an object of type {change}{prefix}. If it exists, delete it yourself. Then retry the rollback"));
-            await saved.RemoveAsync(position, cancellationToken);
-            return;
+            position = found;
+            if (change.Name.Length == 0)
+            {
+                await ReportUnnamedAsync(position, change, cancellationToken);
+                continue;
+            }
+
+            // If a later change of this object is blocked, undo both together. Somebody may have restored the object's first state.
+            var later = _blocked.GetValueOrDefault(change.Path);
+            await RestoreAsync([.. later?.Changes ?? [], change], [.. later?.Positions ?? [], position], null, cancellationToken);
         }
 
-        // If a later change of this object is blocked, do not write. Only check whether somebody has undone both changes.
-        var later = _blocked.GetValueOrDefault(change.Path);
-        if (later is not null)
-            change = later.Change with { Before = change.Before };
-        var result = await objects.RestoreAsync(change, canWrite: later is null, cancellationToken);
-        long[] positions = [.. later?.Positions ?? [], position];
+        if (position == long.MaxValue)
+            await writeOutput("nothing to restore: the step changed no Kubernetes objects\n");
+    }
+
+    // A retry would know no more than this attempt, so the object is reported only once.
+    private async Task ReportUnnamedAsync(long position, ObjectChange change, CancellationToken cancellationToken)
+    {
+        var prefix = change.After?["metadata"]?["generateName"] is { } name ? $" with a name that starts with '{name}'" : "";
+        _blocked[$"{change.Path}{position}"] = new([], [], new(
+            false, $"the step may have created an object of type {change}{prefix}. If it exists, delete it yourself. Then retry the rollback"));
+        await saved.RemoveAsync(position, cancellationToken);
+    }
+
+    private async Task RestoreAsync(
+        ImmutableArray<ObjectChange> changes, ImmutableArray<long> positions, string? acceptedConflict, CancellationToken cancellationToken)
+    {
+        await waitForLease();
+        cancellationToken.ThrowIfCancellationRequested();
+        var result = await objects.RestoreAsync(changes, acceptedConflict, cancellationToken);
         if (!result.IsRestored)
         {
-            _blocked[change.Path] = new(change, positions, later is { Result.Details: "" } ? later.Result : result);
+            _blocked[changes[0].Path] = new(changes, positions, result);
             return;
         }
 
-        _blocked.Remove(change.Path);
+        _blocked.Remove(changes[0].Path);
         await writeOutput(result.Summary + "\n");
         foreach (var done in positions)
             await saved.RemoveAsync(done, cancellationToken);
     }
 
-    private sealed record BlockedObject(ObjectChange Change, long[] Positions, RestoreResult Result);
+    private sealed record BlockedObject(ImmutableArray<ObjectChange> Changes, ImmutableArray<long> Positions, RestoreResult Result);
 }

@@ -123,14 +123,14 @@ public sealed class AutomaticRollbackTests
         using var step = await RollbackTestStep.CreateAsync();
         await step.ChangeAsync("PATCH", step.ConfigMaps + "/app", NewMode);
         await step.ChangeAsync("PATCH", step.Web + "/scale", """{"spec":{"replicas":5}}""");
-        await step.Cluster.PatchAsync(step.Web, """{"metadata":{"labels":{"owner":"olga"}}}""");
+        await step.Cluster.PatchAsync(step.Web, """{"spec":{"replicas":8}}""");
 
         (await step.RollBackAsync()).ShouldBe($"deployments.apps/web in namespace {step.Namespace} was not restored: another user or process changed it after the step");
 
-        step.Output.ShouldMatch(@"(?s)Changed after the step:.*\+ +owner: olga.*The rollback would make this change:.*- +replicas: 5\n\+ +replicas: 2");
-        (await step.ReadAsync(step.Web, "spec", "replicas")).ShouldBe("5");
+        step.Output.ShouldMatch(@"(?s)Restoring it anyway makes this change:.*- +replicas: 8\n\+ +replicas: 2");
+        (await step.ReadAsync(step.Web, "spec", "replicas")).ShouldBe("8");
         (await step.ReadAsync(step.ConfigMaps + "/app", "data", "mode")).ShouldBe("\"old\"");
-        await step.Cluster.PatchAsync(step.Web, """{"metadata":{"labels":null}}""");
+        await step.Cluster.PatchAsync(step.Web, """{"spec":{"replicas":5}}""");
         (await step.RollBackAsync()).ShouldBeNull();
         (await step.ReadAsync(step.Web, "spec", "replicas")).ShouldBe("2");
     }
@@ -270,27 +270,13 @@ public sealed class AutomaticRollbackTests
     }
 
     [RealKubernetesFact]
-    public async Task Change_IrreversibleEffect_IsRefused()
+    public async Task Change_MakesObjectImmutable_IsRefused()
     {
         using var step = await RollbackTestStep.CreateAsync();
-        var sets = $"/apis/apps/v1/namespaces/{step.Namespace}/statefulsets";
-        await step.Cluster.CreateAsync(sets, """
-            {"metadata":{"name":"db"},"spec":{"replicas":2,"selector":{"matchLabels":{"app":"db"}},
-             "persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete","whenScaled":"Delete"},
-             "template":{"metadata":{"labels":{"app":"db"}},"spec":{"containers":[{"name":"db","image":"db:1"}]}}}}
-            """);
-        (string Method, string Path, string? Body, string Reason)[] requests =
-        [
-            ("PATCH", step.ConfigMaps + "/app", """{"immutable":true}""", "after it is made immutable"),
-            ("PATCH", sets + "/db/scale", """{"spec":{"replicas":1}}""", "scaling down this StatefulSet"),
-            ("DELETE", sets + "/db", null, "deleting this StatefulSet"),
-            ("DELETE", sets, null, "deleting this StatefulSet"),
-        ];
 
-        foreach (var (method, path, body, reason) in requests)
-            (await Should.ThrowAsync<KubernetesRefusalException>(() => step.SendAsync(method, path, body))).Message.ShouldContain(reason);
+        (await Should.ThrowAsync<KubernetesRefusalException>(() => step.SendAsync("PATCH", step.ConfigMaps + "/app", """{"immutable":true}""")))
+            .Message.ShouldContain("after it is made immutable");
 
-        (await step.ReadAsync(sets + "/db", "spec", "replicas")).ShouldBe("2");
         (await step.ReadAsync(step.ConfigMaps + "/app", "immutable")).ShouldBeNull();
     }
 
@@ -301,12 +287,8 @@ public sealed class AutomaticRollbackTests
     [InlineData("PATCH", "/api/v1/namespaces/a/pods/p/ephemeralcontainers")]
     [InlineData("POST", "/api/v1/namespaces/a/serviceaccounts/s/token")]
     [InlineData("PUT", "/api/v1/namespaces/a/finalize")]
-    [InlineData("DELETE", "/api/v1/namespaces/a")]
     [InlineData("DELETE", "/api/v1/namespaces/a/pods")]
-    [InlineData("DELETE", "/api/v1/namespaces/a/persistentvolumeclaims/data")]
-    [InlineData("DELETE", "/api/v1/persistentvolumes/data")]
-    [InlineData("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com")]
-    [InlineData("DELETE", "/apis/batch/v1/namespaces/a/jobs/migrate")]
+    [InlineData("DELETE", "/apis/batch/v1/namespaces/a/jobs")]
     [InlineData("PUT", "/debug/flags/v")]
     public void CheckRequest_IrreversibleRequest_IsRefused(string method, string path) =>
         Should.Throw<KubernetesRefusalException>(() => ReversibilityRules.CheckRequest(KubernetesRequestParser.Parse(method, path)))

@@ -116,16 +116,17 @@ public sealed class ConcurrentChangeTests
     }
 
     [RealKubernetesFact]
-    public async Task Rollback_ChangedBeforeYamlRequest_DetectsConflictByGeneration()
+    public async Task Rollback_ChangedBeforeYamlRequest_KeepsOtherClientsField()
     {
         using var step = await RollbackTestStep.CreateAsync();
         RunDuringFirstSave(step, () => step.Cluster.PatchAsync(step.Web, """{"spec":{"minReadySeconds":5}}"""));
         const string yaml = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {replicas: 3}\n";
         (await step.SendAsync(CreateRequest("PATCH", step.Web + "?fieldManager=test&force=true", Apply, yaml))).StatusCode.ShouldBe(200);
 
-        (await step.RollBackAsync()).ShouldNotBeNull();
+        (await step.RollBackAsync()).ShouldBeNull(step.Output);
 
-        step.Output.ShouldContain("minReadySeconds: 5");
+        (await step.ReadAsync(step.Web, "spec", "replicas")).ShouldBe("2");
+        (await step.ReadAsync(step.Web, "spec", "minReadySeconds")).ShouldBe("5");
     }
 
     private static KubernetesRequest CreateRequest(string method, string path, string contentType, string body) =>

@@ -16,13 +16,22 @@ internal sealed class RollbackTestStep : IDisposable
     private RollbackTestStep(RealKubernetesFixture cluster, string namespaceName)
     {
         (Cluster, Namespace) = (cluster, namespaceName);
-        _client = new(new(cluster.Address) { CaPem = cluster.CaPem, GetToken = () => cluster.AdminToken });
-        _interceptor = new(CreateSavedObjectClient());
+        Token = cluster.AdminToken;
+        _client = new(new(cluster.Address) { CaPem = cluster.CaPem, GetToken = () => Token });
+        _interceptor = new(CreateSavedObjectClient(), TimeProvider.System);
     }
 
     internal RealKubernetesFixture Cluster { get; }
 
     internal string Namespace { get; }
+
+    /// <summary>The credential of the step and its rollback.</summary>
+    internal string Token { get; set; }
+
+    internal KubernetesApiClient Client => _client;
+
+    /// <summary>The conflict that the last rollback reported.</summary>
+    internal string? ConflictId { get; private set; }
 
     internal SortedDictionary<long, byte[]> Saved { get; } = [];
 
@@ -31,6 +40,8 @@ internal sealed class RollbackTestStep : IDisposable
 
     /// <summary>The output of the last rollback.</summary>
     internal string Output { get; private set; } = "";
+
+    internal string Core => $"/api/v1/namespaces/{Namespace}";
 
     internal string ConfigMaps => $"/api/v1/namespaces/{Namespace}/configmaps";
 
@@ -56,7 +67,10 @@ internal sealed class RollbackTestStep : IDisposable
     internal Task<KubernetesResponse> SendAsync(string method, string path, string? json = null, string? contentType = null) =>
         _interceptor.InterceptAsync(
             KubernetesRequest.Create(new(method), path, json is null ? null : JsonNode.Parse(json),
-                contentType ?? (method == "PATCH" ? "application/merge-patch+json" : "application/json")),
+                contentType ?? (method == "PATCH" ? "application/merge-patch+json" : "application/json")) with
+            {
+                UserAgent = "kubectl/1",
+            },
             _client, CancellationToken.None);
 
     internal Task<KubernetesResponse> SendAsync(KubernetesRequest request) => _interceptor.InterceptAsync(request, _client, CancellationToken.None);
@@ -69,12 +83,14 @@ internal sealed class RollbackTestStep : IDisposable
     }
 
     /// <summary>Rolls back with nothing but the saved objects, as another worker would. Returns the problem, or null.</summary>
-    internal Task<string?> RollBackAsync()
+    internal async Task<string?> RollBackAsync(string? acceptedConflictId = null)
     {
         Output = "";
-        return new StepRestorer(
-                CreateSavedObjectClient(), new(_client, TimeProvider.System), text => Task.FromResult(Output += text), () => Task.CompletedTask)
-            .RestoreAllAsync(CancellationToken.None);
+        var restorer = new StepRestorer(
+            CreateSavedObjectClient(), new(_client, TimeProvider.System), text => Task.FromResult(Output += text), () => Task.CompletedTask);
+        var problem = await restorer.RestoreAllAsync(acceptedConflictId, CancellationToken.None);
+        ConflictId = restorer.ConflictId;
+        return problem;
     }
 
     internal async Task<string?> ReadAsync(string path, params string[] field) =>

@@ -1,0 +1,82 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Kubernetes;
+
+namespace Cavra.Actors.SystemTests.Kubernetes;
+
+// Tests `rollback: auto` with the account from `cavra kube rbac`, the real controllers and the real garbage collector.
+public sealed partial class KubernetesTargetTests
+{
+    private static readonly Poller RollbackPoller = new(TimeSpan.FromMinutes(3), TimeSpan.FromMilliseconds(200));
+
+    [RealKubernetesFact]
+    public async Task DeleteDeployment_RolledBack_RestoresOwnedSecretAndRevisions()
+    {
+        var name = await fixture.CreateDeploymentAsync();
+        var (apps, secrets) = ($"/apis/apps/v1/namespaces/{name}", $"/api/v1/namespaces/{name}/secrets");
+        await RollbackPoller.UntilAsync(async () => await CountRevisionsAsync() == 1, "the first revision");
+        await fixture.Cluster.RunKubectlAsync(["-n", name, "set", "image", "deployment/web", "app=web:2"]);
+        await RollbackPoller.UntilAsync(async () => await CountRevisionsAsync() == 2, "the second revision");
+        await fixture.Cluster.CreateAsync(secrets, $$"""
+            {"metadata":{"name":"login","ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","uid":"{{await GetUidAsync()}}"}]} }
+            """);
+
+        await RunAndRollBackAsync(name, "command: [kubectl, delete, deployment, web], preview: auto");
+
+        (await fixture.Cluster.GetAsync(secrets + "/login"))["metadata"]!["ownerReferences"]![0]!["uid"]!.ToString().ShouldBe(await GetUidAsync());
+        (await fixture.Cluster.RunKubectlAsync(["-n", name, "rollout", "undo", "deployment/web", "--dry-run=client"])).ShouldContain("web:1");
+
+        async Task<int> CountRevisionsAsync() => (await fixture.Cluster.GetAsync(apps + "/replicasets"))["items"]!.AsArray().Count;
+        async Task<string> GetUidAsync() => (await fixture.Cluster.GetAsync(apps + "/deployments/web"))["metadata"]!["uid"]!.ToString();
+    }
+
+    [RealKubernetesFact]
+    public async Task HelmUpgrade_WithHookJob_IsRolledBackWithoutRunningTheHookAgain()
+    {
+        var name = await fixture.Cluster.CreateNamespaceAsync();
+        // With no completions, the job finishes without a node.
+        var script = """
+            mkdir -p chart/templates
+            echo '{apiVersion: v2, name: app, version: 0.1.0}' >chart/Chart.yaml
+            echo '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}}' >chart/templates/settings.yaml
+            echo '{"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "migrate", "annotations": {"helm.sh/hook": "pre-install,pre-upgrade"}},
+              "spec": {"completions": 0, "template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]} } } }' >chart/templates/job.yaml
+            helm install app ./chart && helm upgrade app ./chart
+            """;
+
+        await RunAndRollBackAsync(name, $"shell: true, command: {JsonValue.Create(script).ToJsonString()}");
+
+        (await fixture.Cluster.RunKubectlAsync(["-n", name, "get", "jobs,secrets", "-o", "name"])).ShouldBeEmpty();
+    }
+
+    /// <summary>Runs a step that must succeed, followed by a check that fails, and approves everything.</summary>
+    private async Task<long> RunAndRollBackAsync(string name, string stepFields)
+    {
+        await fixture.Client.PutRunbookAsync($"rb-{name}", $$"""
+            runbook_id: rb-{{name}}
+            title: Change and roll back
+            cluster: dev-eu
+            namespace: {{name}}
+            steps: [{name: Change, {{stepFields}}, rollback: auto}]
+            postchecks: [{name: Check, command: [kubectl, get, configmap, absent], on_failure: rollback}]
+            """);
+        var run = await fixture.Client.StartSessionAsync($"KUBE-{name}", $"rb-{name}", "dev-flex");
+        JsonNode session = null!;
+        await RollbackPoller.UntilAsync(async () =>
+        {
+            session = await fixture.Client.GetSessionAsync(run);
+            // A vote is refused if the first one was enough, which does not matter here.
+            var vote = new JsonObject { ["step_number"] = session["current_step"]?.DeepClone(), ["approved"] = true };
+            foreach (var voter in (string?)session["state"] == "waiting_for_approval" ? (string[])["approver", "approver2"] : [])
+            {
+                using var http = fixture.Processes.CreateClient(voter);
+                using var body = new StringContent(vote.ToJsonString(), null, "application/json");
+                using var response = await http.PostAsync(new Uri($"/api/v1/executions/{run}/approve", UriKind.Relative), body);
+            }
+
+            return (string?)session["state"] is "failed" or "paused" or "completed";
+        }, "the end of the run");
+        ((string?)session["reason"], (string?)session["steps"]!.AsArray()[^2]!["outcome"]).ShouldBe(("rolled_back", "succeeded"), session.ToJsonString());
+        return run;
+    }
+}
