@@ -21,8 +21,11 @@ public sealed partial class KubernetesTargetTests
             {"metadata":{"name":"login","ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment","name":"web","uid":"{{await GetUidAsync()}}"}]} }
             """);
 
-        await RunAndRollBackAsync(name, "command: [kubectl, delete, deployment, web], preview: auto");
+        var run = await RunAndRollBackAsync(name, "command: [kubectl, delete, deployment, web], preview: auto");
 
+        var preview = await fixture.RunSuccessfulCliAsync("run", "logs", $"{run}", "--step", "1");
+        preview.ShouldContain("also deletes secrets/login");
+        preview.ShouldNotContain("not searched", customMessage: "the account can list every built-in type");
         (await fixture.Cluster.GetAsync(secrets + "/login"))["metadata"]!["ownerReferences"]![0]!["uid"]!.ToString().ShouldBe(await GetUidAsync());
         (await fixture.Cluster.RunKubectlAsync(["-n", name, "rollout", "undo", "deployment/web", "--dry-run=client"])).ShouldContain("web:1");
 

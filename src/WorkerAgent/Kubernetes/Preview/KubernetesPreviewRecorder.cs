@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
@@ -11,6 +12,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
     private readonly PretendedObjects _pretended = new();
     private readonly PretendedTypes _newTypes = new();
     private readonly SecretMasker _masker = new();
+    private readonly DependentPreview _dependents = new(client);
 
     /// <summary>The changes so far. Read it after the proxy has stopped.</summary>
     internal PreviewReport Report { get; } = new();
@@ -99,16 +101,19 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
                 _masker.ResolvePlaceholders(before, after);
             if (info.QualifiedResource == PretendedTypes.DefinitionResource)
                 _changedDefinitions.Add(info.Name);
-            AddDifference(request, info with { Verb = "update", Subresource = "" }, before, DryRunResultStabilizer.Stabilize(before, after));
+            var dependents = await _dependents.DescribeUpdateAsync(info, before, after, cancellationToken);
+            AddDifference(
+                request, info with { Verb = "update", Subresource = "" }, before, DryRunResultStabilizer.Stabilize(before, after), "", dependents);
             return response;
         }
     }
 
-    private void AddDifference(KubernetesRequest request, KubernetesRequestInfo shown, JsonObject? before, JsonObject after, string note = "")
+    private void AddDifference(
+        KubernetesRequest request, KubernetesRequestInfo shown, JsonObject? before, JsonObject after, string note, string dependents = "")
     {
         var certain = DryRunResultStabilizer.HideAssignedValues(request, before, after);
-        Report.Add(request.Info, shown, note + FormatChange(request.Info, before, certain),
-            ReferenceEquals(certain, after) ? null : note + FormatChange(request.Info, before, after));
+        Report.Add(request.Info, shown, note + FormatChange(request.Info, before, certain) + dependents,
+            ReferenceEquals(certain, after) && dependents.Length == 0 ? null : note + FormatChange(request.Info, before, after));
     }
 
     private async Task<KubernetesResponse> DeleteAsync(KubernetesRequest request, CancellationToken cancellationToken)
@@ -121,12 +126,13 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
         var info = request.Info with { Verb = request.Info.Subresource == "eviction" ? "evict" : "delete", Subresource = "" };
         foreach (var deleted in PreviewedChange.ListDeletedNames(request.Info, response).Select(name => info with { Name = name }))
         {
-            Report.Add(request.Info, deleted, info switch
+            var contents = info switch
             {
                 { IsNamespaceObject: true } => "  (also deletes every object in the namespace)\n",
                 { QualifiedResource: PretendedTypes.DefinitionResource } => "  (also deletes every object of this type)\n",
                 _ => "",
-            });
+            };
+            Report.Add(request.Info, deleted, contents + await _dependents.DescribeDeletionAsync(request, deleted, cancellationToken), contents);
             _pretended.AddDeleted(deleted);
         }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
@@ -21,7 +22,7 @@ internal sealed class FieldReverter(bool overwritesConflicts)
         is "metadata" or "labels" or "annotations" or "data" or "binaryData" or "nodeSelector" or "limits" or "requests";
 
     // These fields only record how the object is managed. A newer value is never wrong.
-    private static bool IsRecordKeeping(string name) => name is ObjectComparer.LastAppliedAnnotation or "ownerReferences";
+    private static bool IsRecordKeeping(string name) => name is SecretMasker.LastAppliedAnnotation or "ownerReferences";
 
     /// <summary>Returns a list's items by key, or null unless each item has a unique key.</summary>
     private static OrderedDictionary<string, JsonNode?>? IndexItems(JsonNode? list, string[] key)

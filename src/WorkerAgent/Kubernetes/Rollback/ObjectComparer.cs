@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
@@ -8,8 +9,6 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// </summary>
 internal static class ObjectComparer
 {
-    internal const string LastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
-
     private static readonly string[] ServerMetadata = ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"];
     private static readonly string[] ServerAnnotations = ["deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"];
 
@@ -92,7 +91,7 @@ internal static class ObjectComparer
     private static bool IsSystemTaint(JsonNode? taint) => taint?["key"]?.ToString().StartsWith("node.kubernetes.io/", StringComparison.Ordinal) == true;
 
     private static bool IsBookkeeping(string[] field, JsonObject earlier, JsonObject current) =>
-        field is ["metadata", "finalizers" or "ownerReferences"] or ["metadata", "annotations", LastAppliedAnnotation]
+        field is ["metadata", "finalizers" or "ownerReferences"] or ["metadata", "annotations", SecretMasker.LastAppliedAnnotation]
         || (field is ["metadata", "annotations", _] && FindValue(earlier, field) is null)
         || (field is ["spec", "nodeName"] && current["kind"]?.ToString() == "Pod")
         || (current["metadata"]?["managedFields"] as JsonArray ?? []).Any(entry =>

@@ -41,12 +41,6 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
 
     private static RestoreResult CreateFailure(ObjectChange change, string reason) => new(false, $"{change} was not restored: {reason}");
 
-    // The message about an invalid Secret can quote its values.
-    private static string DescribeError(ObjectChange change, KubernetesResponse response) =>
-        change.Address.IsSecret && response.StatusCode is not (401 or 403 or 404 or 409 or 429)
-            ? $"the API server rejected the Secret (HTTP {response.StatusCode})"
-            : response.GetErrorMessage();
-
     private static string DescribeConflict(JsonObject? current, JsonObject? original) => original is null
         ? $"Restoring it anyway deletes it, because the step created it:\n{KubernetesObjectDiff.Format(current, null)}"
         : $"Restoring it anyway {(current is null ? "creates it again" : "makes this change")}:\n{KubernetesObjectDiff.Format(current, original)}";
@@ -98,7 +92,7 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
             return (CreateConflict(change, current, original), false);
         // A controller may have updated the status since the read.
         if (!response.IsSuccess)
-            return (CreateFailure(change, DescribeError(change, response)), response.StatusCode is 409 or 429);
+            return (CreateFailure(change, response.GetErrorMessage()), response.StatusCode is 409 or 429);
         var action = current is null ? "recreated" : target is null ? "deleted" : "restored";
         var result = await FinishAsync(changes, target is null ? null : response.ParseObject(), $"{action} {change}", cancellationToken);
         return (hasConflict ? CreateConflict(change, target, original) : result, false);
@@ -158,7 +152,7 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
             return new(true, summary);
         var metadata = new JsonObject { ["managedFields"] = FieldOwners.Restore(before, changes[0].After, restored) };
         var response = await PatchAsync(changes[0].Path, new() { ["metadata"] = metadata }, cancellationToken);
-        return new(true, response.IsSuccess ? summary : $"{summary}, but not its field managers: {DescribeError(changes[0], response)}");
+        return new(true, response.IsSuccess ? summary : $"{summary}, but not its field managers: {response.GetErrorMessage()}");
     }
 
     private Task<KubernetesResponse> DeleteAsync(ObjectChange change, JsonObject current, CancellationToken cancellationToken)
