@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.SystemTests.History;
 using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Workers;
