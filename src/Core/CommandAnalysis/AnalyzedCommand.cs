@@ -34,6 +34,9 @@ internal sealed record AnalyzedCommand
     /// <summary>Whether the name definitely refers to a shell function at this point in the script.</summary>
     public bool IsFunction { get; init; }
 
+    /// <summary>Whether this is another form of a command in the script, with known values in place of its variables.</summary>
+    public bool IsVariant { get; init; }
+
     /// <summary>The types of SQL statement in the arguments. See <see cref="SqlStatementClassifier"/>.</summary>
     public IReadOnlySet<string> Sql { get; init; } = EmptySql;
 
@@ -88,7 +91,7 @@ internal static class OpaqueCommandKinds
 }
 
 /// <summary>The result of analyzing a step's command.</summary>
-/// <param name="Commands">Every program that may start, including wrappers.</param>
+/// <param name="Commands">Every program that may start, including wrappers, followed by their variants with known values.</param>
 /// <param name="Opaque">The kind and a short description of each part that could not be analyzed.</param>
 /// <param name="Functions">
 /// The script functions that are defined everywhere their name is used as a command. The commands in their bodies are included in

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.CommandAnalysis.Values;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis;
@@ -15,7 +16,6 @@ namespace Cavra.Actors.CommandAnalysis;
 internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false)
 {
     private const int MaxDepth = 12;
-    private const int MaxVariants = 256;
 
     private static readonly HashSet<string> Shells = new(StringComparer.Ordinal)
     {
@@ -43,8 +43,6 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     private readonly List<AnalyzedCommand> _commands = [];
     private readonly List<(string Kind, string Detail)> _opaque = [];
     private readonly HashSet<string> _functions = new(StringComparer.Ordinal);
-    private readonly List<AnalyzedCommand> _variants = [];
-    private int _triedVariants;
     private int _depth;
 
     // Whether to leave constant variables unresolved.
@@ -116,50 +114,35 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         if (parsed.Error is not null)
             ReportOpaque(OpaqueCommandKinds.Unreadable, parsed.Error);
         var resolved = _isAsWritten ? null : ResolveConstants(script, isBash, parsed);
+        var environment = _environment;
+        var resolver = _isAsWritten ? null : new ShellValueResolver(parsed, environment, _budget);
         foreach (var (index, command) in parsed.Commands.Index())
         {
             foreach (var target in command.Writes)
-                _commands.Add(new AnalyzedCommand
-                {
-                    Program = "(write)",
-                    Path = "(write)",
-                    Arguments = [target],
-                    Origin = CommandOrigin.Script,
-                    Subcommand = new Subcommand(null, []),
-                    BecomeUser = _account,
-                });
-            if (command.Words.Count == 0 || command.Words[0].Text is ShellScriptParser.TestPseudoProgram or ShellScriptParser.ArithmeticPseudoProgram)
-                continue;
-            var firstIndex = _commands.Count;
-            var words = resolved is not null && ShouldUseConstants(command.Words, resolved[index].Words) ? resolved[index].Words : command.Words;
-            AddCommand(words, CommandOrigin.Script, inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined);
-            foreach (var found in _commands.Skip(firstIndex).Where(c => c.AppearsReadOnly && parsed.AssignedValues.Count > 0))
-                AddMutatingVariants(found, parsed);
+                AddWrite(target);
+            var words = command.Words is [{ Text: ShellScriptParser.TestPseudoProgram or ShellScriptParser.ArithmeticPseudoProgram }, ..] ? []
+                : resolved is not null && command.Words.Count > 0 && ShouldUseConstants(command.Words, resolved[index].Words) ? resolved[index].Words
+                : command.Words;
+            var functions = inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined;
+            _environment = command.Site is null ? null : resolver?.CreateEnvironment(command.Site, isDeferred: words is [{ Text: "trap" }, ..]);
+            AddCommand(words, CommandOrigin.Script, functions);
+            if (resolver is not null && command.Site is not null)
+                AddVariants(words, command, resolver, functions);
         }
+
+        _environment = environment;
     }
 
-    /// <summary>
-    /// Adds the variants of a read-only command in which a variable's constant value makes it mutating, as in
-    /// <c>action=-delete; find . "$action"</c>. Rules and the allow list then treat the value as if it were written inline.
-    /// </summary>
-    private void AddMutatingVariants(AnalyzedCommand command, ParsedScript script)
+    private void AddWrite(ShellWord target) => (_isInVariant ? _variants : _commands).Add(new AnalyzedCommand
     {
-        foreach (var (index, word) in command.Arguments.Index().Where(a => a.Item.Variable is not null))
-        {
-            foreach (var (name, value) in script.AssignedValues.Where(a => a.Name == word.Variable && !a.Value.Dynamic))
-            {
-                if (++_triedVariants > MaxVariants)
-                    return;
-                var text = value.Text.StartsWith(name + "=", StringComparison.Ordinal) ? value.Text[(name.Length + 1)..] : value.Text;
-                List<ShellWord> arguments = [.. command.Arguments];
-                arguments[index] = new ShellWord(text);
-                if (!word.Splits && !ReadOnlyCommandCatalog.AppearsReadOnly(command.Program, arguments, out _)
-                    && !IsReadOnlyInThisStep(command.Program, arguments))
-                    _variants.Add(
-                        command with { Arguments = arguments, AppearsReadOnly = false, Subcommand = Subcommand.Parse(command.Program, arguments) });
-            }
-        }
-    }
+        Program = "(write)",
+        Path = "(write)",
+        Arguments = [target],
+        Origin = CommandOrigin.Script,
+        Subcommand = new Subcommand(null, []),
+        BecomeUser = _account,
+        IsVariant = _isInVariant,
+    });
 
     /// <summary>Adds a command and any commands nested in its arguments.</summary>
     /// <param name="functions">
@@ -199,13 +182,14 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         if (hiddenSqlReason is not null)
             ReportOpaque(OpaqueCommandKinds.HiddenSql, hiddenSqlReason);
         var subcommand = Subcommand.Parse(program, arguments);
-        _commands.Add(new AnalyzedCommand
+        (_isInVariant ? _variants : _commands).Add(new AnalyzedCommand
         {
             Program = program,
             Path = path,
             Arguments = arguments,
             Origin = origin,
             IsFunction = isFunction,
+            IsVariant = _isInVariant,
             Sql = sql,
             AppearsReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts)
                 || IsReadOnlyInThisStep(program, arguments),
@@ -256,7 +240,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         ReportUnsafeVariables(become.AssignedVariables);
         var previousAccount = _account;
         _account = become.Account;
-        AddCommand([.. arguments.Skip(become.CommandIndex)], origin);
+        WithVariables(ReadAssignments(arguments.Take(become.CommandIndex)), () => AddCommand([.. arguments.Skip(become.CommandIndex)], origin));
         _account = previousAccount;
     }
 
@@ -283,7 +267,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
 
         if (wrapper.AppendsDynamicArguments)
             words.Add(new ShellWord("", Dynamic: true, Splits: true));
-        AddCommand(words, origin);
+        WithVariables(ReadAssignments(arguments.Take(innerIndex)), () => AddCommand(words, origin));
     }
 
     /// <summary>Analyzes a shell invocation: <c>sh -c text</c>, <c>sh file</c>, or a shell that reads standard input.</summary>
@@ -338,8 +322,10 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     {
         while (index < arguments.Count && !arguments[index].Dynamic && arguments[index].Text.StartsWith('-'))
             index++;
+        // The word after the script is $0.
+        string[] parameters = [.. arguments.Skip(index + 2).Select(ShellValueResolver.ToValue)];
         if (index < arguments.Count)
-            AddScriptFromWord(arguments[index], isBash);
+            WithVariables([(ShellDefinition.Positional, parameters)], () => AddScriptFromWord(arguments[index], isBash));
     }
 
     private void AddScriptFromWord(ShellWord text, bool isBash = false, ImmutableHashSet<string>? inherited = null)

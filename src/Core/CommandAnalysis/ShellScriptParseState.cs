@@ -1,3 +1,5 @@
+using Cavra.Actors.CommandAnalysis.Values;
+
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>The state shared by the readers of a script and of the scripts nested in it.</summary>
@@ -21,6 +23,9 @@ internal sealed class ShellScriptParseState
 
     /// <summary>Tracks where each function name is definitely defined.</summary>
     public ShellFunctionTracker Tracker => field ??= new ShellFunctionTracker(IsBash);
+
+    /// <summary>Tracks where variables are set.</summary>
+    public ShellFlowRecorder Flow => field ??= new ShellFlowRecorder(IsBash);
 
     /// <summary>The values of the reserved variables that the script's input prologue sets.</summary>
     public Dictionary<string, string> ReservedVariables { get; } = new(StringComparer.Ordinal);

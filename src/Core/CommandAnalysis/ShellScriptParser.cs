@@ -27,7 +27,7 @@ internal static class ShellScriptParser
         // The reader treats a carriage return as whitespace but a shell does not, so the block structure is unreliable if the script has
         // one.
         var commands = state.Tracker.ResolveScopes(state.Commands, isParsed: error is null && !script.Contains('\r', StringComparison.Ordinal));
-        return new ParsedScript(commands, state.Functions, error) { AssignedValues = state.AssignedValues };
+        return new ParsedScript(commands, state.Functions, error) { AssignedValues = state.AssignedValues, Flow = state.Flow };
     }
 
     /// <summary>

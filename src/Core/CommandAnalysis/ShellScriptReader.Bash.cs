@@ -33,19 +33,21 @@ internal sealed partial class ShellScriptReader
     }
 
     /// <summary>Reads the elements of <c>name=(...)</c>, starting after the opening parenthesis.</summary>
-    private void ReadArrayElements(string name)
+    private List<ShellWord> ReadArrayElements(string name)
     {
+        var elements = new List<ShellWord>();
         while (SkipBlanks())
         {
             var start = _position;
             if (_text[_position] is ')' or '\n')
             {
                 if (_text[_position++] == ')')
-                    return;
+                    return elements;
                 continue;
             }
 
-            _state.AssignedValues.Add((name, ReadWord(out _)));
+            elements.Add(ReadWord(out _));
+            _state.AssignedValues.Add((name, elements[^1]));
             if (_position == start)
                 break;
         }

@@ -90,7 +90,7 @@ internal sealed partial class ShellScriptReader
             if (!document.Expands)
                 continue;
             var logStart = _state.DependencyLog.Length;
-            new ShellScriptReader(_text[start..bodyEnd], _state).ReadExpansionsOnly();
+            new ShellScriptReader(_text[start..bodyEnd], _state, offset: _offset + start).ReadExpansionsOnly();
             document.Document.Dependencies = _state.GetDependenciesSince(logStart);
         }
     }
@@ -105,7 +105,7 @@ internal sealed partial class ShellScriptReader
             else if (_text[_position] == '$')
                 ReadExpansionWithDepthLimit(new ShellWordBuilder(), quoted: true);
             else if (_text[_position] == '`')
-                ReadBackquotes(new ShellWordBuilder());
+                ReadBackquotes(new ShellWordBuilder(), quoted: true);
             else
                 _position++;
         }

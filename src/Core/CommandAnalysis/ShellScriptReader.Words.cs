@@ -1,5 +1,6 @@
 using System.Buffers;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Values;
 
 namespace Cavra.Actors.CommandAnalysis;
 
@@ -31,12 +32,10 @@ internal sealed partial class ShellScriptReader
         // Brace expansion is not POSIX, but shells that support it produce several words. A leading tilde produces one word, like
         // `"$HOME"`.
         if (raw.Contains('{') && raw.Contains('}') && (raw.Contains(',') || raw.IndexOf("..") >= 0))
-            word.MarkDynamic(splits: true);
+            word.MarkPattern(splits: true);
         else if (raw.StartsWith('~'))
-            word.MarkDynamic(splits: false);
-        var bare = raw is ['"', .. var quoted, '"'] ? quoted : raw;
-        var name = bare is ['$', '{', .. var braced, '}'] ? braced : bare is ['$', .. var rest] ? rest : [];
-        return word.Build() is { Dynamic: true } built && IsValidVariableName(name) ? built with { Variable = name.ToString() } : word.Build();
+            word.MarkPattern(splits: false);
+        return word.Build(_offset + start, _position - start);
     }
 
     private void ReadWordPiece(ShellWordBuilder word, char c)
@@ -58,15 +57,14 @@ internal sealed partial class ShellScriptReader
                 ReadExpansionWithDepthLimit(word, quoted: false);
                 break;
             case '`':
-                ReadBackquotes(word);
-                word.MarkDynamic(splits: true);
+                ReadBackquotes(word, quoted: false);
                 break;
             case '*' or '?':
                 // A glob pattern that starts with literal text cannot expand to an option.
-                word.MarkDynamic(splits: word.Text.Length == 0);
+                word.MarkPattern(splits: word.Text.Length == 0);
                 goto default;
             case '[' when IsBracketClosedInWord():
-                word.MarkDynamic(splits: word.Text.Length == 0);
+                word.MarkPattern(splits: word.Text.Length == 0);
                 goto default;
             default:
                 RecordTemplateContext(ShellQuotingContext.Unquoted);
@@ -133,8 +131,7 @@ internal sealed partial class ShellScriptReader
                     ReadExpansionWithDepthLimit(word, quoted: true);
                     break;
                 case '`':
-                    ReadBackquotes(word);
-                    word.MarkDynamic(splits: false);
+                    ReadBackquotes(word, quoted: true);
                     break;
                 default:
                     RecordTemplateContext(ShellQuotingContext.DoubleQuoted);
@@ -163,13 +160,10 @@ internal sealed partial class ShellScriptReader
             case '(' when IsArithmeticStart(_position + 2):
                 _position += 3;
                 ReadArithmetic();
-                word.MarkDynamic(!quoted);
+                word.AddExpansion(new(0, quoted), !quoted);
                 break;
             case '(':
-                _position += 2;
-                var logStart = _state.DependencyLog.Length;
-                ReadCommands(CommandListTerminator.Parenthesis);
-                word.MarkDynamic(!quoted, _state.GetDependenciesSince(logStart));
+                ReadSubstitution(word, quoted);
                 break;
             case '{':
                 _position += 2;
@@ -184,7 +178,7 @@ internal sealed partial class ShellScriptReader
             case '"' when !quoted:
                 _position++;
                 ReadDoubleQuotes(word);
-                word.MarkDynamic(splits: false);
+                word.MarkPattern(splits: false);
                 break;
             case '_' or (>= 'A' and <= 'Z') or (>= 'a' and <= 'z'):
                 _position++;
@@ -195,13 +189,23 @@ internal sealed partial class ShellScriptReader
                 break;
             case '@' or '*' or '#' or '?' or '-' or '$' or '!' or (>= '0' and <= '9'):
                 _position += 2;
-                RecordVariableUse(word, next.ToString(), !quoted || next == '@');
+                var parameter = next is '@' or '*' or (>= '1' and <= '9') ? next.ToString() : null;
+                RecordVariableUse(word, new(0, quoted, parameter), next.ToString(), !quoted || next == '@');
                 break;
             default:
                 word.Text.Append('$');
                 _position++;
                 break;
         }
+    }
+
+    private void ReadSubstitution(ShellWordBuilder word, bool quoted)
+    {
+        _position += 2;
+        var logStart = _state.DependencyLog.Length;
+        var firstCommand = _state.Commands.Count;
+        ReadCommands(CommandListTerminator.Parenthesis);
+        word.AddExpansion(CreateSubstitution(firstCommand, quoted), !quoted, _state.GetDependenciesSince(logStart));
     }
 
     private void AppendVariable(ShellWordBuilder word, string name, bool quoted)
@@ -211,13 +215,15 @@ internal sealed partial class ShellScriptReader
         else if (_state.Constants?.GetValueOrDefault(name) is { } constant && (quoted || ConstantVariableFinder.IsSingleWord(constant)))
             word.Text.Append(constant);
         else
-            RecordVariableUse(word, name, !quoted);
+            RecordVariableUse(word, new(0, quoted, name), name, !quoted);
     }
 
-    private void RecordVariableUse(ShellWordBuilder word, string name, bool splits)
+    private void RecordVariableUse(ShellWordBuilder word, ShellExpansion expansion, string name, bool splits)
     {
         _state.DependencyLog.Append(name).Append(' ');
-        word.MarkDynamic(splits, name);
+        if (expansion is { Name: not null, Operator: "=" or ":=" })
+            _state.Flow.RecordDefaultAssignment(expansion);
+        word.AddExpansion(expansion, splits, name);
     }
 
     /// <summary>Reads <c>${...}</c> after the opening brace. Commands in a default value are recorded as commands of the script.</summary>
@@ -229,7 +235,7 @@ internal sealed partial class ShellScriptReader
         while (_position < _text.Length && _text[_position] != '}')
         {
             if (_text[_position] == '\\')
-                _position += 2;
+                ReadWordPiece(inner, '\\');
             else if (_text[_position] == '\'' && !quoted)
                 ReadSingleQuotes(inner);
             else if (_text[_position] == '"')
@@ -237,24 +243,26 @@ internal sealed partial class ShellScriptReader
             else if (_text[_position] == '$')
                 ReadExpansionWithDepthLimit(inner, quoted);
             else if (_text[_position] == '`')
-                ReadBackquotes(inner);
+                ReadBackquotes(inner, quoted);
             else
-                _position++;
+                inner.Text.Append(_text[_position++]);
         }
 
         _state.UnsafeContextDepth--;
         if (_position >= _text.Length)
             throw new ShellScriptSyntaxException("a brace is not closed");
         var name = _text[start.._position];
+        var content = inner.Build(0, 0);
         if (IsValidVariableName(name))
             AppendVariable(word, name, quoted);
         else
-            RecordVariableUse(word, ExtractVariableName(name) + " " + inner.Build().Dependencies, !quoted);
+            RecordVariableUse(word, ShellParameterParser.Parse(content, quoted), ExtractVariableName(name) + " " + content.Dependencies, !quoted);
         _position++;
     }
 
-    private void ReadBackquotes(ShellWordBuilder word)
+    private void ReadBackquotes(ShellWordBuilder word, bool quoted)
     {
+        var start = _position + 1;
         var inner = new StringBuilder();
         for (_position++; _position < _text.Length && _text[_position] != '`'; _position++)
         {
@@ -267,9 +275,20 @@ internal sealed partial class ShellScriptReader
             throw new ShellScriptSyntaxException("a backquote is not closed");
         _position++;
         var logStart = _state.DependencyLog.Length;
-        new ShellScriptReader(inner.ToString(), _state).ReadToEnd();
-        word.MarkDynamic(splits: false, _state.GetDependenciesSince(logStart));
+        var firstCommand = _state.Commands.Count;
+        new ShellScriptReader(inner.ToString(), _state, offset: _offset + start).ReadToEnd();
+        word.AddExpansion(CreateSubstitution(firstCommand, quoted), !quoted, _state.GetDependenciesSince(logStart));
     }
+
+    private ShellExpansion CreateSubstitution(int firstCommand, bool quoted) => new(0, quoted)
+    {
+        PrintedWords = _state.Commands.Count != firstCommand + 1 || _state.Commands[^1].Writes.Count > 0 ? null : _state.Commands[^1].Words switch
+        {
+            [{ Text: "echo" }, { Text: not ("-n" or "-e" or "-E") }, ..] words => [.. words.Skip(1)],
+            [{ Text: "printf" }, { Text: "%s" or "%s\\n" }, var text] => [text],
+            _ => null,
+        },
+    };
 
     /// <summary>Records the word if it is a <c>NAME=value</c> assignment before a command.</summary>
     private bool TryRecordAssignment(ScriptCommandBuilder command, int start, int quotedFrom, ShellWord word)
@@ -286,13 +305,15 @@ internal sealed partial class ShellScriptReader
             return false;
         if (subscript > 0)
             MarkTemplatesUnsafe(start + subscript, start + equalsIndex);
+        List<ShellWord>? elements = null;
         if (equalsIndex == raw.Length - 1 && _position < _text.Length && _text[_position] == '(')
         {
             _position++;
-            ReadArrayElements(name.ToString());
+            elements = ReadArrayElements(name.ToString());
         }
 
         command.Assignments.Add(name.ToString());
+        command.AssignmentWords.Add(new(word, elements));
         _state.AssignedValues.Add((name.ToString(), word));
         if (name.StartsWith(ShellScriptParser.ReservedPrefix, StringComparison.Ordinal))
         {
@@ -325,24 +346,5 @@ internal sealed partial class ShellScriptReader
         }
 
         return true;
-    }
-
-    private sealed class ShellWordBuilder
-    {
-        private bool _dynamic;
-        private bool _splits;
-        private StringBuilder? _uses;
-
-        public StringBuilder Text { get; } = new();
-
-        public void MarkDynamic(bool splits, string? uses = null)
-        {
-            _dynamic = true;
-            _splits |= splits;
-            if (!string.IsNullOrWhiteSpace(uses))
-                (_uses ??= new StringBuilder()).Append(uses).Append(' ');
-        }
-
-        public ShellWord Build() => new(Text.ToString(), _dynamic, _splits, _uses?.ToString());
     }
 }

@@ -12,15 +12,18 @@ internal sealed partial class ShellScriptReader
     private readonly string _text;
     private readonly ShellScriptParseState _state;
     private readonly bool _isOutermost;
+    private readonly int _offset;
     private readonly Queue<(string Delimiter, bool StripTabs, bool Expands, HereDocument Document)> _hereDocuments = [];
     private int _position;
     private ShellWord? _pipedInput;
 
-    public ShellScriptReader(string text, ShellScriptParseState state, bool isOutermost = false)
+    /// <param name="offset">The position of the text in the outermost script.</param>
+    public ShellScriptReader(string text, ShellScriptParseState state, bool isOutermost = false, int offset = 0)
     {
         _text = text;
         _state = state;
         _isOutermost = isOutermost;
+        _offset = offset;
     }
 
     private enum CommandListTerminator
@@ -37,7 +40,9 @@ internal sealed partial class ShellScriptReader
         if (++_state.Depth > ShellScriptParseState.MaxDepth)
             throw new ShellScriptSyntaxException("it is nested too deeply");
         _state.Tracker.OpenBlock(")");
+        _state.Flow.OpenBlock(")", isSubshell: end == CommandListTerminator.Parenthesis);
         ReadCommandList(end);
+        _state.Flow.CloseBlock(")");
         _state.Tracker.CloseBlock(")");
         _state.Depth--;
     }
@@ -109,6 +114,7 @@ internal sealed partial class ShellScriptReader
         var piped = c == '|' && next != '|' ? CreatePipedOutputWord(command) : (ShellWord?)null;
         CompleteCommand(command);
         _state.Tracker.RecordSeparator(c, c == next, _state.Commands.Count);
+        _state.Flow.RecordSeparator(c, c == next);
         _pipedInput = piped;
         if (c == '\n')
         {
@@ -135,7 +141,7 @@ internal sealed partial class ShellScriptReader
         _position++;
         if (isArray)
         {
-            ReadArrayElements(command.Words[^1].Text.TrimEnd('=', '+'));
+            (command.Arrays ??= [])[command.Words.Count - 1] = ReadArrayElements(command.Words[^1].Text.TrimEnd('=', '+'));
             return;
         }
 
@@ -152,6 +158,7 @@ internal sealed partial class ShellScriptReader
         {
             _position++;
             _state.Functions.Add(command.Words[0].Text);
+            _state.Flow.RecordFunctionHeader(command.Words[0].Text);
             // Bash reports a quoted name as an error and continues without the function.
             _state.Tracker.RecordDefinition(command.HasPrefix ? "" : command.Words[0].Text, wordCount: 1);
             command.Clear();
@@ -178,6 +185,9 @@ internal sealed partial class ShellScriptReader
         var word = ReadWord(out var quotedFrom);
         if (_position == start)
             throw new ShellScriptSyntaxException($"unexpected character {_text[_position]}");
+        // The body can follow `for name` and `for ((...))` without a separator.
+        if (command is { IsLoopHeader: true, Words.Count: <= 1 } && quotedFrom < 0 && word is { Dynamic: false, Text: "do" or "{" })
+            CompleteCommand(command);
         if (command.Words.Count > 0 || command.IsLoopHeader)
         {
             command.Words.Add(word);
@@ -186,19 +196,20 @@ internal sealed partial class ShellScriptReader
 
         if (TryRecordAssignment(command, start, quotedFrom, word))
             return false;
-        var unquotedText = quotedFrom < 0 && !word.Dynamic ? word.Text : null;
-        if (unquotedText is null || command.Assignments.Count > 0)
+        if (quotedFrom >= 0 || word.Dynamic || command.Assignments.Count > 0)
         {
             command.HasPrefix = true;
             command.Words.Add(word);
             return false;
         }
 
-        return ProcessKeywordOrProgram(command, unquotedText, end);
+        return ProcessKeywordOrProgram(command, word, end);
     }
 
-    private bool ProcessKeywordOrProgram(ScriptCommandBuilder command, string word, CommandListTerminator end)
+    private bool ProcessKeywordOrProgram(ScriptCommandBuilder command, ShellWord unquoted, CommandListTerminator end)
     {
+        var word = unquoted.Text;
+        _state.Flow.RecordKeyword(word);
         _state.Tracker.RecordKeyword(word, command.HasPrefix);
         command.HasPrefix |= word is "time" or "!";
         switch (word)
@@ -219,7 +230,7 @@ internal sealed partial class ShellScriptReader
                 break;
             default:
                 if (!SkippedKeywords.Contains(word))
-                    command.Words.Add(new ShellWord(word));
+                    command.Words.Add(unquoted);
                 break;
         }
 
@@ -234,6 +245,7 @@ internal sealed partial class ShellScriptReader
         SkipBlanks();
         var name = ReadWord(out var quotedFrom);
         _state.Functions.Add(name.Text);
+        _state.Flow.RecordFunctionHeader(name.Text);
         var hasParentheses = SkipBlanks() && _text[_position] == '(';
         if (hasParentheses)
             _position = _text.IndexOf(')', _position) + 1 is var close and > 0
@@ -314,11 +326,13 @@ internal sealed partial class ShellScriptReader
         command.Words.ForEach(w => _state.DependencyLog.Append(TemplateMarker.ExtractMarkers(w.Text)));
         if (command.IsLoopHeader && command.Words.Count > 1)
             _state.AssignedValues.AddRange(command.Words.Skip(1).Select(w => (command.Words[0].Text, w)));
+        if (command.IsLoopHeader && command.Words.Count > 0)
+            _state.Flow.RecordLoopHeader(command.Words);
         if (!command.IsEmpty)
         {
             command.Input ??= _pipedInput;
             _pipedInput = null;
-            AddCommand(command.Build());
+            AddCommand(command.Build() with { Site = _state.Flow.RecordCommand(command) });
         }
 
         command.Clear();
@@ -329,37 +343,5 @@ internal sealed partial class ShellScriptReader
         if (_state.Commands.Count >= ShellScriptParseState.MaxCommands)
             throw new ShellScriptSyntaxException("it has too many commands");
         _state.Commands.Add(command with { Scope = _state.Tracker.Scope });
-    }
-
-    private sealed class ScriptCommandBuilder
-    {
-        public List<string> Assignments { get; } = [];
-
-        public List<ShellWord> Words { get; } = [];
-
-        public List<ShellWord> Writes { get; } = [];
-
-        public ShellWord? Input { get; set; }
-
-        public HereDocument? Document { get; set; }
-
-        /// <summary>Whether the words are a loop's variable and values rather than a command.</summary>
-        public bool IsLoopHeader { get; set; }
-
-        /// <summary>Whether the command starts with a redirection, <c>time</c>, <c>!</c> or a quoted word.</summary>
-        public bool HasPrefix { get; set; }
-
-        public bool IsEmpty => Assignments.Count == 0 && Writes.Count == 0 && (Words.Count == 0 || IsLoopHeader);
-
-        public ScriptCommand Build() => new([.. Assignments], IsLoopHeader ? [] : [.. Words], [.. Writes], Input) { Document = Document };
-
-        public void Clear()
-        {
-            Assignments.Clear();
-            Words.Clear();
-            Writes.Clear();
-            (Input, Document) = (null, null);
-            (IsLoopHeader, HasPrefix) = (false, false);
-        }
     }
 }

@@ -1,3 +1,5 @@
+using Cavra.Actors.CommandAnalysis.Values;
+
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>One word of a command after quote removal.</summary>
@@ -7,8 +9,12 @@ namespace Cavra.Actors.CommandAnalysis;
 /// <param name="Dependencies">The space-separated variable names and substitution texts that the dynamic part depends on, if tracked.</param>
 internal readonly record struct ShellWord(string Text, bool Dynamic = false, bool Splits = false, string? Dependencies = null)
 {
-    /// <summary>The variable name if the word is exactly <c>$name</c> or <c>"$name"</c>; otherwise null.</summary>
-    public string? Variable { get; init; }
+    /// <summary>Where and how the word is written, if it was read from a script. Not part of the word's identity.</summary>
+    public ShellWordSource? Source { get; init; }
+
+    public bool Equals(ShellWord other) => (Text, Dynamic, Splits, Dependencies) == (other.Text, other.Dynamic, other.Splits, other.Dependencies);
+
+    public override int GetHashCode() => HashCode.Combine(Text, Dynamic, Splits, Dependencies);
 
     /// <summary>Joins words into a single command string, as ssh and watch do.</summary>
     public static ShellWord Join(IEnumerable<ShellWord> words)
@@ -39,6 +45,9 @@ internal sealed record ScriptCommand(IReadOnlyList<string> Assignments, IReadOnl
 
     /// <summary>The shell functions that the command can call.</summary>
     public ShellFunctionScope Scope { get; init; } = new([], null);
+
+    /// <summary>The point at which the words are expanded. Null for arithmetic.</summary>
+    public ShellSite? Site { get; init; }
 
     /// <summary>The <see cref="ShellWord.Dependencies"/> value for a word that may depend on anything in the script.</summary>
     public const string AnyDependency = "?";
@@ -78,4 +87,7 @@ internal sealed record ParsedScript(IReadOnlyList<ScriptCommand> Commands, IRead
 {
     /// <summary>The values assigned to variables, including loop variables.</summary>
     public IReadOnlyList<(string Name, ShellWord Value)> AssignedValues { get; init; } = [];
+
+    /// <summary>Where the script sets its variables.</summary>
+    public required ShellFlowRecorder Flow { get; init; }
 }

@@ -31,7 +31,8 @@ internal static class ConstantVariableFinder
         || ReadOnlyVariableRules.IsAssignmentAllowed(name, isExported: false, expander.GetAssignedValues(name), DeclaredCredentials.None);
 
     private static bool KeepsVariables(UnexpandedCommand command, ShellWordExpander expander) =>
-        command.Words[0].Literal is { } name
+        // The parser reads bash's `name+=value` as a command.
+        command.Words[0].Literal is { } name && !name.Contains('=', StringComparison.Ordinal)
         && (!(ReadOnlyBuiltinRules.CanChangeShellState(name) || name == "time")
             || expander.ExpandArguments(command.Words.Skip(1)).All(arguments => ReadOnlyBuiltinRules.IsReadOnlyCall(name, arguments) == true));
 }

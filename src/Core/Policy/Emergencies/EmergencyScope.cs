@@ -16,7 +16,8 @@ internal sealed class EmergencyScope(EmergencyRule rule, PolicyData data, Sessio
     public bool CoversStep(PlannedStep step, bool isMutating)
     {
         var isOnHosts = ActsOnItsHosts(step, isMutating);
-        return _facts.BuildStepViews(step, isReadOnly: !isMutating && PlanRequirementChecker.IsReadOnlyStep(data, plan, step)).TrueForAll(facts =>
+        var isReadOnly = !isMutating && PlanRequirementChecker.IsReadOnlyStep(data, plan, step);
+        return _facts.BuildStepViews(KnownStepFacts.Apply(step, plan.EnvironmentProfile, data, isReadOnly), isReadOnly).TrueForAll(facts =>
         {
             facts["now"] = _now;
             // Otherwise `hosts.all(...)` would hold for every step without hosts.

@@ -31,7 +31,7 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
             // Most conditions read only run-level facts, so they are evaluated once and cached.
             if (requirement.When.DependsOnStep || !_sessionDemands.TryGetValue(requirement.Id, out var demand))
             {
-                views ??= _facts.BuildStepViews(step, isReadOnly);
+                views ??= _facts.BuildStepViews(KnownStepFacts.Apply(step, plan.EnvironmentProfile, data, isReadOnly), isReadOnly);
                 _sessionDemands[requirement.Id] = demand = views.Select(facts => EvaluateRequirement(requirement, facts))
                     .FirstOrDefault(d => d is not null);
             }

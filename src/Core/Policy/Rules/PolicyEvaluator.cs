@@ -207,8 +207,12 @@ public static class PolicyEvaluator
         PolicyQuestion question, CommandAnalysisResult facts, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
     {
         var profile = EnvironmentProfileCatalog.GetRules(question.Profile);
+        var reported = new HashSet<string>(StringComparer.Ordinal);
         foreach (var command in FindUnlistedCommands(question, facts, data))
         {
+            // A loop has a variant for each of its values, and one example is enough.
+            if (!reported.Add(command.Program) && command.IsVariant)
+                continue;
             var hit = (RuleEffect.Deny,
                 new RuleHit(AllowListRule,
                     $"{FormatDeniedCommand(command)} is not on the allow-list of {profile.Name}. {SuggestHowToAllow(data, question, command)}"));
@@ -237,7 +241,7 @@ public static class PolicyEvaluator
             return $"The files that this command is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
         if (SuggestAllowListEntry(data, question, command) is { } line)
             return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
-                + "`allow` in that file.";
+                + "`allow` in that file. That allows every use of the subcommand; `cavra policy suggest` proposes a narrower entry.";
         if (data.AllowList.Where(e => e.Programs.Contains(command.Program)).All(e => !e.Profiles.IsEmpty && !e.Profiles.Contains(question.Profile)))
             return SuggestOtherProfiles(data, question.Profile, entry);
         var readOnlyNote = !entry.IsReadOnly ? ""

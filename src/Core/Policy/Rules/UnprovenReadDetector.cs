@@ -33,7 +33,8 @@ internal static class UnprovenReadDetector
 
     private static string? FindUnprovenReason(PolicyQuestion question, PolicyData data)
     {
-        var readCommands = question.AnalyzeCommand(data).Commands.Where(c => c is { AppearsReadOnly: true, IsFunction: false }).ToList();
+        var readCommands = question.AnalyzeCommand(data).Commands
+            .Where(c => c is { AppearsReadOnly: true, IsFunction: false, IsVariant: false }).ToList();
         var readOnlyPrograms = readCommands.Where(c => IsLimitedToReads(c, question, data)).Select(c => c.Program)
             .Distinct(StringComparer.Ordinal).ToList();
         if (readOnlyPrograms.Count == 0)

@@ -1,0 +1,33 @@
+namespace Cavra.Actors.CommandAnalysis;
+
+/// <summary>Collects the literal text and the expansions of the word that is being read.</summary>
+internal sealed class ShellWordBuilder
+{
+    private bool _hasPattern;
+    private bool _splits;
+    private StringBuilder? _uses;
+    private List<ShellExpansion>? _expansions;
+
+    public StringBuilder Text { get; } = new();
+
+    /// <summary>Records that the shell may replace the literal text, as it does with a file name pattern.</summary>
+    public void MarkPattern(bool splits)
+    {
+        _hasPattern = true;
+        _splits |= splits;
+    }
+
+    /// <summary>Records an expansion at the end of the text so far.</summary>
+    public void AddExpansion(ShellExpansion expansion, bool splits, string? uses = null)
+    {
+        (_expansions ??= []).Add(expansion with { Offset = Text.Length });
+        _splits |= splits;
+        if (!string.IsNullOrWhiteSpace(uses))
+            (_uses ??= new StringBuilder()).Append(uses).Append(' ');
+    }
+
+    public ShellWord Build(int start, int length) => new(Text.ToString(), _hasPattern || _expansions is not null, _splits, _uses?.ToString())
+    {
+        Source = new(start, length) { Expansions = (IReadOnlyList<ShellExpansion>?)_expansions ?? [], HasPattern = _hasPattern },
+    };
+}
