@@ -2,6 +2,11 @@ using Cavra.Actors.CommandAnalysis.Sql;
 
 namespace Cavra.Actors.CommandAnalysis;
 
+/// <summary>SQL in a client's arguments.</summary>
+/// <param name="Index">The argument that ends with the SQL.</param>
+/// <param name="OptionIndex">The argument that holds the option for it, which may be the same.</param>
+internal sealed record SqlArgument(ShellWord Word, int Index, int OptionIndex);
+
 /// <summary>Finds the SQL in a database client's arguments, whatever options are used, so that policy rules can match it.</summary>
 internal static class SqlArgumentExtractor
 {
@@ -36,21 +41,25 @@ internal static class SqlArgumentExtractor
     }
 
     /// <summary>Finds every argument, or part of one, that the client may run as SQL.</summary>
-    public static List<ShellWord> FindSqlTexts(string program, IReadOnlyList<ShellWord> arguments)
+    public static List<ShellWord> FindSqlTexts(string program, IReadOnlyList<ShellWord> arguments) =>
+        FindSqlArguments(program, arguments).ConvertAll(sql => sql.Word);
+
+    /// <summary>Like <see cref="FindSqlTexts"/>, with the position of each text.</summary>
+    public static List<SqlArgument> FindSqlArguments(string program, IReadOnlyList<ShellWord> arguments)
     {
-        var texts = new List<ShellWord>();
+        var texts = new List<SqlArgument>();
         var syntax = FindClientSyntax(program);
         for (var i = 0; syntax is not null && i < arguments.Count; i++)
         {
             var word = arguments[i];
             var (option, value) = syntax.ReadOption(word.Text);
             if (option == SqlClientOptionKind.Sql && value is not null)
-                texts.Add(word with { Text = value });
+                texts.Add(new(word with { Text = value }, i, i));
             else if (option == SqlClientOptionKind.Sql && i + 1 < arguments.Count)
-                texts.Add(arguments[i + 1]);
+                texts.Add(new(arguments[i + 1], i + 1, i));
             else if (syntax == Sqlite && i > 0 && !word.Text.StartsWith('-'))
                 // A computed operand is usually the database file, so do not report it as dynamic SQL.
-                texts.Add(word with { Dynamic = false });
+                texts.Add(new(word with { Dynamic = false }, i, i));
         }
 
         return texts;

@@ -67,13 +67,56 @@ public sealed class ReadOnlySqlTests
         IsReadOnly(["psql", "-c", $"select {new string('(', 50_000)}1{new string(')', 50_000)}"]).ShouldBeFalse();
 
     [Theory]
-    [InlineData("psql -c 'select 1'", "psql -q -c 'SET TRANSACTION READ ONLY; select 1'")]
+    [InlineData("psql -c 'select 1'", @"psql -q -c '\set ON_ERROR_STOP on' -c 'BEGIN READ ONLY; select 1' -c ROLLBACK")]
     [InlineData("psql -d pgbouncer -c 'show pools'", "psql -d pgbouncer -c 'show pools'")]
-    [InlineData("echo psql 'select 1'; psql \"-cselect 1\"", "set -eu\necho psql 'select 1'; psql -q \"-cSET TRANSACTION READ ONLY; select 1\"")]
-    [InlineData("sh -c \"mysql -e 'select 1'\"", "sh -c 'mysql -e '\\''START TRANSACTION READ ONLY; select 1'\\'''")]
+    [InlineData("echo psql 'select 1'; psql \"-cselect 1\" -c '\\dt'", "set -eu\necho psql 'select 1'; psql -q '-cBEGIN READ ONLY; select 1' -c ROLLBACK -c '\\dt'")]
+    [InlineData("sh -c \"mysql -e 'select 1'\"", "sh -c 'mysql -e '\\''START TRANSACTION READ ONLY; select 1\n; ROLLBACK'\\'''")]
+    [InlineData("mysql -e 'select 1;' -e 'select 2;'", "mysql -e 'START TRANSACTION READ ONLY; select 1;' -e 'select 2;\nROLLBACK'")]
     [InlineData("timeout 5 sqlite3 a.db 'select 1'", "timeout 5 sqlite3 -readonly a.db 'select 1'")]
     public void RestrictToReadOnly_SqlClientCall_AddsReadOnlyMode(string input, string expected) =>
         ReadOnlySqlClientRewriter.RestrictToReadOnly(AdHocRunbookBuilder.ToStepCommand(input)).ToString().ShouldBe(expected);
+
+    [Theory]
+    [InlineData("psql -c \"select n \\\n  from v\"")]
+    [InlineData("mysql -e \"select n \\\n  from v\"")]
+    [InlineData("#!/bin/bash\npsql -c $'select n\\nfrom v'")]
+    [InlineData("\"ps\"ql -Atc sel'ect n'\\ from\\ v | head")]
+    [InlineData("n=$(timeout 5 psql -Atc 'select n from v'); echo \"$n\"")]
+    [InlineData("for host in a b; do psql -h \"$host\" -c 'select n from v' 2>&1; done")]
+    public void IsReadOnly_AnyLayoutOfQuery_IsRestricted(string script)
+    {
+        var command = new StepCommand { Argv = [script], Shell = true };
+
+        ReadOnlyStepAnalyzer.IsCommandReadOnly(command, PolicyData.Default).ShouldBeTrue();
+        ReadOnlySqlClientRewriter.RestrictToReadOnly(command).Argv[0].ShouldMatch(@"READ ONLY; select n\s+from v[\s\S]*ROLLBACK");
+    }
+
+    [Fact]
+    public void RestrictToReadOnly_ManySimilarQueries_RestrictsEach()
+    {
+        var script = string.Concat(Enumerable.Range(0, 60).Select(n => $"psql -c \"select 'check {n}'\"\n"));
+        var command = new StepCommand { Argv = [script], Shell = true };
+
+        ReadOnlySqlClientRewriter.RestrictToReadOnly(command).Argv[0].Split("BEGIN READ ONLY").Length.ShouldBe(61);
+        LegacySqlClientRewriter.TryRestrict(command).ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData("opt=-c; psql -c 'select 1' $opt 'select n from v'")]
+    [InlineData("sql='-eselect n from v'; mysql -e 'show tables;' \"$sql\"")]
+    [InlineData("psql -F -c -c 'select n from v'")]
+    public void IsReadOnly_CallCannotBeRestricted_IsNotReadOnlyAndNeverRunsAsOne(string script)
+    {
+        var command = new StepCommand { Argv = [script], Shell = true };
+
+        ReadOnlyStepAnalyzer.IsCommandReadOnly(command, PolicyData.Default).ShouldBeFalse();
+        ReadOnlySqlClientRewriter.RestrictToReadOnly(command).Argv[0].ShouldEndWith("Start a new run.' >&2; exit 1");
+    }
+
+    [Fact]
+    public void TryRestrict_ForEarlierRelease_ProducesItsExactText() =>
+        LegacySqlClientRewriter.TryRestrict(new() { Argv = ["psql -c \"select 1\" | head"], Shell = true })!.Argv[0]
+            .ShouldBe("psql -q -c \"SET TRANSACTION READ ONLY; select 1\" | head");
 
     [Theory]
     [InlineData("[psql, -c, select 1]", "critical: false", true)]

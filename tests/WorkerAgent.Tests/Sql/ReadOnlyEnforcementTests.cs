@@ -23,15 +23,48 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
     [InlineData("sql", "ADDRESS 'QUERY'")]
     [InlineData(null, "psql -XAt -d ADDRESS -c 'QUERY'")]
     [InlineData(null, "set -e; timeout 50 /usr/bin/psql -XAt -d ADDRESS --command=\"QUERY\"")]
+    [InlineData(null, "true; psql -XAt -d ADDRESS -c \" \\\nQUERY\"")]
+    [InlineData(null, "#!/bin/bash\ntrue; psql -XAt -d ADDRESS -c $'\\nQUERY -- comment'")]
+    [InlineData(null, "psql -XAt -d ADDRESS -c 'select * from missing' -c 'QUERY'")]
+    [InlineData(null, "psql -XAt1 -d ADDRESS -c 'QUERY' -c 'select 1'")]
     public async Task ReadOnlyStep_PostgresViewWrites_IsRejected(string? connector, string command)
     {
         await sql.ExecuteScalarAsync(CreateView);
         await AssertWriteIsRejectedAsync(query => CreateStep(connector, command, sql.PostgresUrl, query), "read-only transaction");
     }
 
+    /// <summary>PostgreSQL allows NOTIFY in a read-only transaction, and delivers it only if the transaction commits.</summary>
+    [Theory]
+    [InlineData("sql", "ADDRESS 'QUERY'")]
+    [InlineData(null, "psql -XAt -d ADDRESS -c 'QUERY'")]
+    [InlineData(null, "psql -XAt -d ADDRESS -c 'QUERY' -c 'QUERY' -c 'show port'")]
+    [InlineData(null, "psql -XAt --single-transaction -d ADDRESS -c 'QUERY' -c 'QUERY'")]
+    public async Task ReadOnlyStep_ViewHasEffectThatPostgresAllows_IsRolledBack(string? connector, string command)
+    {
+        await sql.ExecuteScalarAsync("""
+            CREATE OR REPLACE VIEW ring_read_only AS SELECT pg_notify('bell', 'read-only')::text;
+            CREATE OR REPLACE VIEW ring_plain AS SELECT pg_notify('bell', 'plain')::text;
+            """);
+        await using var listener = new NpgsqlConnection(sql.OwnerConnectionString);
+        await listener.OpenAsync();
+        var received = new List<string>();
+        listener.Notification += (_, notification) => received.Add(notification.Payload);
+        await using (var listen = new NpgsqlCommand("LISTEN bell", listener))
+            await listen.ExecuteNonQueryAsync();
+
+        var read = await RunStepAsync(CreateStep(connector, command, sql.PostgresUrl, "select * from ring_read_only"), enforceReadOnly: true);
+        await RunStepAsync(CreateStep(connector, command, sql.PostgresUrl, "select * from ring_plain"), enforceReadOnly: false);
+        await listener.WaitAsync(SqlStepFixture.DefaultTimeout);
+
+        read.Outcome.ShouldBe(StepOutcome.Succeeded, read.StderrTail);
+        received.Distinct().ShouldBe(["plain"]);
+    }
+
     [MariaDbTheory]
     [InlineData("sql", "ADDRESS 'QUERY'")]
     [InlineData(null, "set -e; mariadb --no-defaults -N -h 127.0.0.1 -P PORT -u app shop -e 'QUERY'")]
+    [InlineData(null, "true; mariadb --no-defaults -N -h 127.0.0.1 -P PORT -u app shop -e \" \\\nQUERY -- comment\"")]
+    [InlineData(null, "mariadb --no-defaults -N -h 127.0.0.1 -P PORT -u app shop -e 'select 1;' -e 'QUERY\\G'")]
     public async Task ReadOnlyStep_MariaDbViewWrites_IsRejected(string? connector, string command)
     {
         await sql.MariaDb.ExecuteScalarAsync("""
@@ -49,7 +82,7 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
     [InlineData("transaction", null, "psql -XAt -d ADDRESS -c 'QUERY'")]
     [InlineData("statement", null, "psql -XAt -d ADDRESS -c 'QUERY'")]
     [InlineData("statement", "sql", "ADDRESS 'QUERY'")]
-    public async Task ReadOnlyStep_ThroughPgBouncer_StillConnects(string poolMode, string? connector, string command)
+    public async Task ReadOnlyStep_ThroughPgBouncer_RunsOnlyInTransaction(string poolMode, string? connector, string command)
     {
         Assert.SkipUnless(File.Exists("/usr/sbin/pgbouncer"), "PgBouncer is not installed");
         await sql.ExecuteScalarAsync(CreateView);
@@ -57,15 +90,15 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
         using var proxy = new UnixSocketTcpProxy(bouncer.SocketPath);
         StepExecution CreateQueryStep(string query) => CreateStep(connector, command, sql.GetPostgresUrl(proxy), query);
 
-        if (poolMode == "transaction" || connector is null)
+        if (poolMode == "transaction")
         {
             await AssertWriteIsRejectedAsync(CreateQueryStep, "read-only transaction");
             return;
         }
 
         var result = await RunStepAsync(CreateQueryStep("select 42"), enforceReadOnly: true);
-        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.StderrTail);
-        result.StderrTail.ShouldContain("read-only access is not enforced");
+        result.Outcome.ShouldBe(connector is null ? StepOutcome.Failed : StepOutcome.NotRun, result.StderrTail);
+        result.StderrTail.ShouldContain("transaction");
     }
 
     [SshHostsFact]
@@ -100,7 +133,8 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
         rejected.StderrTail.ShouldContain(expectedError);
         read.Outcome.ShouldBe(StepOutcome.Succeeded, read.StderrTail);
         read.StdoutTail.ShouldContain("42");
-        read.StdoutTail.ShouldNotContain("SET");
+        read.StdoutTail.ShouldNotMatch("SET|BEGIN|ROLLBACK");
+        read.StderrTail.ShouldNotMatch("WARNING|No query specified");
         unrestricted.Outcome.ShouldBe(StepOutcome.Succeeded, unrestricted.StderrTail);
     }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
@@ -34,6 +35,7 @@ internal sealed class ReadOnlyCommandVerifier
             if (credentials.Variables.FirstOrDefault(name => !ReadOnlyVariableRules.CanHoldCredential(name)) is { } variable)
                 throw new UnsupportedShellException($"the variable {SanitizeNameForDisplay(variable)}");
             verifier.CheckScript(command.Shell ? ParseScript(command.Argv[0]) : CreateScript(command.Argv));
+            verifier.CheckSqlClients(command);
             return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms);
         }
         catch (UnsupportedShellException error)
@@ -73,6 +75,19 @@ internal sealed class ReadOnlyCommandVerifier
             _failureReason ??= "it redirects input from a path that bash may open as a network connection";
         foreach (var command in script.Commands)
             CheckCommand(command, expander);
+    }
+
+    /// <summary>A query can write through a view, so it is read-only only inside a read-only transaction.</summary>
+    private void CheckSqlClients(StepCommand command)
+    {
+        static bool IsClient(string program) => SqlClientAnalyzer.FindByProgram(program) is not null;
+
+        if (_provenPrograms.Find(IsClient) is not { } client
+            || (SqlClientCommandEditor.FindCalls(command).Count >= _provenPrograms.Count(IsClient)
+                && SqlClientCommandEditor.TryRestrict(command) is not null))
+            return;
+        _provenPrograms.RemoveAll(IsClient);
+        _failureReason ??= $"{client} cannot be limited to a read-only transaction here; write its SQL directly after the option, outside backquotes";
     }
 
     private static bool MayBeSocket(ShellWord path) => ((string[])["/dev/tcp/", "/dev/udp/"]).Any(folder =>

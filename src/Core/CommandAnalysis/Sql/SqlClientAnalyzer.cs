@@ -57,6 +57,18 @@ internal sealed partial class SqlClientAnalyzer
             var path => path,
         };
 
+    /// <summary>Returns whether a call that only runs queries has one of the options.</summary>
+    public bool HasOption(IReadOnlyList<ShellWord> arguments, string shortName, string longName) =>
+        ParseQueryCall(arguments)?.GetOptionValues(shortName, longName).Any() == true;
+
+    /// <summary>Returns false if the call runs other SQL than the given texts, as when another option's value looks like <c>-c</c>.</summary>
+    public bool RunsExactly(IReadOnlyList<ShellWord> arguments, List<ShellWord> texts) =>
+        ParseQueryCall(arguments) is not { } parsed || GetSqlArguments(parsed).Select(sql => sql.Text).SequenceEqual(texts.Select(sql => sql.Text));
+
+    private ParsedCommandArguments? ParseQueryCall(IReadOnlyList<ShellWord> arguments) =>
+        QuerySyntax.MatchArguments([.. arguments.Select(word => word.Dynamic ? new ShellWord(word.Text + "x") : word)], out var parsed)
+            == ReadOnlyMatchResult.ReadOnly ? parsed : null;
+
     private bool IsReadOnlySql(string text) => SqlMetaCommandValidator.IsReadOnly(text, _dialect) || ReadOnlySqlParser.IsReadOnly(text, _dialect);
 
     private bool LooksLikeQuery(ParsedCommandArguments parsed)

@@ -22,6 +22,8 @@ internal sealed class SqlConnectorProgram
     private SqlConnectorProgram(SqlStepRequest call, StepCancellationMonitor cancellation, SqlSession session) =>
         (_call, _cancellation, _session) = (call, cancellation, session);
 
+    private string EndStatement => _call.IsReadOnly ? "ROLLBACK" : "COMMIT";
+
     internal static async Task<int> RunAsync(SqlStepRequest call, StepCancellationMonitor cancellation)
     {
         try
@@ -53,7 +55,10 @@ internal sealed class SqlConnectorProgram
             if (_call.IsDryRun)
                 return await RollBackDryRunAsync(transaction!);
             (_isCommitting, _isReading) = (true, false);
-            if (transaction is not null)
+            // A function can have effects even in a read-only transaction, and only a rollback discards them.
+            if (_call.IsReadOnly)
+                await transaction!.RollbackAsync(CancellationToken.None);
+            else if (transaction is not null)
                 // Do not cancel a MySQL commit: it may succeed even though the server reports it as interrupted.
                 await transaction.CommitAsync(_call.IsPostgres ? _cancellation.Token : CancellationToken.None);
             return RemoteClientConnector.ExitSuccess;
@@ -61,8 +66,9 @@ internal sealed class SqlConnectorProgram
         catch (DbException error)
             when (_call is { IsReadOnly: true, IsDryRun: false } && !_hasSentStatement && _session.IsTransactionUnsupported(error))
         {
-            await Console.Error.WriteLineAsync("The connection pooler does not allow transactions, so read-only access is not enforced.");
-            return await RunAsync(_call with { IsReadOnly = false, InTransaction = false }, _cancellation);
+            return await PrintErrorAsync(
+                "the connection pooler does not allow transactions, so the step cannot be limited to reading; connect to the database "
+                + "directly, or through a pool in transaction or session mode", RemoteClientConnector.ExitNotSent);
         }
         catch (Exception error) when (error is DbException or TimeoutException or OperationCanceledException or InvalidOperationException)
         {
@@ -132,7 +138,7 @@ internal sealed class SqlConnectorProgram
         var wasSent = _isReading || !_session.IsOpen;
         if (!_session.IsServerError(cause) && wasSent)
             return await PrintErrorAsync(
-                $"{cause.Message}; no response to {(_isCommitting ? "COMMIT" : $"statement {_completedStatements + 1}")} was received",
+                $"{cause.Message}; no response to {(_isCommitting ? EndStatement : $"statement {_completedStatements + 1}")} was received",
                 RemoteClientConnector.ExitNoResponse);
         var details = _session.GetErrorDetails(cause, _call.Statements[Math.Min(_completedStatements, _call.Statements.Length - 1)]).ToList();
         var message = cause is not OperationCanceledException ? _session.GetErrorMessage(cause)

@@ -1,6 +1,6 @@
-using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
@@ -8,106 +8,21 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 /// Rewrites the <c>psql</c>, <c>mysql</c> and <c>sqlite3</c> calls of a read-only step so that the database rejects writes, such as those
 /// hidden in a view.
 /// </summary>
-/// <remarks>
-/// The read-only setting is applied in the query's own transaction. PgBouncer rejects <c>PGOPTIONS</c>, and a session-level setting would
-/// persist on its pooled connection.
-/// </remarks>
 public static class ReadOnlySqlClientRewriter
 {
-    private const int MaxEditAttempts = 500;
-    private const int MaxAnchorLength = 40;
+    /// <summary>The reason why a read-only step cannot run if one of its calls cannot be restricted.</summary>
+    public const string FailureMessage =
+        "The step was planned as read-only, but a database client in it cannot be limited to a read-only transaction. Start a new run.";
 
     /// <summary>Returns whether the command runs <c>psql</c>, <c>mysql</c> or <c>sqlite3</c>.</summary>
-    public static bool ContainsSqlClientCall(StepCommand command) => FindSqlClientCalls(command).Any();
+    public static bool ContainsSqlClientCall(StepCommand command) => SqlClientCommandEditor.FindCalls(command).Count > 0;
 
-    /// <summary>Returns the command with each database client call restricted to reading.</summary>
-    public static StepCommand RestrictToReadOnly(StepCommand command)
-    {
-        var edits = FindSqlClientCalls(command).SelectMany(PlanEdits).Distinct().ToList();
-        var attempts = 0;
-        foreach (var edit in edits)
-        {
-            // The command parser does not report positions. Try each occurrence of the anchor text, and keep an insertion only if it
-            // appears in the client's parsed arguments.
-            var applied = CountAppliedEdits(command, edit);
-            for (var index = command.Argv.Length - 1; index >= 0; index--)
-            {
-                foreach (var offset in FindAnchors(command.Argv[index], edit.Anchor).TakeWhile(_ => attempts++ < MaxEditAttempts))
-                {
-                    var edited = ApplyEdit(command, index, offset, edit);
-                    if (CountAppliedEdits(edited, edit) is var count && count > applied)
-                        (command, applied) = (edited, count);
-                }
-            }
-        }
-
-        return command;
-    }
+    /// <summary>Returns the command with each database client call restricted to reading or, if that is impossible, a command that fails.</summary>
+    public static StepCommand RestrictToReadOnly(StepCommand command) => SqlClientCommandEditor.TryRestrict(command)
+        ?? new StepCommand { Argv = [$"echo {ShellQuoting.QuoteAlways(FailureMessage)} >&2; exit 1"], Shell = true };
 
     /// <summary>Returns the database file of each sqlite3 call.</summary>
     internal static IEnumerable<string> FindSqliteFiles(StepCommand command) =>
-        FindSqlClientCalls(command).Where(call => call.Program == "sqlite3").Select(call => SqlClientAnalyzer.FindSqliteFile(call.Arguments))
-            .OfType<string>();
-
-    /// <summary>
-    /// Returns whether the SQL may read a table or view and so needs a read-only transaction. <c>SHOW</c> does not, and the admin consoles
-    /// of connection poolers reject transactions.
-    /// </summary>
-    internal static bool NeedsTransaction(string sql, SqlDialect dialect)
-    {
-        var tokens = SqlTokenizer.Tokenize(sql, dialect).Items;
-        return tokens.Where((_, i) => i == 0 || tokens[i - 1].Matches(";"))
-                .Any(first => first.Kind != SqlTokenKind.ClientCommand && !first.Matches("show") && !first.Matches(";"))
-            || tokens.Any(token => token.Matches("from") && tokens.Any(other => other.Matches("select")));
-    }
-
-    private static IEnumerable<AnalyzedCommand> FindSqlClientCalls(StepCommand command) =>
-        CommandAnalyzer.Analyze(command).Commands.Where(call => SqlClientAnalyzer.FindByProgram(call.Program) is not null);
-
-    private static IEnumerable<CommandInsertion> PlanEdits(AnalyzedCommand call)
-    {
-        if (call.Program == "sqlite3")
-            return [new CommandInsertion(call.Program, "-readonly", null)];
-        var dialect = call.Program == "psql" ? SqlDialect.Postgres : SqlDialect.MySql;
-        var start = dialect == SqlDialect.Postgres ? "SET TRANSACTION READ ONLY; " : "START TRANSACTION READ ONLY; ";
-        var edits = SqlArgumentExtractor.FindSqlTexts(call.Program, call.Arguments).Where(sql => NeedsTransaction(sql.Text, dialect))
-            .Select(sql => new CommandInsertion(call.Program, start, sql.Text)).ToList();
-        // Without -q, psql prints "SET" before the rows.
-        return dialect == SqlDialect.Postgres && edits.Count > 0 ? [.. edits, new CommandInsertion(call.Program, "-q", null)] : edits;
-    }
-
-    private static int CountAppliedEdits(StepCommand command, CommandInsertion edit) =>
-        FindSqlClientCalls(command).Where(call => call.Program == edit.Program).Sum(call =>
-            edit.Sql is null
-                ? call.Arguments.Take(1).Count(argument => argument.Text == edit.Text)
-                : SqlArgumentExtractor.FindSqlTexts(call.Program, call.Arguments).Count(sql => sql.Text == edit.Text + edit.Sql));
-
-    /// <summary>Returns the offsets of the anchor from last to first, so that an insertion does not shift the remaining offsets.</summary>
-    private static IEnumerable<int> FindAnchors(string text, string anchor) =>
-        Enumerable.Range(0, text.Length).Reverse().Where(offset => text.AsSpan(offset).StartsWith(anchor));
-
-    private static StepCommand ApplyEdit(StepCommand command, int index, int offset, CommandInsertion edit)
-    {
-        var word = command.Argv[index];
-        if (edit.Sql is not null)
-            return command with { Argv = command.Argv.SetItem(index, word.Insert(offset, edit.Text)) };
-        var end = offset + edit.Program.Length;
-        if (!command.Shell && end == word.Length)
-            return command with { Argv = command.Argv.Insert(index + 1, edit.Text) };
-        var isQuoted = end < word.Length && word[end] is '"' or '\'';
-        return command with { Argv = command.Argv.SetItem(index, word.Insert(isQuoted ? end + 1 : end, " " + edit.Text)) };
-    }
-
-    /// <summary>
-    /// An edit that inserts <paramref name="Text"/> before <paramref name="Sql"/>, or as the program's first option if the SQL is null.
-    /// </summary>
-    private sealed record CommandInsertion(string Program, string Text, string? Sql)
-    {
-        /// <summary>
-        /// The text to search for: the program's name, or the start of the SQL up to the first character that a script would escape.
-        /// </summary>
-        public string Anchor => Sql is null
-            ? Program
-            : new string([.. Sql.TakeWhile(c => c is not ('\'' or '"' or '\\' or '$' or '`')).Take(MaxAnchorLength)]);
-    }
+        SqlClientCommandEditor.FindCalls(command).Where(call => call.Program == "sqlite3")
+            .Select(call => SqlClientAnalyzer.FindSqliteFile(call.Arguments)).OfType<string>();
 }

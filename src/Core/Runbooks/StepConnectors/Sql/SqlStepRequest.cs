@@ -62,7 +62,7 @@ public sealed partial record SqlStepRequest
             return Parse(arguments, out problem);
         var call = Parse([.. arguments.Skip(1)], out problem);
         var dialect = call is { IsPostgres: true } ? SqlDialect.Postgres : SqlDialect.MySql;
-        return call is not null && call.Statements.Any(s => ReadOnlySqlClientRewriter.NeedsTransaction(s.Text, dialect))
+        return call is not null && call.Statements.Any(s => ReadOnlySqlArguments.NeedsTransaction(s.Text, dialect))
             ? call with { IsReadOnly = true, InTransaction = true }
             : call;
     }

@@ -74,7 +74,8 @@ public sealed class SshConnector : StepConnector
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
         var input = BuildInputScript(call with { Command = command }, become, marks);
         var legacyBecome = become is null ? null : become with { UsesFormatLevel6 = true, InputFolder = null };
-        var legacyInput = host.Certificate ? BuildInputScript(call, legacyBecome, marks) : input;
+        var legacyCommand = call.Step.EnforceReadOnly && host.Certificate ? LegacySqlClientRewriter.TryRestrict(call.Command) ?? command : command;
+        var legacyInput = host.Certificate ? BuildInputScript(call with { Command = legacyCommand }, legacyBecome, marks) : input;
         return new ConnectorLaunch
         {
             Argv = hops[^1].Argv,
