@@ -240,6 +240,7 @@ part_of_script(command) if {
 
 on_allow_list(command) if {
 	some entry in data.cavra.rules.allow
+	not entry.arguments
 	profile_fits(entry)
 	command.program in entry.programs
 	shell_fits(entry, command)
@@ -253,7 +254,7 @@ on_allow_list(command) if {
 	only_targets(entry)
 }
 
-# Cavra sets this fact if an entry in the tools section of the active policy allows the command in this profile.
+# Cavra sets this fact if the active policy allows the command in this profile through its tools section or an entry with arguments.
 on_allow_list(command) if command.declared_tool
 
 shell_fits(entry, _) if not entry.step_shell
@@ -273,6 +274,7 @@ reads_fit(_, command) if {
 	command.reads
 	some other in data.cavra.rules.allow
 	not other.reads
+	not other.arguments
 	profile_fits(other)
 	command.program in other.programs
 }

@@ -25,7 +25,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
         var suggest = new PolicySuggestCommand(context);
         suggest._profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
         return new Command("suggest", "Suggest the minimal policy rules needed to allow a runbook's commands\n"
-            + "Exit codes: 0 (success), 1 (the runbook has problems that adding policy rules cannot fix), 2 (usage error).")
+            + "Exit codes: 0 (success), 1 (adding policy rules cannot fix a problem, or a rule leaves an argument open), 2 (usage error).")
         {
             suggest._runbook, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason,
         }.WithApiHandler(context, "admin", suggest.RunAsync);
@@ -42,6 +42,8 @@ internal sealed class PolicySuggestCommand(CliContext context)
             call.Printer.WriteLines(suggestion.GetText("addition"));
         else if (!shouldPropose && !call.Printer.TryPrintJson(suggestion))
             call.Printer.PrintStatus(problems.Count == 0 ? "the active policy already allows every command" : "adding policy rules cannot fix these problems");
+        foreach (var use in suggestion.GetItems("also_allows"))
+            call.Printer.PrintStatus("also allows: " + ApiJsonExtensions.ToDisplayString(use));
         foreach (var problem in problems)
             call.Printer.PrintStatus("problem: " + problem);
         if (shouldPropose)

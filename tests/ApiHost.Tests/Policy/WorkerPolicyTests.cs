@@ -57,6 +57,8 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
 
         suggestion["problems"].EnumerateArray().Select(p => p.GetString()!)
             .ShouldContain(p => p.StartsWith("No rollback is defined for step 2.", StringComparison.Ordinal));
+        suggestion["addition"].GetString()!.ShouldContain("arguments: [[osd, set, noout]]");
+        suggestion["also_allows"][0].GetString()!.ShouldContain("every runbook");
         (await tenant.Operator.PostAsync(SuggestPath, body)).Status.ShouldBe(403);
         (await tenant.Admin.PostAsync(SuggestPath, new { environment_profile = "prod-standard" })).Status.ShouldBe(400);
     }

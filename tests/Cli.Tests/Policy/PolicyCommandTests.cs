@@ -26,7 +26,7 @@ public sealed class PolicyCommandTests
     {
         await using var api = (await StandInApi.StartAsync())
             .AddResponse("POST /api/v1/policy/suggest",
-                """{"runbook_id":"rb-x","addition":"allow:\n  - {programs: [zfs]}\n","data":"version: 1","problems":["No rollback."]}""")
+                """{"runbook_id":"rb-x","addition":"allow:\n  - {programs: [zfs]}\n","data":"version: 1","problems":["No rollback."],"also_allows":["Any pool."]}""")
             .AddResponse("POST /api/v1/policy/proposals", """{"proposal_id":"pol-1"}""");
         using var cli = new CliTestHarness(api);
         string[] options = shouldPropose ? ["--propose"] : [];
@@ -36,6 +36,7 @@ public sealed class PolicyCommandTests
         cli.Out.ShouldStartWith("allow:\n  - {programs: [zfs]}\n");
         cli.Out.Contains("pol-1 is waiting", StringComparison.Ordinal).ShouldBe(shouldPropose);
         cli.Error.ShouldContain("problem: No rollback.");
+        cli.Error.ShouldContain("also allows: Any pool.");
     }
 
     [Fact]

@@ -8,18 +8,65 @@ namespace Cavra.Actors.Policy;
 public sealed class PolicySuggesterTests
 {
     [Theory]
-    [InlineData("zfs list; zfs get all tank", "{programs: [zfs], subcommands: [list, get], reads: true, profiles: [prod-standard]}")]
-    [InlineData("ceph osd set noout; ls", "{programs: [ceph], subcommands: [osd], profiles: [prod-standard]}")]
-    [InlineData("kubectl -n shop taint nodes a b", "{programs: [kubectl], subcommands: [taint], profiles: [prod-standard]}")]
-    [InlineData("sed -i s/a/b/ /etc/app.conf", "{programs: [sed], writes: [\"/etc/app.conf\"], profiles: [prod-standard]}")]
-    [InlineData("backup.sh --full", "{programs: [\"backup.sh\"], profiles: [prod-standard]}")]
+    [InlineData("zfs list; zfs get all tank", "{programs: [zfs], arguments: [[list], [get, all, tank]], reads: true, profiles: [prod-standard]}")]
+    [InlineData("ceph osd set noout; ls", "{programs: [ceph], arguments: [[osd, set, noout]], profiles: [prod-standard]}")]
+    [InlineData("sed -i s/a/b/ /etc/app.conf", "{programs: [sed], arguments: [[\"-i\", \"s/a/b/\", \"/etc/app.conf\"]], profiles: [prod-standard]}")]
+    [InlineData("backup.sh", "{programs: [\"backup.sh\"], arguments: [[]], profiles: [prod-standard]}")]
+    [InlineData("for n in 1 2; do ceph osd out \"osd.$n\"; done", "{programs: [ceph], arguments: [[osd, out, \"osd.*\"]], profiles: [prod-standard]}")]
     public void Suggest_UnlistedCommand_AddsOnlyTheNarrowestEntry(string script, string expected)
     {
         var suggestion = Suggest(PolicyData.Default, script);
 
         suggestion.Addition.ShouldBe($"allow:\n  - {expected}\n");
         suggestion.Denials.ShouldBeEmpty();
+        suggestion.OpenEntries.ShouldBeEmpty();
+        suggestion.AlsoAllows[^1].ShouldContain("every runbook and ad hoc command in prod-standard");
         suggestion.Policy!.Text.Replace($"  - {expected}\n", "", StringComparison.Ordinal).ShouldBe(PolicyData.Default.Text);
+    }
+
+    [Theory]
+    [InlineData("ps aux | awk '{print $2, $3}'", "awk 'BEGIN {system(\"python3 x.py\")}'")]
+    [InlineData("git -C /srv/app pull", "git -C /srv/app push --force")]
+    [InlineData("git -C /srv/app pull", "git -C /srv/app pull --upload-pack=x")]
+    [InlineData("docker system df -v", "docker system prune -af --volumes")]
+    [InlineData("kubectl get pvc $claim", "kubectl get secrets")]
+    [InlineData("kubectl get pvc $claim", "claim='--raw /api/v1/secrets'; kubectl get pvc $claim")]
+    [InlineData("kubectl -n $ns get pvc", "kubectl -n shop get secrets db get pvc")]
+    [InlineData("wget -q \"https://repo/$file\"", "wget -q \"${url}https://repo/\"")]
+    [InlineData("wget -q \"https://repo/$file\"", "wget -q https://repo/$file")]
+    [InlineData("zpool scrub \"$pool\"", "zpool scrub -s")]
+    [InlineData("logger '' 1.50 null ~ 'a\"b\nc'", "logger other")]
+    public void Suggest_Accepted_AllowsTheCommandAndNotItsNeighbor(string script, string other)
+    {
+        var suggestion = Suggest(PolicyData.Default, script);
+
+        suggestion.Denials.ShouldBeEmpty();
+        GetOutcome(CreateRequest(suggestion.Policy!, FormatScriptStep(script))).ShouldNotBe("policy_denied");
+        PlanCompiler.Compile(CreateRequest(suggestion.Policy!, FormatScriptStep(other))).Plan!.Steps[0].Decision.Rules
+            .ShouldContain(rule => rule.Id == PolicyEvaluator.AllowListRule);
+    }
+
+    [Theory]
+    [InlineData("kubectl get pvc $claim", "`kubectl get pvc $*`", "Secrets")]
+    [InlineData("git -C /srv/app \"$action\"", "`git -C /srv/app *`", "an option")]
+    public void Suggest_UnknownArgument_NamesWhatElseIsAllowed(string script, string entry, string risk)
+    {
+        var suggestion = Suggest(PolicyData.Default, script);
+
+        suggestion.OpenEntries.ShouldHaveSingleItem().ShouldContain(entry);
+        suggestion.AlsoAllows[0].ShouldStartWith(entry);
+        suggestion.AlsoAllows[0].ShouldContain(risk);
+    }
+
+    [Fact]
+    public void Suggest_OlderServersInCluster_UsesTheirFieldsAndSaysWhatThatAllows()
+    {
+        var plan = PlanCompiler.Compile(CreateRequest(PolicyData.Default, FormatScriptStep("docker system df -v"))).Plan!;
+
+        var suggestion = PolicySuggester.Suggest(plan, PolicyData.Default, [], canLimitArguments: false);
+
+        suggestion.Policy!.LimitsArguments.ShouldBeFalse();
+        suggestion.OpenEntries.ShouldHaveSingleItem().ShouldContain("every docker command whose first operand is system");
     }
 
     [Theory]

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Suggestions;
 using Cavra.Actors.Runbooks;
@@ -12,7 +13,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>Handles <c>POST /api/v1/policy/suggest</c>, which returns the policy entries that a runbook needs. Nothing is saved.</summary>
-internal sealed class PolicySuggestionEndpoints(IGrainFactory grains, PolicyDataProvider policy)
+internal sealed class PolicySuggestionEndpoints(IGrainFactory grains, PolicyDataProvider policy, IClusterFormat format)
 {
     private const int MaxReadOnlyCommands = 200;
     private const int MaxCommandLength = 256;
@@ -60,10 +61,11 @@ internal sealed class PolicySuggestionEndpoints(IGrainFactory grains, PolicyData
         }
 
         var active = policy.GetForTenant(request.Actor.Tenant);
-        var suggestion = PolicySuggester.Suggest(plan, active, readOnlyCommands);
+        var suggestion = PolicySuggester.Suggest(plan, active, readOnlyCommands, canLimitArguments: format.Level >= FormatLevel.Eighth);
         var otherProblems = reply.Problems.Select(problem => DescribeRemainingProblem(problem, plan, suggestion.Policy ?? active)).OfType<string>();
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new PolicySuggestionResponse(
-            plan.RunbookId, suggestion.Addition, suggestion.Policy?.Text, [.. suggestion.Denials, .. otherProblems]));
+            plan.RunbookId, suggestion.Addition, suggestion.Policy?.Text, [.. suggestion.Denials, .. otherProblems, .. suggestion.OpenEntries],
+            suggestion.AlsoAllows));
     }
 
     /// <summary>Describes a problem of the plan that the suggested policy does not solve. Command denials are reported separately.</summary>
@@ -84,5 +86,9 @@ internal sealed class PolicySuggestionEndpoints(IGrainFactory grains, PolicyData
 /// <param name="RunbookId">The runbook's ID.</param>
 /// <param name="Addition">The entries to add, in YAML. Empty if no entry is missing.</param>
 /// <param name="Data">The active policy with the entries added, ready to be proposed. Null if no entry is missing.</param>
-/// <param name="Problems">The problems that the addition does not solve, such as a deny rule or a missing rollback.</param>
-internal sealed record PolicySuggestionResponse(string RunbookId, string Addition, string? Data, ImmutableArray<string> Problems);
+/// <param name="Problems">
+/// The problems that the addition does not solve, such as a deny rule or a missing rollback, and the entries that leave a whole argument open.
+/// </param>
+/// <param name="AlsoAllows">Everything that the addition allows besides the runbook's own commands.</param>
+internal sealed record PolicySuggestionResponse(
+    string RunbookId, string Addition, string? Data, ImmutableArray<string> Problems, ImmutableArray<string> AlsoAllows);

@@ -25,7 +25,7 @@ internal static class CommandRuleMatcher
 
     public static bool IsAllowedByEntry(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         IsAllowedIgnoringHosts(data, entry, question, command)
-        && ((!entry.IsReadOnly && entry.Subcommands.IsEmpty)
+        && ((!entry.IsReadOnly && entry.Subcommands.IsEmpty && entry.Arguments.IsEmpty)
             || command.Hosts.All(h => question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)));
 
     /// <summary>Returns whether the entry would allow the command if the step listed the hosts that the command connects to.</summary>
@@ -37,6 +37,7 @@ internal static class CommandRuleMatcher
         && IsTrustedProgramPath(data, command.Path)
         && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command)))
         && entry.Tool?.MatchesArguments(command.Arguments) != false
+        && (entry.Arguments.IsEmpty || entry.Arguments.Any(patterns => ArgumentPatternMatcher.Matches(patterns, command.Arguments)))
         && (entry.WritableFiles.IsEmpty
             || (command.Writes.Count > 0 && command.Writes.All(f => entry.WritableFiles.Any(p => MatchesNamePattern(p, f)))))
         && (entry.Subcommands.IsEmpty || (command.Subcommand.Verb is { Dynamic: false } word && entry.Subcommands.Contains(word.Text))
@@ -50,8 +51,8 @@ internal static class CommandRuleMatcher
     /// </summary>
     private static bool IsKubeconfigAllowed(PolicyData data, PolicyQuestion question, AnalyzedCommand command) =>
         !question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments)
-        || data.AllowList.Any(
-            e => !e.IsReadOnly && e.Programs.Contains(command.Program) && (e.Profiles.IsEmpty || e.Profiles.Contains(question.Profile)));
+        || data.AllowList.Any(e => !e.IsReadOnly && e.Arguments.IsEmpty && e.Programs.Contains(command.Program)
+            && (e.Profiles.IsEmpty || e.Profiles.Contains(question.Profile)));
 
     /// <summary>
     /// Returns whether a program path is trusted. A bare name is resolved through the worker's fixed <c>PATH</c>. Any other path must be

@@ -74,7 +74,8 @@ public static class OpaInputWriter
             if (question.IsEnforcedRead(command))
                 json.WriteBoolean("enforced_read", true);
             if (question.ToolDeclarations is { } data
-                && data.AllowList.Any(entry => entry.Tool is not null && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
+                && data.AllowList.Any(entry => (entry.Tool is not null || !entry.Arguments.IsEmpty)
+                    && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
                 json.WriteBoolean("declared_tool", true);
             WriteStringArray(json, "hosts", command.Hosts);
             WriteStringArray(json, "writes", command.Writes);

@@ -31,6 +31,9 @@ internal sealed record AllowListEntry(
     ImmutableArray<EnvironmentProfile> Profiles
 )
 {
+    /// <summary>The only argument lists that the command may have (see <see cref="ArgumentPatternMatcher"/>). Empty allows any.</summary>
+    public ImmutableArray<ImmutableArray<string>> Arguments { get; init; } = [];
+
     /// <summary>The services that the command may name. Empty allows any service.</summary>
     public ImmutableArray<string> Services { get; init; } = [];
 
@@ -154,6 +157,9 @@ public sealed class PolicyData
 
     /// <summary>Whether the policy has a <c>tools</c> section, which servers and workers of earlier releases cannot read.</summary>
     public bool DeclaresTools => !Tools.IsEmpty;
+
+    /// <summary>Whether an allow list entry has <c>arguments</c>, which servers and workers before format level 8 cannot read.</summary>
+    public bool LimitsArguments => AllowList.Any(entry => !entry.Arguments.IsEmpty);
 
     internal ImmutableArray<CommandRule> Rules { get; init; } = [];
 

@@ -70,6 +70,10 @@ internal static class PolicyDataBinder
             Services = reader.GetStringList("services"),
             Targets = reader.GetStringList("targets"),
             Accounts = reader.GetStringList("accounts"),
+            Arguments =
+            [
+                .. reader.GetList("arguments").OfType<RawList>().Select(list => list.Items.OfType<RawScalar>().Select(w => w.Text).ToImmutableArray()),
+            ],
             IsReadOnly = reader.GetBoolean("reads"),
             WritableFiles = reader.GetStringList("writes"),
             Line = map.Mark.Line,

@@ -16,6 +16,9 @@ internal static class PolicyFileSchema
     private static readonly ValueShape AllowEntryShape = new ObjectShape("An allow-list entry.",
         new FieldShape("programs", WordList, true),
         new FieldShape("subcommands", WordList),
+        new FieldShape("arguments", new ListShape("The only argument lists that are allowed.", new ListShape(
+            "All arguments of one command. A final * matches the rest of an argument, and a final $* also matches an unquoted variable.",
+            new CommandArgumentShape("An argument.", 4096), 0, 200), 1, 500)),
         new FieldShape("step_shell", new BooleanShape("Allow this program only as the interpreter for steps that set 'shell: true'.")),
         new FieldShape("services", WordList),
         new FieldShape("accounts", WordList),

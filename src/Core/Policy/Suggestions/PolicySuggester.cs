@@ -9,27 +9,38 @@ namespace Cavra.Actors.Policy.Suggestions;
 /// <param name="Addition">The new entries, in YAML. Empty if the plan needs none.</param>
 /// <param name="Policy">The policy with the entries added, or null if there are none.</param>
 /// <param name="Denials">The denials that remain with the new entries, for example because a rule causes them.</param>
-public sealed record PolicySuggestion(string Addition, PolicyData? Policy, ImmutableArray<string> Denials);
+public sealed record PolicySuggestion(string Addition, PolicyData? Policy, ImmutableArray<string> Denials)
+{
+    /// <summary>Everything that the entries allow besides the plan's own commands.</summary>
+    public ImmutableArray<string> AlsoAllows { get; init; } = [];
+
+    /// <summary>Describes each entry that could not be limited to the plan's operation.</summary>
+    public ImmutableArray<string> OpenEntries { get; init; } = [];
+}
 
 /// <summary>Finds the narrowest <c>allow</c> and <c>tools</c> entries under which a plan's commands are allowed. Never weakens a rule.</summary>
 public static class PolicySuggester
 {
-    private const string PlaceholderPrefix = "steps.";
+    // Plans use these in place of the outputs and the shell variables of earlier steps.
+    private static readonly string[] PlaceholderPrefixes = ["steps.", "/value-from-step-", "value-from-step-"];
 
     /// <param name="readOnlyCommands">The commands that the user declares read-only, each as its first words, such as <c>ceph status</c>.</param>
-    public static PolicySuggestion Suggest(SessionPlan plan, PolicyData active, IReadOnlyList<string> readOnlyCommands)
+    /// <param name="canLimitArguments">Whether every server and worker can read <c>arguments</c> in an entry.</param>
+    public static PolicySuggestion Suggest(
+        SessionPlan plan, PolicyData active, IReadOnlyList<string> readOnlyCommands, bool canLimitArguments = true)
     {
         var profile = plan.EnvironmentProfile;
         var questions = plan.Steps.Where(step => step is { Omitted: null, Ask: null }).SelectMany(step => ListQuestions(step, profile)).ToList();
         var commands = questions.SelectMany(q => q.Question.AnalyzeCommand(active).Commands).ToList();
-        var tools = commands.Where(c => !c.AppearsReadOnly && readOnlyCommands.Any(prefix => StartsWithWords(c, prefix)))
-            .Select(c => (c.Program, Pattern: CreatePattern(c))).Where(t => t.Pattern is not null).GroupBy(t => t.Program, t => t.Pattern!)
-            .Select(group => PolicyTextEditor.FormatTool(group.Key, group.Distinct(StringComparer.Ordinal), profile)).ToList();
+        var reads = commands.Where(c => !c.AppearsReadOnly && readOnlyCommands.Any(prefix => StartsWithWords(c, prefix)))
+            .Select(c => (c.Program, Pattern: CreatePattern(c))).Where(t => t.Pattern is not null).Select(t => (t.Program, Pattern: t.Pattern!))
+            .Distinct().ToList();
+        var tools = reads.GroupBy(t => t.Program, t => t.Pattern).Select(group => PolicyTextEditor.FormatTool(group.Key, group, profile)).ToList();
         var withTools = PolicyTextEditor.AddEntries(active, "tools", tools);
-        var entries = MergeEntries(questions.Select(q => q.Question).SelectMany(question =>
+        var allowed = MergeEntries(questions.Select(q => q.Question).SelectMany(question =>
                 PolicyEvaluator.FindUnlistedCommands(question, question.AnalyzeCommand(withTools), withTools)
-                    .Select(command => CreateEntry(command, question, withTools)).OfType<AllowListEntry>()))
-            .Select(PolicyTextEditor.FormatAllowEntry).ToList();
+                    .Select(command => CreateEntry(command, question, withTools, canLimitArguments)).OfType<AllowListEntry>())).ToList();
+        var entries = allowed.ConvertAll(PolicyTextEditor.FormatAllowEntry);
         var suggested = PolicyTextEditor.AddEntries(withTools, "allow", entries);
         var denials = questions.Select(q => (q.Subject, Decision: PolicyEvaluator.Evaluate(q.Question, suggested)))
             .Where(q => q.Decision.Verdict == Verdict.Deny).Select(q => $"{q.Subject} is denied: {q.Decision.Reason}")
@@ -38,7 +49,12 @@ public static class PolicySuggester
                 .Select(prefix => $"No command in the runbook starts with '{prefix}'."));
         var addition = (withTools == active ? "" : PolicyTextEditor.FormatSection("tools", tools))
             + (suggested == withTools ? "" : PolicyTextEditor.FormatSection("allow", entries));
-        return new(addition, suggested == active ? null : suggested, [.. denials]);
+        allowed = suggested == withTools ? [] : allowed;
+        return suggested == active ? new(addition, null, [.. denials]) : new(addition, suggested, [.. denials])
+        {
+            AlsoAllows = [.. SuggestionScopeDescriber.ListOtherUses(allowed, withTools == active ? [] : reads, profile)],
+            OpenEntries = [.. SuggestionScopeDescriber.ListOpenEntries(allowed)],
+        };
     }
 
     /// <summary>Returns the numbers of the given steps that make changes under a policy, and therefore still need a rollback.</summary>
@@ -77,10 +93,24 @@ public static class PolicySuggester
             : null;
     }
 
-    private static bool IsPlaceholder(string text) => text.Contains(PlaceholderPrefix, StringComparison.Ordinal);
+    private static bool IsPlaceholder(string text) => FindPlaceholder(text) >= 0;
+
+    private static int FindPlaceholder(string text) =>
+        PlaceholderPrefixes.Select(prefix => text.IndexOf(prefix, StringComparison.Ordinal)).Where(index => index >= 0).DefaultIfEmpty(-1).Min();
+
+    /// <summary>Returns the pattern for exactly this argument, with a wildcard from where its value is not known yet.</summary>
+    private static string CreateArgumentPattern(ShellWord word)
+    {
+        if (ArgumentPatternMatcher.IsFixedText(word) && !IsPlaceholder(word.Text) && !(word.Dynamic && word.Text.EndsWith('*')))
+            return word.Text;
+        var start = ArgumentPatternMatcher.GetKnownStart(word);
+        var placeholder = FindPlaceholder(start);
+        return (placeholder < 0 ? start : start[..placeholder])
+            + (word.Splits ? ArgumentPatternMatcher.AnyExpansion : ArgumentPatternMatcher.AnyText);
+    }
 
     /// <summary>Returns the most restrictive entry that allows the command, or null if no entry should.</summary>
-    private static AllowListEntry? CreateEntry(AnalyzedCommand command, PolicyQuestion question, PolicyData data)
+    private static AllowListEntry? CreateEntry(AnalyzedCommand command, PolicyQuestion question, PolicyData data, bool canLimitArguments)
     {
         // Policy cannot see what sudo runs if it does not understand the options.
         if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
@@ -90,7 +120,9 @@ public static class PolicySuggester
             IsReadOnly = command.AppearsReadOnly,
             Accounts = command.BecomeUser is { } account ? [account] : [],
         };
-        if (command.Writes.Count > 0 && !command.Writes.Any(file => IsPlaceholder(file) || file.EndsWith('*')))
+        if (canLimitArguments && !entry.StepShell)
+            entry = entry with { Arguments = [[.. command.Arguments.Select(CreateArgumentPattern)]] };
+        else if (command.Writes.Count > 0 && !command.Writes.Any(file => IsPlaceholder(file) || file.EndsWith('*')))
             entry = entry with { WritableFiles = [.. command.Writes] };
         else if (command.Subcommand.Verb is { Dynamic: false } verb && Subcommand.IsValidSubcommandName(verb.Text))
             entry = entry with { Subcommands = [verb.Text] };
@@ -99,12 +131,21 @@ public static class PolicySuggester
             && !data.AllowList.Any(existing => CommandRuleMatcher.IsAllowedIgnoringHosts(data, existing, question, command)) ? entry : null;
     }
 
-    /// <summary>Merges entries that differ only in their subcommands or files.</summary>
+    /// <summary>Merges entries that differ only in their arguments, subcommands or files.</summary>
     private static IEnumerable<AllowListEntry> MergeEntries(IEnumerable<AllowListEntry> entries) =>
         entries.GroupBy(e => (e.Programs[0], e.IsReadOnly, e.StepShell, e.Accounts.FirstOrDefault(), e.Subcommands.IsEmpty, e.WritableFiles.IsEmpty))
             .Select(group => group.First() with
             {
+                Arguments = RemoveCoveredPatterns([.. group.SelectMany(e => e.Arguments).DistinctBy(patterns => string.Join('\0', patterns))]),
                 Subcommands = [.. group.SelectMany(e => e.Subcommands).Distinct(StringComparer.Ordinal)],
                 WritableFiles = [.. group.SelectMany(e => e.WritableFiles).Distinct(StringComparer.Ordinal)],
             });
+
+    /// <summary>Removes the literal argument lists that a list with wildcards already matches.</summary>
+    private static ImmutableArray<ImmutableArray<string>> RemoveCoveredPatterns(List<ImmutableArray<string>> lists)
+    {
+        var open = lists.FindAll(patterns => patterns.Any(pattern => ArgumentPatternMatcher.GetPrefix(pattern) is not null));
+        return [.. lists.Where(patterns => open.Contains(patterns)
+            || !open.Exists(other => ArgumentPatternMatcher.Matches(other, [.. patterns.Select(text => new ShellWord(text))])))];
+    }
 }

@@ -18,6 +18,7 @@ internal static class PolicyTextEditor
         [
             "programs: " + FormatList(entry.Programs),
             entry.Subcommands.IsEmpty ? null : "subcommands: " + FormatList(entry.Subcommands),
+            entry.Arguments.IsEmpty ? null : $"arguments: [{string.Join(", ", entry.Arguments.Select(patterns => FormatList(patterns)))}]",
             entry.IsReadOnly ? "reads: true" : null,
             entry.StepShell ? "step_shell: true" : null,
             entry.WritableFiles.IsEmpty ? null : "writes: " + FormatList(entry.WritableFiles),

@@ -1,0 +1,63 @@
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Suggestions;
+
+/// <summary>Describes what suggested entries allow beyond the commands for which they were suggested.</summary>
+internal static class SuggestionScopeDescriber
+{
+    public static IEnumerable<string> ListOtherUses(
+        IReadOnlyList<AllowListEntry> entries, IEnumerable<(string Program, string Pattern)> reads, EnvironmentProfile profile) =>
+    [
+        .. entries.SelectMany(DescribeEntry),
+        .. reads.Where(read => read.Pattern.Split(' ').Contains(DeclaredTool.AnyOperand))
+            .Select(read => $"`{read.Program} {read.Pattern}` with any operand in place of each *, as a read-only command."),
+        $"The same commands in every runbook and ad hoc command in {EnvironmentProfileCatalog.GetRules(profile).Name}, on any host and with any input or environment."
+            + (entries.Any(entry => entry is { Accounts.IsEmpty: true, StepShell: false }) ? " Entries without `accounts` also apply with sudo." : ""),
+    ];
+
+    /// <summary>Describes the entries in which a whole argument is open, and which may therefore allow a different operation.</summary>
+    public static IEnumerable<string> ListOpenEntries(IReadOnlyList<AllowListEntry> entries) =>
+        entries.Where(entry => entry is { StepShell: false, IsReadOnly: false }).SelectMany(entry => entry.Arguments.IsEmpty
+            ? [$"The entry for {entry.Programs[0]} cannot be limited to the runbook's arguments while servers or workers run an older release. "
+                + $"Upgrade them first, or accept that it allows {DescribeWholeEntry(entry)}."]
+            : entry.Arguments.Where(patterns => patterns.Any(IsOpen)).Select(patterns =>
+                $"Cavra cannot tell what every argument of `{Format(entry, patterns)}` contains, so the entry allows more than the runbook needs. "
+                + "Write the value in the command or pass it as an input, or accept the wider entry."));
+
+    private static bool IsOpen(string pattern) =>
+        pattern == ArgumentPatternMatcher.AnyText || pattern.EndsWith(ArgumentPatternMatcher.AnyExpansion, StringComparison.Ordinal);
+
+    private static IEnumerable<string> DescribeEntry(AllowListEntry entry) =>
+        entry.StepShell ? ["Any script whose commands are all allowed."]
+        : entry.Arguments.IsEmpty ? [$"Because the entry has no `arguments`: {DescribeWholeEntry(entry)}."]
+        : entry.Arguments.Where(patterns => patterns.Any(pattern => ArgumentPatternMatcher.GetPrefix(pattern) is not null))
+            .Select(patterns => DescribeWildcards(entry, patterns));
+
+    private static string DescribeWholeEntry(AllowListEntry entry)
+    {
+        var (program, kind) = (entry.Programs[0], entry.IsReadOnly ? "read-only " : "");
+        return !entry.WritableFiles.IsEmpty ? $"every {program} command that writes only {string.Join(", ", entry.WritableFiles)}"
+            : !entry.Subcommands.IsEmpty ? $"every {kind}{program} command whose first operand is {string.Join(" or ", entry.Subcommands)}"
+            : $"every {kind}{program} command";
+    }
+
+    private static string DescribeWildcards(AllowListEntry entry, ImmutableArray<string> patterns)
+    {
+        var text = $"`{Format(entry, patterns)}` with any value in place of each wildcard";
+        if (entry.IsReadOnly)
+            return text + ", if the command is read-only.";
+        if (!patterns.Any(IsOpen))
+            return text + ".";
+        var splits = patterns.Any(pattern => pattern.EndsWith(ArgumentPatternMatcher.AnyExpansion, StringComparison.Ordinal));
+        var canReadSecrets = entry.Programs[0] is "kubectl" or "oc" or "helm";
+        return text + ". A value that is computed at run time can also be "
+            + (splits ? "several arguments, including any options, because it is not quoted." : "an option.")
+            + (canReadSecrets ? " That may be enough to read Secrets." : "");
+    }
+
+    private static string Format(AllowListEntry entry, ImmutableArray<string> patterns) => string.Join(' ', patterns.Select(pattern =>
+        ArgumentPatternMatcher.GetPrefix(pattern) is null ? ShellQuoting.Quote(pattern) : pattern).Prepend(entry.Programs[0]));
+}
