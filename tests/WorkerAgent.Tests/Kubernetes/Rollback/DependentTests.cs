@@ -45,8 +45,9 @@ public sealed class DependentTests
             await step.Cluster.SendAsync(HttpMethod.Delete, path);
 
         // The first attempt stops after it has recreated the owner, so the second one cannot know the new UID from memory.
-        step.BeforeServerRequest = request =>
-            request is { Action: SavedObjectAction.LoadPrevious, Position: < long.MaxValue } ? RollbackTestStep.ThrowRefusalAsync() : Task.CompletedTask;
+        step.BeforeServerRequest = request => request is { Action: SavedObjectAction.LoadPrevious, Position: < long.MaxValue }
+            ? RollbackTestStep.ThrowRefusalAsync()
+            : Task.CompletedTask;
         (await step.RollBackAsync()).ShouldNotBeNull();
         step.BeforeServerRequest = _ => Task.CompletedTask;
         (await step.RollBackAsync()).ShouldBeNull(step.Output);

@@ -171,8 +171,7 @@ public sealed record CommandFrame : SessionFrame
     public ImmutableArray<ShellState> ShellChanges { get; init; }
 
     /// <summary>The conflict that an automatic rollback may overwrite. A worker that ignores it reports the conflict again.</summary>
-    [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? AcceptedConflictId { get; init; }
+    [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? AcceptedConflictId { get; init; }
 }
 
 /// <summary>A step's rollback.</summary>
