@@ -66,7 +66,7 @@ ENTRYPOINT ["dotnet", "Cavra.Actors.ApiHost.dll"]
 FROM base AS sandbox
 # The sandbox, and the programs that steps need for hosts, playbooks, PostgreSQL and Kubernetes.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ansible-core bubblewrap git libseccomp2 openssh-client openssl postgresql-client \
+ && apt-get install -y --no-install-recommends ansible-core bubblewrap git libseccomp2 openssh-client openssl postgresql-client rsync \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=kubectl /bin/kubectl /usr/local/bin/kubectl
 

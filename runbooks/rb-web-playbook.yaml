@@ -13,7 +13,8 @@ steps:
     connector: ansible
     folder: playbooks
     hosts: role=web
-    rollout: {canary: 1, at_once: 5}
+    # One wave runs the playbook as ansible-playbook does. To update a few hosts at a time, use 'serial' in the play.
+    rollout: {at_once: 100%}
     command: [web.yml, -e, "web_root={{inputs.root}}"]
     # Approvers see this diff for each host. If a host's diff changes after approval, the step does not run on that host.
     preview: {command: [web.yml, --check, --diff, -e, "web_root={{inputs.root}}"]}

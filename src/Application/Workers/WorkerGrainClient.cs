@@ -45,7 +45,11 @@ public sealed class WorkerGrainClient(IGrainFactory grains, LocalWorkerChannelRe
     public async Task<TenantId?> FindTenantForArtifactsAsync(SessionId session)
     {
         var view = await grains.GetGrain<IExecutionSession>(session.Value).GetViewAsync();
-        return view?.WorkerId == worker && view.Steps.Any(s => !s.Fields.IsDefault && s.Fields.Any(f => f.Name == "keep")) ? view.TenantId : null;
+        return view?.WorkerId == worker && view.Steps.Any(CanSaveArtifacts) ? view.TenantId : null;
+
+        // A playbook saves the files that it fetches, without declaring them.
+        static bool CanSaveArtifacts(StepView step) =>
+            step.Connector == "ansible" || (!step.Fields.IsDefault && step.Fields.Any(f => f.Name == "keep"));
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -55,12 +56,12 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             cache.Release(cached);
     }
 
-    /// <summary>Creates the uploader for a step's artifacts. Returns null for a rollback or a step without artifacts.</summary>
+    /// <summary>Creates the uploader for the files listed under <c>keep</c> or fetched by a playbook. Returns null if there can be none.</summary>
     internal ArtifactUploader? CreateArtifactUploader(CommandFrame command, PlannedStep step, TimeProvider time) =>
-        command.IsRollback || step.Keep.IsDefaultOrEmpty
+        (command.IsRollback || step.Keep.IsDefaultOrEmpty) && !StepConnectorRegistry.GetForStep(step).HandlesMultipleHosts
             ? null
-            : new ArtifactUploader(
-                server, command.SessionId, step.Keep, Path.Combine(folders.GetFilesFolderPath(command.AssignmentId), "kept"), time);
+            : new ArtifactUploader(server, command.SessionId, step.Keep.IsDefault ? [] : step.Keep,
+                Path.Combine(folders.GetFilesFolderPath(command.AssignmentId), "kept"), time);
 
     /// <summary>Creates the client for the Kubernetes objects that a step saves. Returns null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? CreateSavedObjectClient(CommandFrame command, PlannedStep step, TimeProvider time) =>

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -16,6 +17,7 @@ internal sealed class MultiHostOutputReader : IDisposable
     private readonly StepExecution _step;
     private readonly StepOutputPump _pump;
     private readonly Dictionary<string, ReportedHostState> _hosts;
+    private readonly FetchedFileReceiver _files;
 
     // Both buffers hold unredacted output, so they are pinned to prevent GC copies and cleared on disposal.
     private readonly byte[] _lineBuffer = GC.AllocateUninitializedArray<byte>(MaxEventLineBytes, pinned: true);
@@ -27,6 +29,7 @@ internal sealed class MultiHostOutputReader : IDisposable
     internal MultiHostOutputReader(StepExecution step, ImmutableArray<PlannedHost> hosts, StepOutputPump pump)
     {
         (_step, _pump, Hosts) = (step, pump, hosts);
+        _files = new(step, hosts, pump);
         var tail = StepOutputExtractor.ShouldExtractOutputs(step)
             ? StepExpectationEvaluator.MaxSearchedChars
             : SandboxStepExecutor.ResultTailCharacters;
@@ -55,21 +58,26 @@ internal sealed class MultiHostOutputReader : IDisposable
     }
 
     /// <summary>Reads the process's output to the end. Lines that are not host events go to <paramref name="otherOutput"/>.</summary>
-    internal async Task PumpOutputAsync(Stream source, RedactingOutputDecoder otherOutput, ConnectorCall call)
+    internal async Task PumpOutputAsync(
+        Stream source, RedactingOutputDecoder otherOutput, RunningCommand running, CancellationToken cancellationToken)
     {
-        _call = call;
-        var eventPrefix = Encoding.UTF8.GetBytes(call.Nonce + " ");
+        _call = running.Call!;
+        var eventPrefix = Encoding.UTF8.GetBytes(_call.Nonce + " ");
+        var filePrefix = Encoding.UTF8.GetBytes(_call.Nonce + "-file ");
         foreach (var host in _hosts.Values)
             _pump.RegisterStream(host.Output);
         _pump.RegisterStream(otherOutput);
         var length = 0;
-        while (await source.ReadAsync(_lineBuffer.AsMemory(length)) is var read and > 0)
+        while (await source.ReadAsync(_lineBuffer.AsMemory(length), CancellationToken.None) is var read and > 0)
         {
             length += read;
             var consumed = 0;
             while (_lineBuffer.AsSpan(consumed, length - consumed).IndexOf((byte)'\n') is var end and >= 0)
             {
-                await ProcessLineAsync(_lineBuffer.AsMemory(consumed, end + 1), eventPrefix, otherOutput);
+                var line = _lineBuffer.AsMemory(consumed, end + 1);
+                await (line.Span.StartsWith(filePrefix)
+                    ? _files.HandleEventAsync(line[filePrefix.Length..], running.Process.Input!, cancellationToken)
+                    : ProcessLineAsync(line, eventPrefix, otherOutput));
                 consumed += end + 1;
             }
 
@@ -92,12 +100,16 @@ internal sealed class MultiHostOutputReader : IDisposable
     /// <summary>Returns each host's result after the process has exited.</summary>
     /// <param name="processResult">The result of the process as a whole.</param>
     internal IReadOnlyDictionary<string, StepExecutionResult> GetHostResults(StepExecutionResult processResult) =>
-        Hosts.ToDictionary(h => h.Name, h => GetHostResult(h, _hosts[h.Name],
-            processResult) with
-        { AllProcessesExited = processResult.AllProcessesExited, ExecutionMs = processResult.ExecutionMs });
+        Hosts.ToDictionary(h => h.Name, h => GetHostResult(h, _hosts[h.Name], processResult) with
+        {
+            AllProcessesExited = processResult.AllProcessesExited,
+            ExecutionMs = processResult.ExecutionMs,
+            Artifacts = _files.GetSavedFiles(h.Name),
+        });
 
     public void Dispose()
     {
+        _files.Dispose();
         Array.Clear(_lineBuffer);
         Array.Clear(_textBuffer);
         foreach (var host in _hosts.Values)

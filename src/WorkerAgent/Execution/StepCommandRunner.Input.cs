@@ -9,7 +9,8 @@ internal sealed partial class StepCommandRunner
     /// <summary>Writes the script to standard input with its files and secrets inserted, and leaves the stream open.</summary>
     private static async Task WriteScriptToInputAsync(RunningCommand running)
     {
-        if (running.Process.Input is not { } input || running.Launch.InputScript is not { } script)
+        // A multi-host process has no script, and already has its secrets in its environment.
+        if (running.Process.Input is not { } input || running.Launch.InputScript is not { Length: > 0 } script)
             return;
         try
         {

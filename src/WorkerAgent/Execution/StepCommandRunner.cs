@@ -93,7 +93,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var filesBefore = isLocalStep ? WorkFolderScanner.FindLargeFiles(step.WorkFolder, LargeFileThresholdBytes) : [];
         var running = new RunningCommand(step, process, launch, host, connector, call) { ConnectStartedAt = connectStartedAt };
         var result = await RunToCompletionAsync(running with { HostOutputReader = lines }, pump, cancellationToken);
-        if (step.Uploader is { } uploader)
+        if (lines is null && step.Uploader is { } uploader)
             result = await SaveArtifactsAsync(uploader, step, host, result, pump, cancellationToken);
         if (launch.Connection is { } used && !ShouldKeepConnection(step, host!, result))
             _ = _connections.CloseUnneededConnectionAsync(request, used);
@@ -123,6 +123,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var call = new ConnectorCall(step.Planned!, command, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)))
         {
             Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
+            IsRollback = step.IsRollback,
             Hosts = lines?.Hosts ?? [],
             DelegateHosts = lines?.DelegateHosts ?? [],
             Waves = lines is null ? [] : RolloutRunner.CreateSchedule(step, isMultiHostProcess: true).GetWaves(),
@@ -295,7 +296,8 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         var inputTask = WriteScriptToInputAsync(running);
         var stopTask = StopOnCancellationAsync(running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
         await (step.KubeProxy?.Preview is not null ? PumpPreviewAsync(running, outSource, errorSource, output, error, pump) : Task.WhenAll(
-            running.HostOutputReader?.PumpOutputAsync(outSource, output, running.Call!) ?? pump.PumpStreamAsync(snapshots ?? outSource, output),
+            running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
+                ?? pump.PumpStreamAsync(snapshots ?? outSource, output),
             pump.PumpStreamAsync(errorSource, error)));
         var exit = await process.Completion;
         var elapsed = time.GetElapsedTime(started);

@@ -9,6 +9,7 @@ namespace Cavra.Actors.SystemTests.Workers;
 public sealed class PlaybookRunTests(DefaultInstallationFixture fixture) : IDisposable
 {
     private const string SshdConfig = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
+    private const string WipeOption = "-e, 'wipe={{inputs.wipe}}'";
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-playbook-").FullName;
 
     [SshHostsFact]
@@ -68,6 +69,37 @@ public sealed class PlaybookRunTests(DefaultInstallationFixture fixture) : IDisp
         ReadFile(hosts["gateway"], "var/log/auth.log").ShouldNotContain("Starting session");
     }
 
+    [SshHostsFact]
+    public async Task Playbook_FetchesInEachAttemptAndInItsRollback_ListsEveryFile()
+    {
+        const string Playbook = """
+            - hosts: all
+              gather_facts: false
+              tasks:
+                - {raw: touch /tmp/wiped, when: wipe}
+                - raw: echo line >>/tmp/log
+                - fetch: {src: /tmp/log, dest: log, flat: true}
+                - {raw: "false", tags: change}
+            """;
+        await using var hosts = await StartHostsAsync("fetch-1");
+        await using var host = await CaTrustingHost.AddToInventoryAsync(fixture.Processes, hosts["fetch-1"]);
+
+        var sessionId = await StartPlaybookSessionAsync("rb-playbook-fetch", Playbook,
+            $"hosts: fetch-1, on_failure: pause, rollback: {{command: [site.yml, --skip-tags, change, {WipeOption}]}}");
+        await fixture.Client.WaitForPauseAsync(sessionId);
+        await fixture.Client.SendDirectiveAsync(sessionId, "retry");
+        await ApproveRequestAsync(sessionId, requestNumber: 2);
+        var pauses = 0;
+        await fixture.Client.ReadEventsUntilAsync(sessionId, e => (string?)e["event"] == "session.paused" && ++pauses == 2);
+        await fixture.Client.SendDirectiveAsync(sessionId, "rollback");
+        await fixture.Client.WaitForEndAsync(sessionId);
+
+        var step = (await fixture.Client.GetSessionAsync(sessionId))["steps"]![0]!;
+        step["kept_files"]!.AsArray().Concat(step["hosts"]![0]!["kept_files"]!.AsArray()).Select(file => $"{file!["name"]} {file["size"]}")
+            .ShouldBe(["attempt-1/fetch-1/log 5", "rollback/fetch-1/log 15", "log 10"]);
+        File.Exists(Path.Combine(hosts["fetch-1"].Root, "tmp/wiped")).ShouldBeFalse("the Boolean input is false");
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static Task<SshHostFixture> StartHostsAsync(params string[] names) =>
@@ -83,8 +115,9 @@ public sealed class PlaybookRunTests(DefaultInstallationFixture fixture) : IDisp
             runbook_id: {{runbookId}}
             title: Playbook
             environments: [dev]
+            inputs: [{name: wipe, type: boolean, default: false}]
             steps:
-              - {name: Play, connector: ansible, folder: playbooks, command: [site.yml], {{stepFields}}}
+              - {name: Play, connector: ansible, folder: playbooks, command: [site.yml, {{WipeOption}}], {{stepFields}}}
             """);
         await SystemTestCliRunner.RunSuccessfulCommandAsync(fixture.Processes, _folder, "runbook", "apply", "runbook.yaml", "--as", "admin");
         var sessionId = await fixture.Client.StartSessionAsync(runbookId, runbookId, "dev-flex");

@@ -50,6 +50,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     /// </summary>
     public PlannedStep PlanStep(int number, StepPhase phase, RunbookStep step)
     {
+        step = StepConnectorRegistry.FindByName(step.Connector)?.AddInputTypes(step, request.Runbook) ?? step;
         var (omitted, template) = _dataPlanner.PlanStepData(number, step);
         var hosts = omitted is null ? _hostPlanner.ResolveHosts(number, step, _inputs) : default;
         // Resolve values even for an omitted step, because its command is still displayed.

@@ -34,7 +34,10 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
                 continue;
             if (connector.GetEffectiveUser(runbookStep.Become ?? runbookStep.Rollback?.Become) is not null)
                 plannedHost = plannedHost with { BecomeMethod = host.BecomeMethod, BecomeCredential = host.BecomeCredential };
-            hosts.Add(connector.HandlesMultipleHosts ? plannedHost with { Labels = host.Labels } : plannedHost);
+            // Ansible starts its own shells, which load no profile.
+            hosts.Add(connector.HandlesMultipleHosts
+                ? plannedHost with { Labels = host.Labels }
+                : plannedHost);
         }
 
         var maxTimeout = runbookStep.Rollback is { } rollback && rollback.Timeout > runbookStep.Timeout ? rollback.Timeout : runbookStep.Timeout;
@@ -62,16 +65,21 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             : [];
         if (stepHosts.IsDefault || (runbookStep.Inventory.IsEmpty && waveHosts.IsEmpty))
             return default;
-        var selection = HostSelector.SelectHosts(
-            string.Join(", ", InputSubstitution.SubstituteInputs([.. runbookStep.Inventory, .. waveHosts], inputs)), inventory, environment);
+        // Select the two sets separately, because one selector cannot combine them.
+        var selections = new[] { runbookStep.Inventory, waveHosts }.Where(terms => !terms.IsEmpty)
+            .Select(terms => HostSelector.SelectHosts(string.Join(", ", InputSubstitution.SubstituteInputs(terms, inputs)), inventory, environment))
+            .ToList();
         var names = stepHosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
-        var known = selection.Hosts.Where(h => !names.Contains(h.Name)).Select(h => new KnownHost(h.Name, h.Address, h.Labels)).ToImmutableArray();
+        var runsOnWave = !waveHosts.IsEmpty && runbookStep.Hosts.SequenceEqual(runbookStep.Wave!.TargetHosts);
+        var rollingHosts = (runsOnWave ? selections[^1].Hosts : []).Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
+        var known = selections.SelectMany(s => s.Hosts).DistinctBy(h => h.Name, StringComparer.Ordinal).Where(h => !names.Contains(h.Name))
+            .Select(h => new KnownHost(h.Name, h.Address, h.Labels) { IsInOtherWave = rollingHosts.Contains(h.Name) }).ToImmutableArray();
         // The rolling update's hosts were added implicitly, so omit them rather than fail when they exceed the limit.
         if (runbookStep.Inventory.IsEmpty && _knownHostCount + known.Length > MaxKnownHosts)
             return default;
         _knownHostCount += known.Length;
         // The total can grow quickly, because the steps of a rolling update appear in the plan once per wave.
-        var problem = selection.Problem
+        var problem = selections.Select(s => s.Problem).FirstOrDefault(p => p is not null)
             ?? (_knownHostCount > MaxKnownHosts
                 ? $"the steps in this run would refer to more than {MaxKnownHosts} hosts. Select fewer hosts, or increase rollout.at_once."
                 : null);

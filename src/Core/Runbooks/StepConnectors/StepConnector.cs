@@ -62,6 +62,9 @@ public abstract class StepConnector
     public virtual StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs) =>
         InputSubstitution.SubstituteInputs(command, inputs);
 
+    /// <summary>Rewrites the step's commands to pass inputs with their declared types, if the connector's program has types.</summary>
+    internal virtual RunbookStep AddInputTypes(RunbookStep step, Runbook runbook) => step;
+
     /// <summary>Returns the equivalent command line for policy evaluation, such as a <c>curl</c> call for an HTTP step.</summary>
     public virtual StepCommand ToPolicyCommand(StepCommand command) => command;
 
@@ -113,6 +116,9 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
 {
     /// <summary>The user that the command runs as on the host, or null for the login user.</summary>
     public string? Become { get; init; }
+
+    /// <summary>Whether a process for several hosts runs the step's rollback.</summary>
+    public bool IsRollback { get; init; }
 
     /// <summary>The hosts that one process handles, for a connector that supports several hosts per process.</summary>
     public ImmutableArray<PlannedHost> Hosts { get; init; } = [];
@@ -250,7 +256,8 @@ public sealed record ConnectorLaunch
     /// Each object has <c>host</c> and any of: <c>text</c> (a message to display), <c>busy</c> (a task is running), <c>ran</c> (a task
     /// ran), or <c>end</c> (<c>ok</c>, <c>failed</c>, <c>unreachable</c>, <c>stopped</c> or <c>waiting</c>) with <c>detail</c>. The rest of
     /// a long text arrives as <c>omitted</c>, followed by <c>truncated</c>. A process that reports only <c>needs</c> (the name of a host in
-    /// another batch) is started once more, with those hosts in <see cref="ConnectorCall.DelegateHosts"/>.
+    /// another batch) is started once more, with those hosts in <see cref="ConnectorCall.DelegateHosts"/>. Lines that start with the
+    /// nonce and <c>-file</c> carry files to save as artifacts.
     /// </remarks>
     public bool ReportsPerHostStatus { get; init; }
 

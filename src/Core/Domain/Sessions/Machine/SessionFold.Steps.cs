@@ -142,6 +142,7 @@ internal static partial class SessionFold
                     RollbackExitCode = null,
                     RollbackConflictId = null,
                     Unsettled = null,
+                    KeptFiles = FetchedFileFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
                     Hosts = StepHostFold.ResetHostsForRetry(session.Plan.Steps[s.Number - 1], s),
                 }
             ) with

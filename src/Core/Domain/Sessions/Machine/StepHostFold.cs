@@ -18,6 +18,7 @@ internal static class StepHostFold
     {
         Hosts = s.Hosts.SetItems(
             e.Hosts.Select(reported => KeyValuePair.Create(reported.Host, e.IsRollback ? MergeRollbackProgress(s.Hosts, reported) : reported))),
+        KeptFiles = e.IsRollback ? FetchedFileFold.AddRollbackFiles(s, e.Hosts) : s.KeptFiles,
     }) with
     { Run = session.Run! with { LastStreamSeq = e.StreamSeq } };
 

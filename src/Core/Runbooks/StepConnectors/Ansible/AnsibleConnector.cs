@@ -44,7 +44,8 @@ public sealed class AnsibleConnector : StepConnector
     private static readonly string[] HelperFiles =
     [
         "start", "ssh", "cavra.py", "cavra_checks.py", "cavra_delegates.py", "cavra_diff.py", "cavra_inventory.py", "cavra_progress.py",
-        "cavra_requirements.py", "cavra_setup.py", "cavra_vault.py", "cavra_waves.py",
+        "cavra_requirements.py", "cavra_setup.py", "cavra_vault.py", "cavra_waves.py", "cavra_expressions.py", "cavra_fetch.py",
+        "cavra_journal.py", "cavra_passwords.py", "cavra_reads.py", "cavra_scan.py", "cavra_sharing.py", "path-rsync", "path-ssh",
     ];
 
     /// <inheritdoc/>
@@ -157,7 +158,23 @@ public sealed class AnsibleConnector : StepConnector
         return command with
         {
             Argv =
-            [.. command.Argv.Select(word => InputSubstitution.SubstituteInputs(word, word.StartsWith('{') ? jsonValues : inputs))]
+            [
+                .. command.Argv.Select(word => TypedVariableBinder.SubstituteNonJsonValue(word, inputs)
+                    ?? InputSubstitution.SubstituteInputs(word, word.StartsWith('{') ? jsonValues : inputs)),
+            ],
+        };
+    }
+
+    /// <inheritdoc/>
+    internal override RunbookStep AddInputTypes(RunbookStep step, Runbook runbook)
+    {
+        var inputs = runbook.GetAllInputDeclarations();
+        StepCommand AddTypes(StepCommand command) => TypedVariableBinder.AddTypedVariables(command, inputs);
+        return step with
+        {
+            Command = AddTypes(step.Command),
+            Rollback = step.Rollback is { } rollback ? rollback with { Command = AddTypes(rollback.Command) } : null,
+            Preview = step.Preview is { } preview ? preview with { Command = AddTypes(preview.Command) } : null,
         };
     }
 
@@ -252,12 +269,18 @@ public sealed class AnsibleConnector : StepConnector
     private static ConnectorFile[] CreateRunFiles(ConnectorCall call, PlaybookCommandLine playbook, PlaybookNetworkAccess access)
     {
         var waves = call.Waves.IsEmpty ? [[.. call.Hosts.Select(h => h.Name)]] : call.Waves;
+        // A rollback runs on the hosts that the step may have changed, and must not be refused because the others are missing.
+        var finished = call.IsRollback ? [] : call.Step.Hosts.Select(h => h.Name).Except(waves.SelectMany(wave => wave), StringComparer.Ordinal);
+        var rolling = call.IsRollback || call.Step.Inventory.IsDefault ? [] : call.Step.Inventory.Where(h => h.IsInOtherWave).Select(h => h.Name);
         var rollback = call.Step.Rollback is { } planned ? PlaybookCommandLine.Parse(planned.Command.Argv, out _) : null;
         return
         [
             CreateListFile("hosts", call.Step.Hosts.Select(h => h.Name)),
             CreateListFile("limit", call.Hosts.Select(h => h.Name)),
             CreateListFile("waves", waves.Select(wave => string.Join(' ', wave))),
+            CreateListFile("finished", finished),
+            CreateListFile("rolling", rolling),
+            CreateListFile("writable", call.Step.Writable),
             CreateListFile("requestable", access.RequestableHosts.Select(h => $"{h.Name} {h.Address}")),
             CreateListFile("inventories", playbook.Inventories),
             CreateListFile("rollback", rollback is null ? [] : rollback.Options.Concat(rollback.Playbooks)),

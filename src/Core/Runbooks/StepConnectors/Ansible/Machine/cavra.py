@@ -15,6 +15,8 @@ from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 
 from cavra_diff import describe_masked, render_diff
+from cavra_fetch import WORKER_PIPE, fetched_files
+from cavra_journal import task_warnings
 from cavra_progress import PlaybookProgress
 from cavra_vault import masker
 from cavra_waves import get_action, waves
@@ -44,8 +46,7 @@ COMMAND_FAILED = re.compile(r"non-zero return code|The command exited with a non
 MODULE_FAILED = re.compile(r"MODULE FAILURE|Module result deserialization failed")
 VAULT_ADVICE = "Add the Ansible Vault password to the step as a credential, and pass --vault-password-file /run/cavra/credentials/ID"
 SANDBOX_NOTE = " (localhost is the step's sandbox, which has no root access and cannot see the worker's packages or services)"
-# The worker closes this pipe when the step is to stop.
-STOP_PIPE = 3
+FETCH_ADVICE = "The playbook was stopped before its next task. To fetch a file without saving it, set no_log on the task"
 
 
 class CallbackModule(CallbackBase):
@@ -65,6 +66,7 @@ class CallbackModule(CallbackBase):
         self._progress = PlaybookProgress()
         self._remaining_playbooks = list(context.CLIARGS["args"])
         self._last_failure = ""
+        self._fetch_problem: str | None = None
         self._shown_length: dict[str, int] = {}
         self._temporary_paths: dict[str, str] = {}
 
@@ -73,7 +75,12 @@ class CallbackModule(CallbackBase):
         sys.stdout.flush()
 
     def _stop_when_asked(self) -> None:
-        if select.select([STOP_PIPE], [], [], 0)[0]:
+        # End the whole playbook, because `ignore_errors` or `always` would continue after a failed task and could delete the original.
+        if self._fetch_problem:
+            for host in self._meant or self._wave:
+                self._tell(host, end="failed", detail=masker.mask(f"{self._fetch_problem.rstrip('.')}. {FETCH_ADVICE}"))
+            raise KeyboardInterrupt
+        if select.select([WORKER_PIPE], [], [], 0)[0]:
             for host in self._meant:
                 self._tell(host, end="stopped", detail="stopped between two tasks")
             raise KeyboardInterrupt
@@ -143,6 +150,8 @@ class CallbackModule(CallbackBase):
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         # Ansible calls this after each playbook of the command. The last report for a host counts.
+        if self._fetch_problem:
+            self._stop_when_asked()
         if not waves.has_matched_host:
             # The worker reports a playbook that targets none of the step's hosts as an error.
             return
@@ -205,6 +214,9 @@ class CallbackModule(CallbackBase):
         self._say(result, word, f"{name_of(result)}: {about}" if about else name_of(result))
         if not is_loop:
             self._details(result, found, word)
+        for warning in task_warnings.read_new():
+            self._display.warning(warning)
+        self._fetch_problem = self._fetch_problem or fetched_files.save_new_files()
         self._report_activity(result._host, result._task, busy=False, ran=word != "unreachable")
 
     def _item(self, result: Any, word: str) -> None:

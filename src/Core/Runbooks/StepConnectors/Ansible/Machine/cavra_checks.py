@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fnmatch
+import shutil
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -15,11 +16,13 @@ from ansible.plugins.loader import action_loader
 from ansible.utils.display import Display
 
 from cavra_delegates import request_delegate_hosts
+from cavra_passwords import warn_about_generated_passwords
 from cavra_requirements import warn_about_missing_requirements
-from cavra_waves import get_action, is_template, read_lines, waves
+from cavra_scan import DYNAMIC_INCLUDES, PlaybookScan, is_selected, list_tasks
+from cavra_sharing import SharingCheck
+from cavra_waves import describe_task, get_action, is_template, read_lines, waves
 
 SPECIAL_TAGS = {"", "all", "always", "never", "tagged", "untagged"}
-DYNAMIC_INCLUDES = {"include", "include_role", "include_tasks"}
 MAX_LISTED_TAGS = 20
 PAUSE_ERROR = "The task '{}' waits for an answer, but a step has no terminal. Remove or skip the task, and use an approval or a manual step."
 
@@ -37,6 +40,7 @@ def install_checks() -> None:
         constants.HOST_PATTERN_MISMATCH = mismatch_setting
         executor._inventory.clear_caches()
         refuse_interactive_pauses()
+        warn_about_generated_passwords()
         return original(executor)
 
     PlaybookExecutor.run = run
@@ -54,9 +58,14 @@ def check_command(executor: Any) -> None:
         check_start_task(all_tasks, options["start_at_task"])
     if not options["start_at_task"]:
         check_pauses(executor, selected)
+        check_rsync(executor, selected)
     if waves.is_split:
         waves.has_only_local_plays = is_complete and all(waves.is_local_play(executor, play) for play in plays)
         waves.check_plays(executor, selected)
+    if waves.is_split or waves.absent_hosts:
+        sharing = SharingCheck(PlaybookScan(executor, selected, options["tags"], options["skip_tags"]))
+        sharing.check()
+        sharing.guard_host_variables()
     request_delegate_hosts(executor, [(play, [*tasks, *list_tasks([*play.handlers, *play.compile_roles_handlers()])]) for play, tasks in selected])
 
 
@@ -70,8 +79,11 @@ def check_rollback(executor: Any) -> None:
     plays, _ = load_plays(executor, [word for word in arguments if not word.startswith("-")])
     if all(waves.is_local_play(executor, play) for play in plays):
         return
+    tags, skipped_tags = read_tags("--tags="), read_tags("--skip-tags=")
+    selected = select_tasks(plays, tags, skipped_tags)
     try:
-        waves.check_plays(executor, select_tasks(plays, read_tags("--tags=") or ["all"], read_tags("--skip-tags=")))
+        waves.check_plays(executor, selected)
+        SharingCheck(PlaybookScan(executor, selected, tags, skipped_tags)).check()
     except AnsibleError as error:
         message = error.message
     else:
@@ -86,7 +98,10 @@ def load_plays(executor: Any, paths: Iterable[str]) -> tuple[list[Any], bool]:
     plays: list[Any] = []
     try:
         for path in paths:
-            plays += Playbook.load(path, variable_manager=executor._variable_manager, loader=loader).get_plays()
+            playbook = Playbook.load(path, variable_manager=executor._variable_manager, loader=loader)
+            for play in playbook.get_plays():
+                play.cavra_directory = play._included_path or playbook._basedir
+                plays.append(play)
     except AnsibleError:
         # Ansible reports the error when it reaches that playbook, unless an earlier playbook creates what is missing.
         return plays, False
@@ -96,21 +111,9 @@ def load_plays(executor: Any, paths: Iterable[str]) -> tuple[list[Any], bool]:
     return plays, True
 
 
-def list_tasks(blocks: Iterable[Any]) -> Iterator[Any]:
-    for item in blocks:
-        if isinstance(item, Block):
-            yield from list_tasks([*item.block, *item.rescue, *item.always])
-        elif not item.implicit:
-            yield item
-
-
 def select_tasks(plays: list[Any], tags: Iterable[str], skipped_tags: Iterable[str]) -> list[tuple[Any, list[Any]]]:
     """Returns each play with the tasks that the tags select. Tasks with a template in their tags are left out."""
-    only, skipped = set(tags) or {"all"}, set(skipped_tags)
-    return [
-        (play, [task for task in list_tasks(play.compile()) if not is_template(task.tags) and task.evaluate_tags(only, skipped, {})])
-        for play in plays
-    ]
+    return [(play, [task for task in list_tasks(play.compile()) if is_selected(task, tags, skipped_tags)]) for play in plays]
 
 
 def check_prompts(plays: list[Any], extra_vars: dict[str, Any]) -> None:
@@ -156,6 +159,12 @@ def check_pauses(executor: Any, plays: list[tuple[Any, list[Any]]]) -> None:
         for task in (task for task in tasks if is_interactive_pause(task) and not task.when and task._uuid not in rescues):
             if not is_template(task.args) and waves.has_hosts(executor, play):
                 raise AnsibleError(PAUSE_ERROR.format(task.get_name()))
+
+
+def check_rsync(executor: Any, plays: list[tuple[Any, list[Any]]]) -> None:
+    for play, task in ((play, task) for play, tasks in plays for task in tasks if task.action.rpartition(".")[2] == "synchronize"):
+        if not task.when and not task.delegate_to and not shutil.which("rsync") and waves.has_hosts(executor, play):
+            raise AnsibleError(f"{describe_task(task)} needs rsync, which is not installed on the worker. Install the rsync package there.")
 
 
 def list_rescue_tasks(block: Any) -> Iterator[Any]:

@@ -19,6 +19,7 @@ sys.path.append(os.path.dirname(os.path.realpath(__file__)))
 
 from cavra_checks import install_checks  # noqa: E402
 from cavra_diff import CHECKSUMS, SKIPPED_KEYS  # noqa: E402
+from cavra_fetch import fetched_files  # noqa: E402
 from cavra_inventory import install_inventory  # noqa: E402
 from cavra_vault import masker  # noqa: E402
 from cavra_waves import waves  # noqa: E402
@@ -51,6 +52,7 @@ class InventoryModule(BaseInventoryPlugin):
         waves.install()
         install_inventory()
         install_checks()
+        fetched_files.install()
         reduce_polling()
         # Ansible's modules stay loaded until the process exits. Without this, the garbage collector would scan them in forks and at exit.
         gc.freeze()

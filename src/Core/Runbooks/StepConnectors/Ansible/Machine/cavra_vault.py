@@ -9,7 +9,6 @@ import html
 import json
 import os
 import re
-import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -19,9 +18,12 @@ import yaml  # type: ignore[import]
 from ansible.errors import AnsibleError
 from ansible.parsing.vault import VaultLib
 
+from cavra_journal import Journal
+
 MASK = "***"
 # Shorter values are masked only as whole words: "22" must not hide a part of "2022".
 MIN_SUBSTRING_LENGTH = 4
+MIN_DISTINCT_LENGTH = 8
 # Twice the cost of Ansible Vault, so a fingerprint is no cheaper way to test a guessed password than the encrypted file.
 KEY_ITERATIONS = 20_000
 FINGERPRINT_LENGTH = 24
@@ -39,8 +41,7 @@ class VaultMasker:
 
     def __init__(self) -> None:
         self.is_installed = False
-        self._journal = create_journal()
-        self._journal_offset = 0
+        self._journal = Journal()
         self._plaintexts: set[str] = set()
         self._values: set[str] = set()
         self._patterns: dict[str, tuple[str, re.Pattern[str] | None]] = {}
@@ -75,6 +76,11 @@ class VaultMasker:
         parts[1::2] = [re.sub(r"[^\n]+", MASK, part) for part in parts[1::2]]
         return "".join(parts) + text[max(position, 0):]
 
+    def contains_secret(self, data: bytes) -> bool:
+        """Checks for a known value that is too long to appear by chance."""
+        self._read_journal()
+        return any(encode(value) in data for value in self._values if len(value) >= MIN_DISTINCT_LENGTH)
+
     def is_secret_file(self, content: str, source: str) -> bool:
         """Checks whether a file is one decrypted value, or was rendered from an encrypted template."""
         self._read_journal()
@@ -107,16 +113,13 @@ class VaultMasker:
             plaintext = decode(result[0])
             self._read_journal()
             if plaintext not in self._plaintexts:
-                os.write(self._journal, json.dumps([plaintext, hashlib.sha256(result[2].bytes).hexdigest()]).encode() + b"\n")
+                self._journal.append([plaintext, hashlib.sha256(result[2].bytes).hexdigest()])
             return result
 
         VaultLib.decrypt_and_get_vault_id = decrypt
 
     def _read_journal(self) -> None:
-        unread = os.pread(self._journal, os.fstat(self._journal).st_size - self._journal_offset, self._journal_offset)
-        for record in unread.split(b"\n")[:-1]:
-            self._journal_offset += len(record) + 1
-            plaintext, password_hash = json.loads(record)
+        for plaintext, password_hash in self._journal.read_new():
             if password_hash not in self._password_hashes:
                 self._password_hashes.add(password_hash)
                 self._key = None
@@ -147,12 +150,6 @@ class VaultMasker:
             while start >= 0:
                 yield start, start + len(literal)
                 start = text.find(literal, start + 1)
-
-
-def create_journal() -> int:
-    """Opens a file without a name in the sandbox's /tmp, which is in memory."""
-    with tempfile.NamedTemporaryFile(dir="/tmp") as file:
-        return os.open(file.name, os.O_RDWR | os.O_APPEND)
 
 
 def extract_values(plaintext: str) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable
 from pathlib import Path
@@ -16,6 +17,8 @@ from ansible.utils.display import Display
 
 CONNECTOR_FILES = Path(__file__).resolve().parent
 ADVICE = "Set 'rollout: {at_once: 100%}' on the step, without a canary. To update a few hosts at a time, use 'serial' in the play."
+RETRY_ADVICE = "A retry leaves out the hosts that have succeeded. Start a new run, with 'rollout: {at_once: 100%}' on the step."
+ROLLING_UPDATE_ADVICE = "Move the step out of the rolling update and set 'rollout: {at_once: 100%}' on it. Use 'serial' in the play instead."
 # Actions that change nothing outside the Ansible process.
 READ_ONLY_ACTIONS = {
     "add_host", "assert", "debug", "fail", "find", "gather_facts", "group_by", "import_role", "import_tasks", "include", "include_role",
@@ -31,6 +34,11 @@ def read_lines(name: str) -> list[str]:
 
 def get_action(task: Any) -> str:
     return re.sub(r"^ansible\.(builtin|legacy)\.", "", str(task.action))
+
+
+def describe_task(task: Any) -> str:
+    path = task.get_path()
+    return f"{os.path.relpath(path) + ': ' if path else ''}The task '{task.get_name()}'"
 
 
 def is_template(value: Any) -> bool:
@@ -58,6 +66,11 @@ class Waves:
         self.has_only_local_plays = False
         self._indexes = {host: index for index, wave in enumerate(read_lines("waves")) for host in wave.split()}
         self.is_split = any(self._indexes.values())
+        # Hosts that a single run would include, but that this attempt does not run on.
+        finished, rolling = read_lines("finished"), read_lines("rolling")
+        self.absent_hosts = {*finished, *rolling}
+        self.advice = ROLLING_UPDATE_ADVICE if rolling else RETRY_ADVICE if finished else ADVICE
+        self._writable_paths = read_lines("writable")
         self._current = set(self.current_hosts)
         self._split_hosts: set[str] = set()
         self._get_batches = PlaybookExecutor._get_serialized_batches
@@ -68,7 +81,7 @@ class Waves:
         def check_and_queue_task(strategy: Any, host: Any, task: Any, *args: Any, **kwargs: Any) -> Any:
             # Tasks from dynamic includes and plays with dynamic hosts are not known before they run.
             if self.is_split:
-                self._check_task(task, self.is_local(host), host.name in self._split_hosts)
+                self.check_task(task, self.is_local(host), host.name in self._split_hosts)
             return queue_task(strategy, host, task, *args, **kwargs)
 
         StrategyBase._queue_task = check_and_queue_task
@@ -76,6 +89,17 @@ class Waves:
 
     def is_local(self, host: Any) -> bool:
         return bool(host.implicit) or host.name in self.local_names
+
+    def is_in_other_wave(self, host: str, reader: str) -> bool:
+        return reader in self._indexes and (host in self.absent_hosts or self._indexes.get(host, self._indexes[reader]) != self._indexes[reader])
+
+    def is_writable_path(self, path: str) -> bool:
+        """Checks whether a file is in one of the step's `writable` directories, which stay on the worker after the run."""
+        return any(Path(path).resolve().is_relative_to(directory) for directory in self._writable_paths)
+
+    def is_shared_path(self, path: str) -> bool:
+        """Checks whether all waves see the same file at this path."""
+        return self.is_writable_path(path) or Path(path).is_relative_to("/work")
 
     def check_plays(self, executor: Any, plays: list[tuple[Any, list[Any]]]) -> None:
         """Refuses plays, given with their tasks, that would have another effect in waves than in a single run."""
@@ -86,10 +110,10 @@ class Waves:
             has_literal_sizes = all(re.fullmatch(r"\d+%?", str(size)) for size in play.serial)
             if is_template(play.hosts) or is_template(play.order) or not has_literal_sizes or not tasks:
                 continue
-            batches = self._find_batches(executor, play)
+            batches = self.find_batches(executor, play)
             hosts = [host for batch in batches for host in batch]
             for task in tasks:
-                self._check_task(task, any(map(self.is_local, hosts)), any(map(self._is_split_batch, batches)))
+                self.check_task(task, any(map(self.is_local, hosts)), any(map(self.is_split_batch, batches)))
             self._check_host_order(play, batches)
             names = {host.name for host in hosts if host.name in self._indexes}
             for other, other_names in earlier:
@@ -118,7 +142,7 @@ class Waves:
         inventory._subset = [*self.step_hosts, *implicit, *sorted(local)]
         return list(inventory.get_hosts(play.hosts))
 
-    def _find_batches(self, executor: Any, play: Any) -> list[list[Any]]:
+    def find_batches(self, executor: Any, play: Any) -> list[list[Any]]:
         self._select_hosts(executor._inventory, play)
         return list(self._get_batches(executor, play))
 
@@ -127,14 +151,14 @@ class Waves:
             if host.name not in self.declared_hosts and not self.is_local(host):
                 raise AnsibleError(f"The play '{play.get_name()}' targets {host.name}, which the playbook added and which is not one of the "
                                    "hosts of this step. Add the host to the inventory and to the step's 'hosts'.")
-        batches = self._find_batches(executor, play)
+        batches = self.find_batches(executor, play)
         if not batches:
             Display().display(f"{'skipped':<12}play '{play.get_name()}': it targets none of the hosts of this step")
         self.has_matched_host |= bool(batches)
         # A group from `group_by` has only the hosts of this wave, although hosts of other waves may belong to it.
         added_groups = set(executor._inventory.groups) - self.declared_groups
         is_partial = not play.serial and any(pattern.lstrip("&") in added_groups for pattern in split_host_pattern(play.hosts))
-        self._split_hosts = {host.name for batch in batches if is_partial or self._is_split_batch(batch) for host in batch}
+        self._split_hosts = {host.name for batch in batches if is_partial or self.is_split_batch(batch) for host in batch}
         runs_local_hosts = not self.has_only_local_plays or self._indexes[self.current_hosts[0]] == 0
         selected = ([host for host in batch if (runs_local_hosts if self.is_local(host) else host.name in self._current)] for batch in batches)
         return [batch for batch in selected if batch]
@@ -142,16 +166,16 @@ class Waves:
     def _find_waves(self, names: Iterable[str]) -> set[int]:
         return {self._indexes[name] for name in names if name in self._indexes}
 
-    def _is_split_batch(self, batch: list[Any]) -> bool:
+    def is_split_batch(self, batch: list[Any]) -> bool:
         return len(self._find_waves(host.name for host in batch)) > 1
 
-    def _check_task(self, task: Any, is_local: bool, is_split_batch: bool) -> None:
+    def check_task(self, task: Any, is_local: bool, is_split_batch: bool) -> None:
         if is_repeatable(task):
             return
         if is_local and not self.has_only_local_plays:
-            raise AnsibleError(f"The task '{task.get_name()}' in a play for localhost would run again in each wave of hosts. {ADVICE}")
+            raise AnsibleError(f"{describe_task(task)} in a play for localhost would run again in each wave of hosts. {ADVICE}")
         if is_split_batch and task.run_once:
-            raise AnsibleError(f"The task '{task.get_name()}' has run_once, but would run again in each wave of hosts. {ADVICE}")
+            raise AnsibleError(f"{describe_task(task)} has run_once, but would run again in each wave of hosts. {ADVICE}")
 
     def _check_host_order(self, play: Any, batches: list[list[Any]]) -> None:
         names = [host.name for batch in batches for host in batch]
