@@ -20,6 +20,8 @@ internal static class HostAuditFormatter
             parts.Add($"environment: {before.Environment.ToWireName()} -> {after.Environment.ToWireName()}");
         if (after is not null && before?.KeyExchange != after.KeyExchange)
             parts.Add($"key_exchange: {before?.KeyExchange ?? "(default)"} -> {after.KeyExchange ?? "(default)"}");
+        if (after is not null && (before?.LoginProfile ?? false) != after.LoginProfile)
+            parts.Add($"login_profile: {(after.LoginProfile ? "false -> true" : "true -> false")}");
         foreach (var key in (before?.Labels.Keys ?? []).Union(after?.Labels.Keys ?? []).Order(StringComparer.Ordinal))
         {
             var (oldValue, newValue) = (before?.Labels.GetValueOrDefault(key), after?.Labels.GetValueOrDefault(key));

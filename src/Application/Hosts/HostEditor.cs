@@ -34,6 +34,9 @@ public sealed class HostEditor(
         if (host.Certificate && format is { Level: < FormatLevel.Third })
             return EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
                 "Certificate login is unavailable until all servers and workers are upgraded. Some still run an earlier release.");
+        if (host.LoginProfile && format is { Level: < FormatLevel.Eighth })
+            return EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
+                "The login_profile setting is unavailable until all servers and workers are upgraded. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
         var problem = ValidateKeyExchangeSupport(next) ?? ValidateHost(next, inventory);
         if (problem is not null) return problem;

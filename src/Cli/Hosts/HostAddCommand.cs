@@ -43,6 +43,11 @@ internal sealed class HostAddCommand
         HelpName = "ALGORITHM,...",
     };
 
+    private readonly Option<bool> _loginProfile = new("--login-profile")
+    {
+        Description = "Give SSH steps the environment variables that the user's login profile exports, such as PATH (default: no profile is loaded)",
+    };
+
     private readonly Option<string?> _method = new("--become-method")
     {
         Description = "Program used to run commands as another user, for runbook steps that set `become` (default: sudo)",
@@ -84,7 +89,7 @@ internal sealed class HostAddCommand
         var command = new Command("add", "Add an SSH host to the inventory")
         {
             _name, _address, _port, _user, _key, _certificate, _loginFrom, _keyExchange, _method, _password, _hostKeys, _labels, _environment, _jump,
-            _replace,
+            _loginProfile, _replace,
         };
         return command.WithApiHandler(context, "admin", AddHostAsync);
     }
@@ -106,6 +111,7 @@ internal sealed class HostAddCommand
             if (call.GetValue(_certificate)) json.WriteBoolean("certificate", true);
             if (call.GetValue(_loginFrom) is { } networks) json.WriteString("login_from", networks);
             if (call.GetValue(_keyExchange) is { } algorithms) json.WriteString("key_exchange", algorithms);
+            if (call.GetValue(_loginProfile)) json.WriteBoolean("login_profile", true);
             if (call.GetValue(_method) is { } becomeMethod) json.WriteString("become_method", becomeMethod);
             if (call.GetValue(_password) is { } credentialId) json.WriteString("become_credential", credentialId);
             json.WriteStartArray("host_keys");

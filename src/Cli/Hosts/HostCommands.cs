@@ -78,6 +78,7 @@ internal static class HostCommands
             ("host", host.GetText("name")), ("environment", host.GetText("environment")), ("login", FormatLogin(host)),
             ("through", host.GetText("jump_host")),
             ("key", FormatAuthentication(host)), ("escalation", FormatPrivilegeEscalation(host)),
+            ("profile", host.IsTrue("login_profile") ? "login profile is loaded" : "login profile is not loaded"),
             ("labels", FormatLabels(host)), ("source", host.GetText("source")), ("state", FormatState(host)),
             ("updated", $"{host.GetLocalTimeText("updated_at")} by {host.GetText("updated_by")}, version {host.GetText("version")}"));
         if (host.GetText("key_exchange") is { Length: > 0 } algorithms) call.Printer.PrintLine($"key exchange {algorithms}");

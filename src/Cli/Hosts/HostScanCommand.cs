@@ -11,7 +11,7 @@ internal static class HostScanCommand
 {
     private static readonly string[] PreservedFields =
         ["address", "port", "user", "environment", "jump_host", "key_credential", "certificate", "login_from", "become_method", "become_credential",
-        "key_exchange", "labels", "version"];
+        "key_exchange", "login_profile", "labels", "version"];
 
     internal static Command Create(CliContext context)
     {

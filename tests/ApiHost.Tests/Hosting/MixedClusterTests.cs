@@ -42,6 +42,8 @@ public sealed class MixedClusterTests
         (await PutNewFormatRunbookAsync(admin)).ShouldBeProblem(409, "cluster_upgrading");
         var fastHost = new { address = "192.0.2.1", user = "deploy", environment = "dev", key_exchange = "curve25519-sha256" };
         (await admin.PutAsync("/api/v1/hosts/fast-1", fastHost)).ShouldBeProblem(409, "cluster_upgrading");
+        var profileHost = new { address = "192.0.2.1", user = "deploy", environment = "dev", login_profile = true };
+        (await admin.PutAsync("/api/v1/hosts/profile-1", profileHost)).ShouldBeProblem(409, "cluster_upgrading");
         (await StartUnassignableSessionAsync(host, "INC-501")).TryGetProperty("facts", out _).ShouldBeFalse("that release does not know them");
 
         await oldServerConnection.DisposeAsync();

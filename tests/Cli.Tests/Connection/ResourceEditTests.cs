@@ -23,6 +23,21 @@ public sealed class ResourceEditTests
         api.Requests.Last().Body.ShouldBe("""{"port":2222,"version":2,"user":"deploy"}""");
     }
 
+    [Theory]
+    [InlineData("--login-profile", true, "login profile is loaded")]
+    [InlineData("--login-profile=false", false, "login profile is not loaded")]
+    public async Task Edit_LoginProfile_SetsFieldAndShowsIt(string option, bool expected, string text)
+    {
+        var host = $$"""{"version":1,"login_profile":{{(expected ? "true" : "false")}}}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse(Get, """{"version":1}""").AddResponse(Put, host);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("host", "edit", "web-1", option)).ShouldBe(0, cli.Error);
+
+        api.Requests.Last().Body.ShouldBe(host);
+        cli.Out.ShouldContain(text);
+    }
+
     [Fact]
     public async Task Edit_EndlessConflicts_Fails()
     {

@@ -27,6 +27,7 @@ public class SessionStepCheckTests
         ["jump host changed from none to web-2"] = host => host with { JumpHost = "web-2" },
         ["key changed from cred-key to cred-other"] = host => host with { KeyCredential = "cred-other" },
         ["trusted host key was replaced or removed"] = host => host with { HostKeys = ["ssh-ed25519 BBBB"] },
+        ["login profile was turned on"] = host => host with { LoginProfile = true },
         ["is no longer listed by its source aws"] = host => host with { Source = "aws", MissingSince = SessionTestData.T0 },
     };
 

@@ -176,6 +176,17 @@ public sealed class SshConnectorTests
     }
 
     [Fact]
+    public void Compile_LoginProfile_ChangesDigestAndRequiresCapability()
+    {
+        var plain = CompileForHosts("web-1").Plan!;
+
+        var plan = CompileForHosts("web-1", host => host with { LoginProfile = true }).Plan!;
+
+        plan.Steps[1].Digest.ShouldNotBe(plain.Steps[1].Digest);
+        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe([SshConnector.LoginProfileCapability]);
+    }
+
+    [Fact]
     public void GetForcedCommand_Step_IsCommandSpecificAndSafeForAnyLoginShell()
     {
         var step = CompileForHosts("web-1", host => host with { Certificate = true }).Plan!.Steps[1] with

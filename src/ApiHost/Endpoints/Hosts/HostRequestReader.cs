@@ -47,6 +47,8 @@ internal static class HostRequestReader
             KeyExchange = body.ReadString(
                 "key_exchange", "Comma-separated SSH key exchange algorithms to offer, such as curve25519-sha256 (default: OpenSSH's default list)",
                 SshKeyExchange.MaxLength),
+            LoginProfile = body.Flag("login_profile", "Whether SSH steps get the environment variables that the user's login profile exports (default: false)")
+                ?? false,
             BecomeMethod = body.OneOf<BecomeMethod>("become_method", "The privilege escalation method (default: sudo)") ?? BecomeMethod.Sudo,
             BecomeCredential = body.ReadString("become_credential", "The ID of the credential that contains the sudo password", MaxIdLength),
             HostKeys = keys,

@@ -116,6 +116,7 @@ export const hosts: readonly Host[] = ['web-1', 'web-2', 'web-3', 'db-1', 'db-2'
   certificate: false,
   login_from: null,
   key_exchange: null,
+  login_profile: false,
   become_method: 'sudo',
   become_credential: null,
   host_keys: [],

@@ -44,6 +44,7 @@ export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () =
         <Field label="Authentication" hint={fields.certificate === 'yes' ? 'The host must trust Cavra’s SSH certificate authority. For setup instructions, run “cavra host ca”.' : undefined} choices={[['no', 'Saved SSH key'], ['yes', 'Short-lived SSH certificate']]} {...bind('certificate')} />
         {(fields.certificate === 'no' || fields.key_credential !== '') && <CredentialPicker label="SSH key" environment={fields.environment} hint="The credential that holds the private key" {...bind('key_credential')} />}
         {(fields.certificate === 'yes' || fields.login_from !== '') && <Field label="Allowed source addresses (optional)" mono hint="Addresses from which the host accepts certificates, e.g. 192.0.2.7,198.51.100.0/24" {...bind('login_from')} />}
+        <Field label="Login profile" hint="If loaded, SSH steps get the variables that /etc/profile and the user’s profile export, such as PATH" choices={[['no', 'Not loaded'], ['yes', 'Loaded']]} {...bind('login_profile')} />
       </FormSection>
       <FormSection title="Advanced" collapsed={fields.become_method === 'sudo' && advanced.every((name) => fields[name] === '' && !wrong.at[name])}>
         <Field label="Privilege escalation" hint="Used in steps that set “become”" choices={['sudo', 'doas'].map((m) => [m, m])} {...bind('become_method')} />

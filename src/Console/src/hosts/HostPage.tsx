@@ -129,6 +129,8 @@ function Facts({ host }: { host: Host }) {
           <dd className="mono">{host.key_exchange.replaceAll(',', ', ')}</dd>
         </>
       )}
+      <dt>Login profile</dt>
+      <dd>{host.login_profile ? 'loaded' : 'not loaded'}</dd>
       <dt>Privilege escalation</dt>
       <dd>
         {host.become_method}

@@ -16,6 +16,10 @@ describe('a host as typed', () => {
     const typed = { ...fieldsOf({ key_exchange: 'curve25519-sha256' } as Host), user: 'deploy' }
     expect(bodyOf(typed, 1).key_exchange).toBe('curve25519-sha256')
   })
+  it('keeps the login profile when another field changes', () => {
+    expect(bodyOf({ ...fieldsOf({ login_profile: true } as Host), user: 'deploy' }, 1).login_profile).toBe(true)
+    expect(bodyOf(fieldsOf(), 0).login_profile).toBeUndefined()
+  })
   it('has refusals at the fields that they are about', () => {
     const fields = fieldsOf()
     expect(problemsOf(new Problem(400, { detail: 'not valid', errors: { user: ['is required'], version: ['must be a whole number'] } }), fields)).toEqual({ at: { user: 'is required' }, other: 'version: must be a whole number' })

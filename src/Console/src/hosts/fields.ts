@@ -15,6 +15,7 @@ export interface HostFields {
   certificate: string
   login_from: string
   key_exchange: string
+  login_profile: string
   jump_host: string
   become_method: string
   become_credential: string
@@ -32,6 +33,7 @@ export const fieldsOf = (host?: Host): HostFields => ({
   certificate: host?.certificate ? 'yes' : 'no',
   login_from: host?.login_from ?? '',
   key_exchange: host?.key_exchange ?? '',
+  login_profile: host?.login_profile ? 'yes' : 'no',
   jump_host: host?.jump_host ?? '',
   become_method: host?.become_method ?? 'sudo',
   become_credential: host?.become_credential ?? '',
@@ -59,6 +61,7 @@ export function bodyOf(fields: HostFields, version: number): BodyOf<'put', '/api
     certificate: fields.certificate === 'yes' || undefined,
     login_from: fields.login_from.trim() || undefined,
     key_exchange: fields.key_exchange.trim() || undefined,
+    login_profile: fields.login_profile === 'yes' || undefined,
     jump_host: fields.jump_host.trim() || undefined,
     become_method: fields.become_method === 'sudo' ? undefined : fields.become_method,
     become_credential: fields.become_credential.trim() || undefined,

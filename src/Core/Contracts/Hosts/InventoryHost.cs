@@ -40,6 +40,9 @@ public sealed record InventoryHost : IRegistryItem<InventoryHost>
     /// <summary>The SSH key exchange algorithms to offer, comma-separated and in order of preference; null uses OpenSSH's default.</summary>
     public string? KeyExchange { get; init; }
 
+    /// <summary>Whether SSH steps get the environment variables that the user's login profile exports, such as <c>PATH</c>.</summary>
+    public bool LoginProfile { get; init; }
+
     /// <summary>The program that the login user runs to switch to another user.</summary>
     public BecomeMethod BecomeMethod { get; init; }
 

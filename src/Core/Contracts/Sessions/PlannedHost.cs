@@ -53,6 +53,10 @@ public sealed record PlannedHost
     [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? KeyExchange { get; init; }
 
+    /// <summary>Whether the step gets the environment variables that the user's login profile exports.</summary>
+    [Id(13), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool LoginProfile { get; init; }
+
     /// <summary>The SSH login for display, such as <c>deploy@10.0.0.7</c>. Includes the port if it is not 22.</summary>
     [JsonIgnore]
     public string Login => Port == 22 ? $"{User}@{Address}"

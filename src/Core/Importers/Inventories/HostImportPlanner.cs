@@ -110,6 +110,7 @@ public sealed class HostImportPlanner
             Certificate = listed.Certificate ?? existing?.Certificate ?? false,
             LoginFrom = listed.Certificate == false ? null : listed.LoginFrom ?? existing?.LoginFrom,
             KeyExchange = keyExchange == SshKeyExchange.Default ? null : keyExchange,
+            LoginProfile = existing?.LoginProfile ?? false,
             BecomeMethod = listed.BecomeMethod ?? existing?.BecomeMethod ?? BecomeMethod.Sudo,
             BecomeCredential = listed.BecomeCredential ?? existing?.BecomeCredential,
             HostKeys = !listed.HostKeys.IsDefaultOrEmpty ? listed.HostKeys : existing?.HostKeys ?? [],

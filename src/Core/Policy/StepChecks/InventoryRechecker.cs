@@ -38,10 +38,16 @@ internal static class InventoryRechecker
         }
 
         var pending = request.Progress.GetPendingHosts(step.Number, isRollback).ToHashSet(StringComparer.Ordinal);
-        var switchesUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become ?? step.Rollback?.Become) is not null;
+        var connector = StepConnectorRegistry.GetForStep(step);
+        var switchesUser = connector.GetEffectiveUser(step.Become ?? step.Rollback?.Become) is not null;
         return step.Hosts.Where(host => pending.Contains(host.Name))
-            .Select(host => DescribeMembership(host.Name, inventory, environment) ?? DescribeConnection(host, inventory, switchesUser));
+            .Select(host => DescribeMembership(host.Name, inventory, environment) ?? DescribeConnection(host, inventory, switchesUser)
+                ?? (connector.HandlesMultipleHosts ? null : DescribeLoginProfile(host, inventory.Hosts[host.Name])));
     }
+
+    /// <summary>The setting has no effect on playbooks or on jump hosts.</summary>
+    private static string? DescribeLoginProfile(PlannedHost planned, InventoryHost host) =>
+        planned.LoginProfile == host.LoginProfile ? null : $"host {host.Name}'s login profile was turned {(host.LoginProfile ? "on" : "off")}";
 
     private static string? DescribeMembership(string name, CurrentInventory inventory, TargetEnvironment environment) =>
         inventory.Hosts.GetValueOrDefault(name) switch

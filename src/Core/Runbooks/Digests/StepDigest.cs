@@ -118,6 +118,8 @@ public static class StepDigest
             digest.WriteString("certificate").WriteString(host.LoginFrom);
         if (host.KeyExchange is not null)
             digest.WriteString("key-exchange").WriteString(host.KeyExchange);
+        if (host.LoginProfile)
+            digest.WriteString("login-profile");
         if (host.Labels is not null)
             digest.WriteString("labels").WriteList(host.Labels, label => digest.WriteString(label.Key).WriteString(label.Value));
         WriteHost(digest, host.Jump);

@@ -21,6 +21,7 @@ public static class InventoryHostDiff
             ("certificate", before.Certificate != after.Certificate),
             ("login_from", before.LoginFrom != after.LoginFrom),
             ("key_exchange", before.KeyExchange != after.KeyExchange),
+            ("login_profile", before.LoginProfile != after.LoginProfile),
             ("become_method", before.BecomeMethod != after.BecomeMethod),
             ("become_credential", before.BecomeCredential != after.BecomeCredential),
             ("host_keys", !before.HostKeys.SequenceEqual(after.HostKeys)),

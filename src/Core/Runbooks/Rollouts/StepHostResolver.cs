@@ -37,7 +37,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             // Ansible starts its own shells, which load no profile.
             hosts.Add(connector.HandlesMultipleHosts
                 ? plannedHost with { Labels = host.Labels }
-                : plannedHost);
+                : plannedHost with { LoginProfile = host.LoginProfile });
         }
 
         var maxTimeout = runbookStep.Rollback is { } rollback && rollback.Timeout > runbookStep.Timeout ? rollback.Timeout : runbookStep.Timeout;

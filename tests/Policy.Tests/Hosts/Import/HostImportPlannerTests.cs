@@ -48,6 +48,14 @@ public sealed class HostImportPlannerTests
     }
 
     [Fact]
+    public void CreatePlan_HostWithLoginProfile_KeepsTheSetting()
+    {
+        var inventory = ImportNewHosts([], "name,address\nweb-1,old").ToDictionary(h => h.Key, h => h.Value with { LoginProfile = true });
+
+        CreatePlan(inventory, "name,address\nweb-1,new", Options).Changed.Single().Host.LoginProfile.ShouldBeTrue();
+    }
+
+    [Fact]
     public void CreatePlan_AnsibleKeyExchangeVariable_SetsFieldInsteadOfLabel()
     {
         var file = HostFileTestHelper.ReadFile("[web]\nweb-1\n[web:vars]\ncavra_key_exchange=curve25519-sha256\n");

@@ -24,7 +24,7 @@ public static class ArtifactFetchCallBuilder
     {
         var script = step.Keep.Any(KeptFile.RequiresPatternCapability) ? BuildExtendedScript(step.Keep) : BuildPlainScript(step.Keep);
         var planned = step with { Files = default, HostValues = default, Credentials = [new CredentialUse("", SelectedFileVariable, 0)] };
-        return new ConnectorCall(planned, new StepCommand { Argv = [script], Shell = true }, host, nonce);
+        return new ConnectorCall(planned, new StepCommand { Argv = [script], Shell = true }, host with { LoginProfile = false }, nonce);
     }
 
     /// <summary>

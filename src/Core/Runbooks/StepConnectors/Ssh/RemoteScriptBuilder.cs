@@ -54,7 +54,7 @@ internal static class RemoteScriptBuilder
     /// <param name="folder">The archive of the step's folder, which is one of its files, or null.</param>
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
-        InputFile? folder = null)
+        InputFile? folder = null, bool loadsProfile = false)
     {
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
@@ -71,6 +71,9 @@ internal static class RemoteScriptBuilder
         else
             script.Append(hasFiles && become.Account != "root" ? GrantReadScript : "")
                 .Append(EscalationScriptBuilder.BuildProgramLookup(become, QuoteForShell(command.Argv[0])));
+        // Load the profile before the secrets, so that it can neither read nor override them.
+        if (loadsProfile)
+            script.Append(LoginProfileScript.Build(marks, hasFiles ? RemoveDirScript : ""));
         script.Append(ConnectorLaunch.SecretsMarker);
         script.Append("printf '%s\\n' ").Append(begin).Append("; printf '%s\\n' ").Append(begin).Append(" >&2\n");
         if (become is null)

@@ -24,6 +24,9 @@ public sealed class SshConnector : StepConnector
     /// <summary>The capability of a worker that applies a host's <c>key_exchange</c> setting.</summary>
     public const string KeyExchangeCapability = "ssh-key-exchange";
 
+    /// <summary>The capability of a worker that applies a host's <c>login_profile</c> setting.</summary>
+    public const string LoginProfileCapability = "ssh-login-profile";
+
     private const string CertificateAdvice =
         " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
         + "clock, and check that login_from matches the client address in its SSH log";
@@ -44,6 +47,7 @@ public sealed class SshConnector : StepConnector
         new(BecomeCapability) { RequiredProgram = "ssh" },
         new(CertificateCapability) { RequiredProgram = "ssh" },
         new(KeyExchangeCapability) { RequiredProgram = "ssh" },
+        new(LoginProfileCapability) { RequiredProgram = "ssh" },
     ];
 
     /// <inheritdoc/>
@@ -54,6 +58,8 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(BecomeCapability);
         if (UsesKeyExchange(step))
             capabilities = capabilities.Add(KeyExchangeCapability);
+        if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
+            capabilities = capabilities.Add(LoginProfileCapability);
         return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
             ? capabilities.Add(CertificateCapability)
             : capabilities;
@@ -98,7 +104,8 @@ public sealed class SshConnector : StepConnector
             marks,
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
             become: become is { UsesShell: false } ? become : null,
-            folder: StepFolder.FindArchive(call.Step));
+            folder: StepFolder.FindArchive(call.Step),
+            loadsProfile: GetRequiredHost(call).LoginProfile);
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
