@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Inputs;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
