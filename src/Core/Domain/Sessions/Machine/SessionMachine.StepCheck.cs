@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 
