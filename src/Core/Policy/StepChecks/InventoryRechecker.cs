@@ -12,6 +12,8 @@ namespace Cavra.Actors.Policy.StepChecks;
 /// </summary>
 internal static class InventoryRechecker
 {
+    public const string ChangeIntro = "The inventory changed after this run was planned";
+
     private const string HostRuleId = "inventory.host-changed";
     private const string ClusterRuleId = "inventory.cluster-changed";
 
@@ -21,9 +23,9 @@ internal static class InventoryRechecker
         if (request.Inventory is not { } inventory)
             return null;
         if (step.Cluster is { } cluster && DescribeCluster(cluster, inventory, request.Plan.Environment) is { } clusterChange)
-            return new(ClusterRuleId, $"The inventory changed after this run was planned: the Kubernetes cluster {cluster.Name} {clusterChange}.");
+            return new(ClusterRuleId, $"{ChangeIntro}: the Kubernetes cluster {cluster.Name} {clusterChange}.");
         return ListHostChanges(request, inventory, step, isRollback).FirstOrDefault(change => change is not null) is { } hostChange
-            ? new(HostRuleId, $"The inventory changed after this run was planned: {hostChange}.")
+            ? new(HostRuleId, $"{ChangeIntro}: {hostChange}.")
             : null;
     }
 

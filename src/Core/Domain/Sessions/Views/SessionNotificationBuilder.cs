@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -20,15 +21,17 @@ internal static class SessionNotificationBuilder
         ImmutableArray<OutboxRow> rows = [];
         var resolved = before is null ? [] : GetResolvedEventTypes(before, after);
         var seq = before?.LastSeq ?? 0;
+        PolicyDecided? denial = null;
         foreach (var sessionEvent in events)
         {
             seq++;
+            if (sessionEvent is PolicyDecided decided) denial = decided.Verdict == Verdict.Deny ? decided : null;
             if (sessionEvent is EndingEvent)
-                rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent) with { Resolves = resolved });
+                rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent, denial: denial) with { Resolves = resolved });
             else if (sessionEvent is WorkerLost lost && !lost.IsPlannedRelease())
                 rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent));
             else if (sessionEvent is SessionPaused && after.State == SessionState.Paused && after.PausedSeq == seq)
-                rows = rows.AddRange(BuildPauseRows(after, seq, sessionEvent, reminderDelays));
+                rows = rows.AddRange(BuildPauseRows(after, seq, sessionEvent, denial, reminderDelays));
             else if (canTrackWaits && sessionEvent is SessionQueued or SessionAssignmentFailed && after.Placement.Kind == PlacementKind.Seeking)
                 rows = rows.Add(CreateRow(NotificationEventTypes.SessionQueued, after, seq, sessionEvent) with
                 {
@@ -64,12 +67,13 @@ internal static class SessionNotificationBuilder
         return IsPausedByFailure(before) ? types.Add(NotificationEventTypes.SessionFailed) : types;
     }
 
-    private static IEnumerable<OutboxRow> BuildPauseRows(Session after, long seq, SessionEvent paused, ImmutableArray<TimeSpan> reminderDelays)
+    private static IEnumerable<OutboxRow> BuildPauseRows(
+        Session after, long seq, SessionEvent paused, PolicyDecided? denial, ImmutableArray<TimeSpan> reminderDelays)
     {
         var open = SessionMachine.FindOpenQuestion(after);
         var type = open is null ? NotificationEventTypes.SessionPaused : NotificationEventTypes.QuestionAsked;
         // A run that pauses after a failure may never reach `failed`, so those who follow failures are told now.
-        yield return CreateRow(type, after, seq, paused, open) with
+        yield return CreateRow(type, after, seq, paused, open, denial) with
         {
             AlsoSentAs = IsPausedByFailure(after) ? NotificationEventTypes.SessionFailed : null,
         };
@@ -83,6 +87,7 @@ internal static class SessionNotificationBuilder
         }
     }
 
-    private static OutboxRow CreateRow(string type, Session session, long seq, SessionEvent sessionEvent, OpenQuestion? open = null) =>
-        new(type, $"{session.Id}:{seq}", SessionNotificationPayload.Build(type, session, seq, sessionEvent, open));
+    private static OutboxRow CreateRow(
+        string type, Session session, long seq, SessionEvent sessionEvent, OpenQuestion? open = null, PolicyDecided? denial = null) =>
+        new(type, $"{session.Id}:{seq}", SessionNotificationPayload.Build(type, session, seq, sessionEvent, open, denial));
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -14,7 +15,8 @@ internal static class SessionNotificationPayload
 
     /// <param name="seq">The sequence number of the event.</param>
     /// <param name="open">The question that the event asks, if any.</param>
-    public static string Build(string type, Session session, long seq, SessionEvent sessionEvent, OpenQuestion? open = null)
+    /// <param name="denial">The denial of a step that led to the event, if any.</param>
+    public static string Build(string type, Session session, long seq, SessionEvent sessionEvent, OpenQuestion? open, PolicyDecided? denial)
     {
         var buffer = new ArrayBufferWriter<byte>(1024);
         using (var json = new Utf8JsonWriter(buffer))
@@ -36,7 +38,8 @@ internal static class SessionNotificationPayload
             if ((open?.Step.Number ?? sessionEvent.Step) is { } step)
                 json.WriteNumber("step_number", step);
             if (open is not null) WriteQuestion(json, open, seq, sessionEvent.OccurredAt);
-            else if (sessionEvent is SessionPaused paused) WritePause(json, session, paused);
+            else if (sessionEvent is SessionPaused paused) WritePause(json, session, paused, denial);
+            else if (sessionEvent is SessionFailed failed && denial is not null) WriteDetail(json, session, failed.Reason, failed.Detail, denial);
             if (sessionEvent is EndingEvent or SessionPaused { Reason: not null }) WriteStepOutcomes(json, session);
             if (GetNextCommand(session, sessionEvent, open) is { } command) json.WriteString("next_command", command);
             session.Origin?.Alert.WriteTo(json);
@@ -66,23 +69,28 @@ internal static class SessionNotificationPayload
             json.WriteString("expires_at", WireTimeFormatter.FormatTimestamp(askedAt.AddSeconds(seconds)));
     }
 
-    private static void WritePause(Utf8JsonWriter json, Session session, SessionPaused paused)
+    private static void WritePause(Utf8JsonWriter json, Session session, SessionPaused paused, PolicyDecided? denial)
     {
         if (paused.Reason is null) json.WriteString("paused_by", paused.CausedBy);
-        if (paused.Detail is { Length: > 0 } detail) json.WriteString("detail", SummarizeDetail(paused.Reason, detail));
+        WriteDetail(json, session, paused.Reason, paused.Detail, denial);
         json.WriteStartArray("directives");
         foreach (var directive in SessionMachine.GetAvailableDirectives(session)) json.WriteStringValue(directive.Directive.ToWireName());
         json.WriteEndArray();
     }
 
-    /// <summary>
-    /// Pauses for other reasons than those listed quote the policy or a worker after a colon. Such a quote can contain parts of a command.
-    /// </summary>
-    private static string SummarizeDetail(SessionReason? reason, string detail)
+    /// <summary>Stops for other reasons than those listed quote the policy or a worker, and a quote can contain parts of a command.</summary>
+    private static void WriteDetail(Utf8JsonWriter json, Session session, SessionReason? reason, string? detail, PolicyDecided? denial)
     {
-        var isQuoteFree = reason is null or SessionReason.StepFailed or SessionReason.Rejected or SessionReason.WorkerLost or SessionReason.TimedOut;
-        var summary = isQuoteFree ? detail : detail.Split(": ", 2)[0];
-        return summary.Length <= MaxDetailLength ? summary : string.Concat(summary.EnumerateRunes().Take(MaxDetailLength));
+        if (string.IsNullOrEmpty(detail)) return;
+        if (reason is not (null or SessionReason.StepFailed or SessionReason.Rejected or SessionReason.WorkerLost or SessionReason.TimedOut))
+        {
+            // A colon in the step's name does not start a quote.
+            var label = denial?.Step is { } number ? $"step {number} ({session.Plan.Steps[number - 1].Name})" : "";
+            var start = detail.StartsWith(label, StringComparison.Ordinal) ? label.Length : 0;
+            detail = detail[..start] + DenialSummarizer.RemoveQuotes(detail[start..], start > 0 ? denial!.Rules : []);
+        }
+
+        json.WriteString("detail", detail.Length <= MaxDetailLength ? detail : string.Concat(detail.EnumerateRunes().Take(MaxDetailLength)));
     }
 
     /// <summary>Writes the failed and rolled-back steps, with only their names and codes.</summary>
