@@ -35,7 +35,7 @@ internal sealed partial class ScheduleGrain
     /// <summary>Processes the scheduled times that have passed, and starts the run that is due.</summary>
     private async Task ProcessDueTimesAsync()
     {
-        if (!await CompletePendingStartAsync() || !await PauseIfOwnerIneligibleAsync()) return;
+        if (!await CompletePendingStartAsync() || !await PauseIfUnableToRunAsync()) return;
         var stored = _stored!;
         if (stored.Schedule.Paused is null && ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is { } times)
         {
@@ -63,17 +63,18 @@ internal sealed partial class ScheduleGrain
     }
 
     /// <summary>
-    /// Pauses an active schedule and sends a notification if its owner is no longer allowed to start runs. Returns false if the pause could
-    /// not be stored.
+    /// Pauses an active schedule and sends a notification if its owner is no longer allowed to start runs, or its run times cannot be
+    /// calculated. Returns false if the pause could not be stored.
     /// </summary>
-    private async Task<bool> PauseIfOwnerIneligibleAsync()
+    private async Task<bool> PauseIfUnableToRunAsync()
     {
         if (_stored is not { Schedule: { Paused: null } schedule } stored)
             return true;
-        var objection = await owners.GetDenialReasonAsync(stored.Tenant, schedule.Owner);
+        var ownerProblem = await owners.GetDenialReasonAsync(stored.Tenant, schedule.Owner);
+        var objection = ownerProblem ?? ScheduleRules.FindTimingProblem(stored.Tenant, schedule);
         if (objection is null) return true;
         var (now, system) = (GetTruncatedUtcNow(), Actor.ForSystem(stored.Tenant));
-        var reason = ScheduleRecordFactory.FormatPauseReason(objection);
+        var reason = ScheduleRecordFactory.FormatPauseReason(objection, needsNewOwner: ownerProblem is not null);
         var paused = WithUpdateMetadata(schedule with { Paused = new(system.Subject, now, reason) }, system, now, stored.RowVersion + 1);
         LogSchedulePaused(schedule.Name, objection);
         var audit = CreateAuditEntry(system, "schedule.pause", reason, null, now);
@@ -162,10 +163,17 @@ internal sealed partial class ScheduleGrain
             return;
         }
 
-        if (_stored is not { Schedule.Paused: null } stored || ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is not { } times)
+        if (_stored is not { Schedule.Paused: null } stored)
         {
-            if (_stored is { Schedule.Paused: null }) LogRunTimesUnavailable(Key.Name);
             await CancelReminderAsync();
+            return;
+        }
+
+        if (ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is not { } times)
+        {
+            // The next tick pauses the schedule and sends a notification.
+            LogRunTimesUnavailable(Key.Name);
+            await TrySetReminderAsync(MinReminderDelay);
             return;
         }
 

@@ -56,6 +56,20 @@ public class ScheduleNotificationTests
     }
 
     [Fact]
+    public async Task Schedule_TimeZoneMissingOnServer_PausesAndNotifies()
+    {
+        await using var host = await ScheduleTestHost.StartAsync();
+        await host.SaveHourlyScheduleAsync(s => s with { TimeZone = "Europe/Atlantis" });
+
+        await host.GetScheduleGrain().CheckDueAsync();
+
+        var paused = ListStored(host).ShouldHaveSingleItem();
+        paused.EventType.ShouldBe("schedule.paused");
+        paused.PayloadJson.ShouldContain("time zone Europe/Atlantis is not installed");
+        (await host.LoadStoredScheduleAsync())!.Schedule.Paused!.Reason.ShouldEndWith("another zone. Then resume the schedule.");
+    }
+
+    [Fact]
     public async Task Schedule_PausedByAPerson_NotifiesNobody()
     {
         await using var host = await ScheduleTestHost.StartAsync();

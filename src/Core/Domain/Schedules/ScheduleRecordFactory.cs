@@ -90,8 +90,9 @@ public static class ScheduleRecordFactory
     }
 
     /// <summary>Formats the reason for an automatic pause, including how to resume the schedule.</summary>
-    internal static string FormatPauseReason(string denialReason) =>
-        $"{char.ToUpperInvariant(denialReason[0])}{denialReason[1..]}. The user who resumes the schedule becomes its owner.";
+    internal static string FormatPauseReason(string problem, bool needsNewOwner) =>
+        $"{char.ToUpperInvariant(problem[0])}{problem[1..]}. "
+            + (needsNewOwner ? "The user who resumes the schedule becomes its owner." : "Then resume the schedule.");
 
     private static string? FormatTime(DateTimeOffset? time) => time is { } value ? WireTimeFormatter.FormatTimestamp(value) : null;
 }

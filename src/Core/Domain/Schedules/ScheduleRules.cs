@@ -71,6 +71,16 @@ public static class ScheduleRules
         return null;
     }
 
+    /// <summary>Returns why this server cannot calculate the run times of a schedule that was valid when it was saved, or null if it can.</summary>
+    internal static string? FindTimingProblem(TenantId tenant, Schedule schedule)
+    {
+        string? problem = null;
+        CreateCalculator(tenant, schedule, (field, message) => problem ??= field == "time_zone"
+            ? $"the time zone {schedule.TimeZone} is not installed on the server. Install it (tzdata), or choose another zone"
+            : $"the setting {field} {message}");
+        return problem;
+    }
+
     /// <summary>Creates the schedule's occurrence calculator, or returns null if a timing field is invalid.</summary>
     internal static ScheduleCalculator? CreateCalculator(TenantId tenant, Schedule schedule, Action<string, string> reportError)
     {
