@@ -29,7 +29,7 @@ internal static class RunbookPolicySummaryPrinter
 
             if (await TryPreviewPlanAsync(call, WritePreviewRequest) is not { } plan)
                 return;
-            foreach (var (line, i) in SummarizePlan(plan).Select((line, i) => (line, i)))
+            foreach (var (line, i) in SummarizePlan(plan).Concat(ListReplacedActions(plan)).Select((line, i) => (line, i)))
                 call.Printer.PrintStatus($"  {(i == 0 ? environment : ""),-8} {line}");
         }
     }
@@ -48,6 +48,13 @@ internal static class RunbookPolicySummaryPrinter
             return null;
         }
     }
+
+    /// <summary>Returns the warnings about <c>on_failure</c>, which depend on the environment. The command has printed the file's own.</summary>
+    private static IEnumerable<string> ListReplacedActions(JsonElement plan) =>
+        plan.GetItems("problems").Any(p => p.ValueKind == JsonValueKind.Object && p.GetText("code") == ApiError.EnvironmentNotAllowed)
+            ? []
+            : plan.GetItems("warnings").Select(w => ApiJsonExtensions.ToDisplayString(w))
+                .Where(w => w.StartsWith("on_failure: ", StringComparison.Ordinal)).Select(w => "warning: " + w);
 
     private static IEnumerable<string> SummarizePlan(JsonElement plan)
     {

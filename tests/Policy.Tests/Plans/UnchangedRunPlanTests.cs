@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -50,6 +51,22 @@ public sealed class UnchangedRunPlanTests
         GetFailureActions(Change + FailingRead, EnvironmentProfile.ProdStandard).ShouldBe([Pause, Pause]);
         GetFailureActions(FailingRead, EnvironmentProfile.ProdStandard, header: "prechecks: [{name: Mark, command: [touch, x], on_failure: fail}]")
             .ShouldBe([Pause, Pause]);
+    }
+
+    [Theory]
+    [InlineData(FailingRead + Change, EnvironmentProfile.ProdStandard, null)]
+    [InlineData(Change + FailingRead, EnvironmentProfile.StagingStandard, null)]
+    [InlineData(Change + FailingRead, EnvironmentProfile.ProdStandard, @"fail does not apply to step 2 \(Read\) in prod.*uses on_failure: pause")]
+    [InlineData("  - {name: Mark, command: [touch, x], rollback: {command: [rm, x]}, on_failure: pause}", EnvironmentProfile.ProdStandard,
+        "pause does not apply to step 1.*uses on_failure: rollback")]
+    public void Compile_OnFailureIsReplaced_Warns(string steps, EnvironmentProfile profile, string? expected)
+    {
+        var request = PlanFixture.CreateRequest(profile) with { Runbook = RunbookSamples.LoadValid(CreateYaml(steps)) };
+
+        var warnings = PlanApproverResolver.BuildPlanReply(PlanCompiler.Compile(request), "otto", []).Warnings;
+
+        if (expected is null) warnings.ShouldBeEmpty();
+        else warnings.ShouldHaveSingleItem().ShouldMatch(expected);
     }
 
     [Fact]

@@ -63,6 +63,7 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
             var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
                 grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
             var warnings = capabilityWarnings.AddRange(await vaultPreflight.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
+            if (!reply.Warnings.IsDefault) warnings = warnings.AddRange(reply.Warnings);
             if (request.Draft is { } draft)
                 warnings = warnings.AddRange(MarkdownPlanReviewer.FindWarnings(draft).Select(warning => warning.Message));
             if (request is { Draft: null, Command: null }

@@ -76,4 +76,7 @@ public sealed record PlanReply
     /// The plan's hosts and their labels. Unset if there are too many hosts, or if a silo of an earlier release built the plan.
     /// </summary>
     [Id(4)] public ImmutableArray<LabelledHosts> Hosts { get; init; }
+
+    /// <summary>The runbook's settings that the plan does not follow. Unset if a silo of an earlier release built the plan.</summary>
+    [Id(5)] public ImmutableArray<string> Warnings { get; init; }
 }

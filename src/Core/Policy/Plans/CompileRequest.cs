@@ -107,4 +107,7 @@ public sealed record CompiledPlan(SessionPlan? Plan, ImmutableArray<Refusal> Pro
 {
     /// <summary>The plan's hosts with their labels, or a default array if there are too many to retain.</summary>
     public ImmutableArray<LabelledHosts> Hosts { get; init; }
+
+    /// <summary>The runbook's settings that the plan does not follow.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
 }

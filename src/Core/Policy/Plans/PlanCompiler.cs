@@ -61,7 +61,11 @@ public static class PlanCompiler
             problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
                 "A step's approval requirements are too complex to combine into one approval rule."));
         var plan = AssemblePlan(request, profile, mode, steps, problems, interner);
-        return new CompiledPlan(plan, [.. problems]) { Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts) };
+        return new CompiledPlan(plan, [.. problems])
+        {
+            Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts),
+            Warnings = StepFailureRules.DescribeReplacedActions(steps, profile),
+        };
     }
 
     private static SessionPlan AssemblePlan(

@@ -1,12 +1,15 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Determines how a step failure is handled and whether the profile requires a rollback.</summary>
 internal static class StepFailureRules
 {
+    private const int MaxWarnings = 10;
+
     /// <summary>
     /// Returns the action to take when a step fails. A step can override the environment's default, but where rollback is mandatory it can
     /// only choose a safer action (rollback is safer than pause, and pause is safer than fail). In dev, a paused run may go unattended, so
@@ -25,6 +28,16 @@ internal static class StepFailureRules
             return defaultAction;
         return profile.RollbackMandatory && GetSafetyRank(requested) < GetSafetyRank(defaultAction) ? defaultAction : requested;
     }
+
+    /// <summary>Returns a warning for each step whose <c>on_failure</c> the plan has replaced with a safer action.</summary>
+    public static ImmutableArray<string> DescribeReplacedActions(IEnumerable<(PlannedStep Planned, RunbookStep Step)> steps, ProfileRules profile) =>
+    [
+        .. steps.Where(s => s.Planned.Omitted is null && s.Step.OnFailure is { } requested && requested != s.Planned.OnFailure)
+            .DistinctBy(s => (s.Planned.Name, s.Step.OnFailure)).Take(MaxWarnings)
+            .Select(s => $"on_failure: {s.Step.OnFailure!.Value.ToWireName()} does not apply to step {s.Planned.Number} ({s.Planned.Name}) in "
+                + $"{profile.Environment.ToWireName()}, where a failure must not leave changes unattended. The step uses "
+                + $"on_failure: {s.Planned.OnFailure.ToWireName()}. Set that value, or remove the setting."),
+    ];
 
     /// <summary>
     /// Returns the number of retries after the first attempt. Unless the runbook sets it, idempotent non-destructive checks get one retry
