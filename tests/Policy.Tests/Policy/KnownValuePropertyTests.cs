@@ -29,7 +29,7 @@ public sealed class KnownValuePropertyTests
         (word, use) => $"v=other; if true; then v={Quote(word)}; fi; false && v=other; {use("\"$v\"")}",
         (word, use) => $"for v in {Quote(word)}; do {use("\"$v\"")}; done",
         (word, use) => $"for w in other {Quote(word)}; do v=$w; done; {use("\"$v\"")}",
-        (word, use) => $"v={Quote(word)}; {use(word.Length == 0 || word.AsSpan().ContainsAny(" \t\n*?[") ? "\"$v\"" : "$v")}",
+        (word, use) => $"v={Quote(word)}; {use(word.Length == 0 || word.Any(" \t\n*?[".Contains) ? "\"$v\"" : "$v")}",
         (word, use) => $"v=({Quote(word)}); {use("\"${v[@]}\"")}",
         (word, use) => $"v=(other); v+=({Quote(word)}); {use("\"${v[1]}\"")}",
         (word, use) => $"declare -A v=([key]={Quote(word)}); {use("\"${v[key]}\"")}",
@@ -91,8 +91,8 @@ public sealed class KnownValuePropertyTests
         Assert.SkipUnless(File.Exists("/bin/bash"), "bash is not installed");
         string[] words = ["/usr/bin/printf", "<%s>", word, "end"];
         var scripts = Forms.Select(form => form(word, text => FormatWith(words, 2, text))).ToList();
-        using var bash = Process.Start(
-            new ProcessStartInfo("/bin/bash", ["-c", string.Concat(scripts.Select(script => $"({script}); echo\n"))]) { RedirectStandardOutput = true })!;
+        var combined = string.Concat(scripts.Select(script => $"({script}); echo\n"));
+        using var bash = Process.Start(new ProcessStartInfo("/bin/bash", ["-c", combined]) { RedirectStandardOutput = true, UseShellExecute = false })!;
 
         var output = await bash.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1));
 

@@ -9,6 +9,24 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 [Trait("Tier", "Slow")]
 public sealed class SqlOutcomeTests(SqlStepFixture sql)
 {
+    [Fact]
+    public async Task ServerRejectsTimeout_StepRunsWithWarning()
+    {
+        var alterRole = $"ALTER ROLE CURRENT_USER IN DATABASE \"{await sql.ExecuteScalarAsync("SELECT current_database()")}\"";
+        await sql.ExecuteScalarAsync($"CREATE SCHEMA rejecting; CREATE TABLE rejecting.pg_settings (); {alterRole} SET search_path = rejecting, pg_catalog");
+        try
+        {
+            var result = await sql.RunStepAsync(sql.PostgresUrl, "SELECT 1");
+
+            result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Error);
+            result.Error.ShouldContain("The server rejected the setting statement_timeout");
+        }
+        finally
+        {
+            await sql.ExecuteScalarAsync($"DROP SCHEMA rejecting CASCADE; {alterRole} RESET search_path");
+        }
+    }
+
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
 
     [Fact]

@@ -167,7 +167,7 @@ internal sealed class MySqlSession(SqlStepRequest call) : SqlSession(CreateConne
         }
         catch (MySqlException error) when (IsServerError(error))
         {
-            // If the server does not support the setting, continue without a server-side timeout.
+            WarnAboutRejectedSetting(name, error.Message);
         }
     }
 

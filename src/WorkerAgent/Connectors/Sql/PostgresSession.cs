@@ -160,9 +160,7 @@ internal sealed partial class PostgresSession(SqlStepRequest call) : SqlSession(
         await TightenSettingAsync("client_connection_check_interval", ClientCheckIntervalMs, cancellationToken);
     }
 
-    /// <summary>
-    /// Lowers a timeout or interval setting for the session. Errors are ignored, because the server may lack or reject the setting.
-    /// </summary>
+    /// <summary>Lowers a timeout or interval setting for the session. A server that rejects the setting can still run the step.</summary>
     private async Task TightenSettingAsync(string name, int milliseconds, CancellationToken cancellationToken)
     {
         try
@@ -173,8 +171,9 @@ internal sealed partial class PostgresSession(SqlStepRequest call) : SqlSession(
             command.Parameters.Add(new NpgsqlParameter { Value = TypedConnection.ProcessID });
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
-        catch (PostgresException)
+        catch (PostgresException error)
         {
+            WarnAboutRejectedSetting(name, error.MessageText);
         }
     }
 

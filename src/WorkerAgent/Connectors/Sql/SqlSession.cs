@@ -92,6 +92,10 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
             Console.Error.WriteLine(line);
     }
 
+    /// <summary>Tells the operator that the server itself will not stop a statement that outlives the step.</summary>
+    protected static void WarnAboutRejectedSetting(string name, string reason) =>
+        PrintNotices([$"WARNING:  The server rejected the setting {name}, so a statement may keep running if the connection is lost: {reason}"]);
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => connection.DisposeAsync();
 }
