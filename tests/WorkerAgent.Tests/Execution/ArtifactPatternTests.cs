@@ -57,7 +57,8 @@ public sealed class ArtifactPatternTests : IDisposable
             Decision = new() { Verdict = Verdict.Allow, Reason = "", Revision = "" },
             Keep = [pattern, "**/none"],
         };
-        return ArtifactFetchCallBuilder.CreateCall(step, null!, "").Command.Argv[0];
+        var host = new PlannedHost { Name = "web-1", Address = "192.0.2.1", User = "deploy", KeyCredential = "key", HostKeys = [] };
+        return ArtifactFetchCallBuilder.CreateCall(step, host, "").Command.Argv[0];
     }
 
     private async Task<string[]> RunShellScriptAsync(string shell, string script)
