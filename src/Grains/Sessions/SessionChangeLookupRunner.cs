@@ -8,7 +8,8 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Loads the facts that the check before a step asks for, such as the ticket's change record, and lets the session continue.</summary>
-internal sealed class SessionChangeLookupRunner(SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecordReader? records)
+internal sealed class SessionChangeLookupRunner(
+    SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecordReader? records)
 {
     /// <summary>
     /// Returns whether the session is waiting for a lookup, or was waiting for one under a policy that has since been

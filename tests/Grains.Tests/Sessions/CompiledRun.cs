@@ -40,13 +40,25 @@ internal sealed class CompiledRun
         var compiled = PlanCompiler.Compile(request);
         compiled = PlanRequirementApplier.Apply(request, compiled, ChangeRequest.ForNewSession(actor, "INC-1", T0, request, compiled.Plan!), emergency);
         compiled.Problems.ShouldBeEmpty();
-        Scenario = new(compiled.Plan!, create: false) { Policy = request.Policy, Inventory = new(_hosts, _clusters), Targets = new() { Taken = true } };
+        Scenario = new(compiled.Plan!, create: false)
+        {
+            Policy = request.Policy,
+            Inventory = new(_hosts, _clusters),
+            Targets = new() { Taken = true },
+        };
         Scenario.ExecuteCommand(new CreateSession
         {
             Actor = actor,
             TicketId = "INC-1",
             Plan = compiled.Plan!,
-            Facts = new() { Requester = SessionSource.Person, Groups = actor.Roles, HostCount = 3, BlastRadius = BlastRadius.Low, Hosts = compiled.Hosts },
+            Facts = new()
+            {
+                Requester = SessionSource.Person,
+                Groups = actor.Roles,
+                HostCount = _hosts.Count,
+                BlastRadius = BlastRadius.Low,
+                Hosts = compiled.Hosts,
+            },
         });
         Scenario.AssignWorker();
     }

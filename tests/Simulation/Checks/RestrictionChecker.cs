@@ -36,7 +36,8 @@ internal static class RestrictionChecker
             RestrictionKind.Freeze => true,
             RestrictionKind.TimeFreeze => !HasChangedAnything(session, decided),
             RestrictionKind.TwoApprovers => !session.DecodedEvents.OfType<ApprovalVoted>()
-                .Where(vote => decided.Approvals?.Contains(vote.ApprovalId) == true).GroupBy(vote => vote.ApprovalId).Any(votes => votes.Count() >= 2),
+                .Where(vote => decided.Approvals?.Contains(vote.ApprovalId) == true)
+                .GroupBy(vote => vote.ApprovalId).Any(votes => votes.Count() >= 2),
             RestrictionKind.HostLabelledFrozen => hasEditedHost,
             // A later attempt, or a later step of a group, may leave the host out.
             _ => hasEditedHost && decided.Attempt == 1 && step.Wave is null,

@@ -30,7 +30,8 @@ internal sealed class ApprovalRechecker(StepCheckRequest request, Lazy<bool> has
             findings.AddRange(IsEmergencyStep(step) ? Requirements.ListUncoveredEmergency(step) : []);
         var quorums = findings.Select(f => f.Quorum).OfType<QuorumExpression>().ToList();
         // One approval must meet all quorums. Otherwise the same person could count for two of them.
-        if (quorums.Count > 0 && request.Progress.GetGrantedQuorums(step.Number).Any(text => quorums.TrueForAll(QuorumExpression.Parse(text).Implies)))
+        if (quorums.Count > 0
+            && request.Progress.GetGrantedQuorums(step.Number).Select(QuorumExpression.Parse).Any(granted => quorums.TrueForAll(granted.Implies)))
             findings.RemoveAll(f => f.Quorum is not null);
         return findings;
     }

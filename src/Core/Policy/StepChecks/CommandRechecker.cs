@@ -57,7 +57,8 @@ public static class CommandRechecker
         var (profile, policy) = (request.Plan.EnvironmentProfile, request.Policy);
         if (FindStricterRollback(request, step) is { } rollback)
             return rollback with { Reason = $"The rollback of step {step.Number} could not run: {rollback.Reason}" };
-        if (PolicyQuestion.ForPreview(step, profile) is { } question && PolicyEvaluator.Evaluate(question, policy) is { Verdict: Verdict.Deny } preview)
+        if (PolicyQuestion.ForPreview(step, profile) is { } question
+            && PolicyEvaluator.Evaluate(question, policy) is { Verdict: Verdict.Deny } preview)
             return preview with { Reason = $"The preview of step {step.Number} is denied: {preview.Reason}" };
         return step.Decision.Rules.Any(rule => rule.Id == RuleHit.ReadOnlyRuleId)
             && !variants.TrueForAll(s => ReadOnlyStepAnalyzer.IsReadOnly(PolicyQuestion.ForStep(s, profile), policy))
@@ -69,9 +70,10 @@ public static class CommandRechecker
     {
         var questions = PerHostOutputResolver.GetDistinctCommandVariants(step)
             .Select(s => PolicyQuestion.ForRollback(s, request.Plan.EnvironmentProfile)).OfType<PolicyQuestion>();
-        return EvaluateStrictest(questions, request.Policy) is { } current && (current.Verdict == Verdict.Deny || (current.TwoKey && !step.Decision.TwoKey))
-            ? current
-            : null;
+        return EvaluateStrictest(questions, request.Policy) is { } current
+            && (current.Verdict == Verdict.Deny || (current.TwoKey && !step.Decision.TwoKey))
+                ? current
+                : null;
     }
 
     private static PolicyDecision? EvaluateStrictest(IEnumerable<PolicyQuestion> questions, PolicyData policy) =>

@@ -50,7 +50,7 @@ public sealed record StepCheckRequest
     /// <summary>When the run was planned.</summary>
     public required DateTimeOffset PlannedAt { get; init; }
 
-    /// <summary>Whether the change includes the facts that must be looked up: the change record, the runbook's owner and break-glass access.</summary>
+    /// <summary>Whether the change record, the runbook's owner and break-glass access have been looked up.</summary>
     public bool HasLookup { get; init; }
 
     // Compare by prefix: with an external evaluator the revision names both policies, and only the built-in one is available here.
