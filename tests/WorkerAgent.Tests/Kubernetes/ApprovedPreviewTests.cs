@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
@@ -113,14 +114,36 @@ public sealed class ApprovedPreviewTests(SandboxFixture sandbox) : IClassFixture
         var names = Enumerable.Range(10, 11).Select(number => $"a{number}").ToList();
         foreach (var name in names)
             await space.Cluster.CreateAsync(space.CorePath + "/configmaps", $$"""{"metadata":{"name":"{{name}}"} }""");
-        var approved = string.Join('\n', names.Select(name => $"delete configmaps/{name} in namespace {space.Name}\n"));
-        var step = space.CreateStep(sandbox, ReadWrite, "kubectl delete configmap " + string.Join(' ', names));
+        var approved = string.Join('\n', names.Select(name => "configmaps/" + name).Append("deployments.apps/web")
+            .Select(target => $"delete {target} in namespace {space.Name}\n"));
+        var step = space.CreateStep(sandbox, ReadWrite, "kubectl delete deployment web; kubectl delete configmap " + string.Join(' ', names));
 
         (await RunApprovedAsync(approved.Replace("a10", "a09", StringComparison.Ordinal))).Result.Reason.ShouldBe(StepReason.DigestMismatch);
         (await RunApprovedAsync(approved)).ShouldSucceed();
 
         Task<KubernetesStepRun> RunApprovedAsync(string text) => KubernetesTestNamespace.RunAsync(
             sandbox, KubernetesTestNamespace.ApprovePreview(step, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))));
+    }
+
+    [RealKubernetesTheory]
+    [InlineData("kubectl delete configmap settings")]
+    [InlineData("""
+        kubectl get secrets -o name | sed 's/.*/{"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"a-"}}/' | kubectl create -f -
+        """)]
+    public async Task ObjectAppearsAfterApproval_AndWidensTheChange_StepDoesNotStart(string script)
+    {
+        var space = await KubernetesTestNamespace.CreateAsync();
+        var step = space.CreateStep(sandbox, ReadWrite, script);
+        var previewStep = step with { Planned = PreviewStepFactory.CreateFromStep(KubernetesTestNamespace.ApprovePreview(step, "").Planned!) };
+        var approved = (await KubernetesTestNamespace.RunAsync(sandbox, previewStep)).ShouldSucceed().Result.Outputs.Single().Value;
+        var uid = (await space.Cluster.GetAsync(space.CorePath + "/configmaps/settings"))["metadata"]!["uid"];
+        await space.Cluster.CreateAsync(space.CorePath + "/secrets", $$"""
+            {"metadata":{"name":"late","ownerReferences":[{"apiVersion":"v1","kind":"ConfigMap","name":"settings","uid":"{{uid}}"}]} }
+            """);
+
+        var run = await KubernetesTestNamespace.RunAsync(sandbox, KubernetesTestNamespace.ApprovePreview(step, approved));
+
+        run.Result.Reason.ShouldBe(StepReason.DigestMismatch);
     }
 
     [RealKubernetesFact]

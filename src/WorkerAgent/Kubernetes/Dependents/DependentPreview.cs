@@ -10,7 +10,13 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 /// </summary>
 internal sealed class DependentPreview(KubernetesApiClient client)
 {
+    private const string TransientPrefix = "  (also deletes its ";
+    private const string UnsearchedPrefix = "  (not searched for dependents, because the credential cannot list them: ";
     private readonly DependentFinder _finder = new(client, TimeProvider.System);
+
+    /// <summary>Returns whether a description says only what is true of every object of its type, whatever that object owns.</summary>
+    internal static bool IsGeneric(string description) => description.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        .All(line => line.StartsWith(TransientPrefix, StringComparison.Ordinal) || line.StartsWith(UnsearchedPrefix, StringComparison.Ordinal));
 
     /// <summary>Describes the dependents of one object that a delete request selects.</summary>
     internal Task<string> DescribeDeletionAsync(KubernetesRequest request, KubernetesRequestInfo target, CancellationToken cancellationToken) =>
@@ -22,10 +28,9 @@ internal sealed class DependentPreview(KubernetesApiClient client)
                 return "";
             var isOrphaning = DependentFinder.IsOrphaning(request);
             var found = await _finder.FindForDeletionAsync(target, item, isOrphaning, cancellationToken);
-            return (isOrphaning || DescribeTransient(target) is not { } transient ? "" : $"  (also deletes its {transient})\n")
+            return (isOrphaning || DescribeTransient(target) is not { } transient ? "" : $"{TransientPrefix}{transient})\n")
                 + FormatDependents(found.Objects)
-                + (found.UnlistedTypes.IsEmpty ? ""
-                    : $"  (not searched for dependents, because the credential cannot list them: {DependentFinder.FormatTypes(found.UnlistedTypes)})\n");
+                + (found.UnlistedTypes.IsEmpty ? "" : $"{UnsearchedPrefix}{DependentFinder.FormatTypes(found.UnlistedTypes)})\n");
         });
 
     /// <summary>Describes the volume claims that an update deletes. The two versions are <c>Scale</c> objects for a scale request.</summary>

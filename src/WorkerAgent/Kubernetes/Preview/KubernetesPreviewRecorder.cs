@@ -113,7 +113,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
     {
         var certain = DryRunResultStabilizer.HideAssignedValues(request, before, after);
         Report.Add(request.Info, shown, note + FormatChange(request.Info, before, certain) + dependents,
-            ReferenceEquals(certain, after) && dependents.Length == 0 ? null : note + FormatChange(request.Info, before, after));
+            ReferenceEquals(certain, after) ? null : note + FormatChange(request.Info, before, after) + dependents);
     }
 
     private async Task<KubernetesResponse> DeleteAsync(KubernetesRequest request, CancellationToken cancellationToken)
@@ -132,7 +132,8 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
                 { QualifiedResource: PretendedTypes.DefinitionResource } => "  (also deletes every object of this type)\n",
                 _ => "",
             };
-            Report.Add(request.Info, deleted, contents + await _dependents.DescribeDeletionAsync(request, deleted, cancellationToken), contents);
+            var dependents = await _dependents.DescribeDeletionAsync(request, deleted, cancellationToken);
+            Report.Add(request.Info, deleted, contents + dependents, DependentPreview.IsGeneric(dependents) ? contents : null);
             _pretended.AddDeleted(deleted);
         }
 

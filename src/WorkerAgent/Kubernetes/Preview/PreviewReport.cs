@@ -43,7 +43,10 @@ internal sealed class PreviewReport
     /// <param name="request">The client's request.</param>
     /// <param name="shown">The verb and the object to display.</param>
     /// <param name="details">The lines below the heading.</param>
-    /// <param name="levelSevenDetails">The lines that a worker at format level 7 shows instead, if they differ.</param>
+    /// <param name="levelSevenDetails">
+    /// The lines that a worker at format level 7 shows instead, if they differ but describe the same effect. They must not leave out an
+    /// affected object, because an approval from before that object existed has the same text.
+    /// </param>
     internal void Add(KubernetesRequestInfo request, KubernetesRequestInfo shown, string details, string? levelSevenDetails = null)
     {
         var heading = string.Concat(shown.ToString().Select(character => char.IsControl(character) ? '?' : character));
@@ -93,7 +96,8 @@ internal sealed class PreviewReport
         yield return Format(PreviewCompleteness.Complete);
         yield return Format(PreviewCompleteness.Script);
         yield return Format(PreviewCompleteness.HadErrors);
-        if (HasChanges)
+        // Level 7 does not show how many objects with a generated name are created.
+        if (HasChanges && _counts.Values.All(count => count == 1))
         {
             yield return string.Join('\n', _counts.Keys.Select(entry => (entry.Path, Text: $"{entry.Heading}\n{entry.LevelSevenDetails ?? entry.Details}"))
                 .Distinct().OrderBy(entry => entry.Path, StringComparer.Ordinal).ThenBy(entry => entry.Text, StringComparer.Ordinal)
