@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
@@ -155,15 +156,16 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
         return new(true, response.IsSuccess ? summary : $"{summary}, but not its field managers: {response.GetErrorMessage()}");
     }
 
-    private Task<KubernetesResponse> DeleteAsync(ObjectChange change, JsonObject current, CancellationToken cancellationToken)
+    private async Task<KubernetesResponse> DeleteAsync(ObjectChange change, JsonObject current, CancellationToken cancellationToken)
     {
-        // Without this policy, the pods of a job would stay.
+        // Pods that ran before the step must survive its rollback. All others go, and those of a job would stay by default.
+        var hasAdopted = change.Before is null && await AdoptionDetector.HasAdoptedAsync(client, change.Address, current, cancellationToken);
         var options = new JsonObject
         {
-            ["propagationPolicy"] = "Background",
+            ["propagationPolicy"] = hasAdopted ? "Orphan" : "Background",
             ["preconditions"] = new JsonObject { ["resourceVersion"] = GetMetadata(current, "resourceVersion") },
         };
-        return client.SendAsync(KubernetesRequest.Create(HttpMethod.Delete, change.Path, options), cancellationToken);
+        return await client.SendAsync(KubernetesRequest.Create(HttpMethod.Delete, change.Path, options), cancellationToken);
     }
 
     private Task<KubernetesResponse> PatchAsync(string path, JsonObject patch, CancellationToken cancellationToken) =>

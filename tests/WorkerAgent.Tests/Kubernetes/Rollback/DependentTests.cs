@@ -209,6 +209,34 @@ public sealed class DependentTests
         }
     }
 
+    [RealKubernetesTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Rollback_CreatedWorkload_KeepsItsPodsOnlyIfItAdoptedEarlierOnes(bool hasAdopted)
+    {
+        using var step = await RollbackTestStep.CreateAsync();
+        var apps = $"/apis/apps/v1/namespaces/{step.Namespace}";
+        var earlier = await CreateAsync(step, apps + "/controllerrevisions", "db-1", """{"revision":1,"data":{}}""");
+        // Creation times are in whole seconds.
+        await Poller.UntilAsync(async () => !JsonNode.DeepEquals(earlier["metadata"]!["creationTimestamp"],
+            (await CreateAsync(step, step.ConfigMaps + "?dryRun=All", "clock", "{}"))["metadata"]!["creationTimestamp"]), "the next second");
+        await step.ChangeAsync("POST", apps + "/statefulsets", $$"""
+            {"metadata":{"name":"db"},"spec":{"selector":{"matchLabels":{"app":"db"} },
+             "template":{"metadata":{"labels":{"app":"db"} },{{PodSpec[1..]}} } }
+            """);
+        var set = await step.Cluster.GetAsync(apps + "/statefulsets/db");
+        await CreateAsync(step, apps + "/controllerrevisions", "db-2", """{"revision":2,"data":{}}""", set);
+        var adoption = new JsonObject { ["metadata"] = new JsonObject { ["ownerReferences"] = hasAdopted ? ReferTo(set) : [] } };
+        await step.Cluster.PatchAsync(apps + "/controllerrevisions/db-1", adoption.ToJsonString());
+
+        (await step.RollBackAsync()).ShouldBeNull(step.Output);
+
+        // Without a garbage collector, an orphaning deletion stays pending.
+        (await step.ExistsAsync(apps + "/statefulsets/db")).ShouldBe(hasAdopted);
+        if (hasAdopted)
+            (await step.ReadAsync(apps + "/statefulsets/db", "metadata", "finalizers")).ShouldBe("""["orphan"]""");
+    }
+
     private static async Task<string> RefuseAsync(RollbackTestStep step, string method, string path, string? body = null) =>
         (await Should.ThrowAsync<KubernetesRefusalException>(() => step.SendAsync(method, path, body))).Message;
 
