@@ -8,6 +8,9 @@ public interface IStepPolicy
 {
     /// <summary>Returns the reason that the step or its rollback must not run on this worker, or null if it may run.</summary>
     string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback);
+
+    /// <summary>Checks a step again with the secrets in its shell state decrypted. The reason never contains a value.</summary>
+    string? GetSecretDenialReason(AssignFrame assignment, PlannedStep revealed, bool isRollback);
 }
 
 /// <summary>Recomputes the digest of the exact command that will run.</summary>

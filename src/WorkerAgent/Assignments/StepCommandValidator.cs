@@ -49,7 +49,11 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, "the command targets hosts that are not listed for this step"));
         if (command.TimeoutS is < 1 or > MaxTimeoutSeconds)
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"invalid timeout of {command.TimeoutS} s"));
-        return (BuildStepExecution(step, command, profile, workFolder) with { Hosts = hosts }, null);
+        return (BuildStepExecution(step, command, profile, workFolder) with
+        {
+            Hosts = hosts,
+            FindSecretDenialReason = revealed => policy.GetSecretDenialReason(assignment, revealed, command.IsRollback),
+        }, null);
     }
 
     private string? FindPlanMismatch(AssignFrame assignment, PlannedStep step, CommandFrame command)

@@ -26,6 +26,11 @@ public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool foll
     public string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback) =>
         _refusals.GetOrCompute(step, new(GetPolicy(assignment), assignment.EnvironmentProfile, assignment.ValidationMode, isRollback));
 
+    /// <inheritdoc/>
+    public string? GetSecretDenialReason(AssignFrame assignment, PlannedStep revealed, bool isRollback) =>
+        WorkerPolicyChecker.FindSecretDenialReason(
+            revealed, GetPolicy(assignment), assignment.EnvironmentProfile, assignment.ValidationMode, isRollback);
+
     private PolicyData GetPolicy(AssignFrame assignment)
     {
         if (!followsServer || assignment.Policy is not { } text)

@@ -40,6 +40,8 @@ internal sealed class SandboxStepExecutor(
             : null;
         if (shellState?.OpenSecrets(step.Hosts.Select(host => host.Name).DefaultIfEmpty(ShellStates.Worker)) is { } problem)
             return StepExecutionResult.CreateNotRun(StepReason.CredentialError, problem);
+        if (shellState?.RevealStep() is { } revealed && step.FindSecretDenialReason(revealed) is { } denial)
+            return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, denial);
         step = step with { ShellState = shellState };
         await using var pump = new StepOutputPump(observer.OnOutputAsync, time, outputLimitBytes, cancellationToken, step.Hosts.Length);
         var driftChecker = new PreviewDriftChecker(commands, step, observer, pump, time);

@@ -101,6 +101,9 @@ internal sealed record StepExecution
     /// <summary>Delivers the secrets in the step's shell state and collects its changes. Null if the step shares no state.</summary>
     internal ShellStateTracker? ShellState { get; init; }
 
+    /// <summary>Applies the worker's policy to the step with the secrets in its shell state decrypted.</summary>
+    internal Func<PlannedStep, string?> FindSecretDenialReason { get; init; } = static _ => null;
+
     /// <summary>Returns whether the session is pausing, in which case no further host is started.</summary>
     internal Func<bool> IsPauseRequested { get; init; } = static () => false;
 

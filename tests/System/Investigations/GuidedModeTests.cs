@@ -84,6 +84,28 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
     }
 
     [Fact]
+    public async Task RunBlock_SecretVariableMatchesDenyRuleInProd_DoesNotRun()
+    {
+        // The owner does not exist, so the command would change nothing even if it ran.
+        const string page = "```bash\nOLD_TOKEN=$(echo /xetc | tr -d x)\n```\n\n```bash\nchown -R no-such-user \"$OLD_TOKEN\"\n```";
+        var opened = await SendAsync(
+            "/api/v1/investigations", new() { ["ticket_id"] = "GUIDED-SEALED", ["environment_profile"] = "prod-standard", ["page"] = page });
+        var path = $"/api/v1/investigations/{opened["investigation_id"]}";
+        var requests = (await SendAsync($"{path}/notebook", null))["cells"]!.AsArray().Select(c => c!["block"]!)
+            .Select(b => new JsonObject { ["block"] = b["id"]!.ToString(), ["command"] = b["command"]!.ToString(), ["rollback"] = "true" }).ToList();
+        await ApproveAndGetOutputAsync((await SendAsync($"{path}/commands", requests[0]))["session_id"]!.GetValue<long>());
+
+        var run = (await SendAsync($"{path}/commands", requests[1]))["session_id"]!.GetValue<long>();
+        await fixture.Client.WaitForEventAsync(run, "approval.notified");
+        await fixture.Client.ApproveStepAsync(run, 1, voter: "approver");
+        var failure = (await fixture.Client.ReadEventsUntilAsync(run, e => e["event"]?.ToString() == "execution.step.failed"))[^1]["payload"]!;
+        await SendAsync($"/api/v1/executions/{run}/cancel", new() { ["reason"] = "end of the test" });
+
+        failure["outcome"]!.ToString().ShouldBe("not_run");
+        failure["detail"]!.ToString().ShouldContain("rule destructive.root");
+    }
+
+    [Fact]
     public async Task Investigate_OnTerminal_AsksOnceHidesSecretAndResumes()
     {
         var file = WritePage("# Check\n\nPick a zone.\n\n```bash\nzone=<zone>\n```\n\n```bash\nreboot\n```\n\n"

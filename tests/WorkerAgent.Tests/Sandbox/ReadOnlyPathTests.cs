@@ -89,5 +89,7 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
     private sealed class AllowAllStepPolicy : IStepPolicy
     {
         public string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback) => null;
+
+        public string? GetSecretDenialReason(AssignFrame assignment, PlannedStep revealed, bool isRollback) => null;
     }
 }

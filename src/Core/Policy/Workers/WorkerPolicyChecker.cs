@@ -27,6 +27,32 @@ public static class WorkerPolicyChecker
             FindDenialReason(step, data, plan.EnvironmentProfile, plan.ValidationMode, isRollback);
     }
 
+    /// <summary>
+    /// Returns the reason why the secrets in a step's shell state make the decision stricter than the approved one, or null. Only the worker
+    /// decrypts them, so the server's checks treat them as unknown.
+    /// </summary>
+    /// <param name="revealed">A step that has passed <see cref="FindDenialReason"/>, with its secrets as ordinary values.</param>
+    public static string? FindSecretDenialReason(
+        PlannedStep revealed, PolicyData data, EnvironmentProfile profile, ValidationMode? mode, bool isRollback)
+    {
+        foreach (var step in PerHostOutputResolver.GetDistinctCommandVariants(revealed))
+        {
+            if ((isRollback ? PolicyQuestion.ForRollback(step, profile) : PolicyQuestion.ForStep(step, profile)) is not { } question)
+                continue;
+            var decision = PolicyEvaluator.Evaluate(question, data);
+            if (decision.Verdict != Verdict.Deny && !ExceedsApproval(decision, question, step, mode, isRollback))
+                continue;
+            // The decision's own reason can quote the command, so use the reason that the policy's author wrote.
+            var id = decision.Rules[0].Id;
+            var reason = data.Rules.FirstOrDefault(rule => rule.Id == id)?.Reason.TrimEnd('.') ?? "The command is not allowed";
+            return $"with the values of its secret variables, the {(isRollback ? "rollback" : "command")} "
+                + $"{(decision.Verdict == Verdict.Deny ? "is denied" : "needs more approval than it has")}: {reason} (rule {id}). "
+                + "If a value is not a secret, write it in the command or rename its variable.";
+        }
+
+        return null;
+    }
+
     private static string? EvaluateVariant(PlannedStep step, PolicyData data, EnvironmentProfile profile, ValidationMode? mode, bool isRollback)
     {
         var planned = isRollback ? step.RollbackDecision ?? step.Decision : step.Decision;
@@ -51,11 +77,17 @@ public static class WorkerPolicyChecker
             return violation.Reason;
         if (ShellStateVerifier.FindDenial(step, profile, data) is { } stateDenial)
             return stateDenial.Reason;
+        return ExceedsApproval(decision, question, step, mode, isRollback)
+            ? $"this worker's policy requires additional approval: {decision.Reason}"
+            : null;
+    }
+
+    private static bool ExceedsApproval(PolicyDecision decision, PolicyQuestion question, PlannedStep step, ValidationMode? mode, bool isRollback)
+    {
         // Approving a step also approves its rollback. A rollback that needs one approval is allowed without it, unless it runs as another
         // user.
         var isUnapproved = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.RunsAsAnotherUser;
-        var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnapproved
+        return isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnapproved
             : DecisionStrictnessComparer.IsStricterThanApproved(decision, step, mode);
-        return exceeds ? $"this worker's policy requires additional approval: {decision.Reason}" : null;
     }
 }

@@ -42,6 +42,17 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
         return null;
     }
 
+    /// <summary>Returns the step with the opened secrets as ordinary values, or null if it has none. Only the policy check may see it.</summary>
+    internal PlannedStep? RevealStep()
+    {
+        ImmutableArray<ShellState> RevealOpened(ImmutableArray<ShellState> states) =>
+            ShellStates.MapVariables(states, v => v.SealedValue is { } value && _secrets.ContainsKey((v.Name, value)) ? Reveal(v) : v);
+
+        return _secrets.Count == 0 || step.Terminal is not { } terminal
+            ? null
+            : step with { Terminal = terminal with { State = RevealOpened(terminal.State), Changes = RevealOpened(terminal.Changes) } };
+    }
+
     /// <summary>Returns the environment variables that deliver a machine's secrets, in the order of its connector call.</summary>
     internal IEnumerable<SecretVariable> GetSecretVariables(string machine) => GetSealedVariables(machine)
         .Select(v => new SecretVariable(ShellRestoreScript.GetSecretVariableName(v.Name), _secrets[(v.Name, v.SealedValue!)]));
