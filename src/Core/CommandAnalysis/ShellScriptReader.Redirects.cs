@@ -87,27 +87,44 @@ internal sealed partial class ShellScriptReader
                 break;
             }
 
+            var body = _text[start..bodyEnd].TrimEnd('\n');
             if (!document.Expands)
+            {
+                document.Document.Body.Add(new ShellWord(body));
                 continue;
+            }
+
             var logStart = _state.DependencyLog.Length;
-            new ShellScriptReader(_text[start..bodyEnd], _state, offset: _offset + start).ReadExpansionsOnly();
+            document.Document.Body.Add(new ShellScriptReader(body, _state, offset: _offset + start).ReadExpandedText());
             document.Document.Dependencies = _state.GetDependenciesSince(logStart);
         }
     }
 
     /// <summary>Reads text that expands as if it were double-quoted, to find the commands in its substitutions.</summary>
-    private void ReadExpansionsOnly()
+    private ShellWord ReadExpandedText()
     {
+        var word = new ShellWordBuilder();
         while (_position < _text.Length)
         {
-            if (_text[_position] == '\\')
+            if (_text[_position] == '\\' && _position + 1 < _text.Length && _text[_position + 1] is '$' or '`' or '\\' or '\n')
+            {
+                word.Text.Append(_text, _position + 1, _text[_position + 1] == '\n' ? 0 : 1);
                 _position += 2;
+            }
             else if (_text[_position] == '$')
-                ReadExpansionWithDepthLimit(new ShellWordBuilder(), quoted: true);
+            {
+                ReadExpansionWithDepthLimit(word, quoted: true);
+            }
             else if (_text[_position] == '`')
-                ReadBackquotes(new ShellWordBuilder(), quoted: true);
+            {
+                ReadBackquotes(word, quoted: true);
+            }
             else
-                _position++;
+            {
+                word.Text.Append(_text[_position++]);
+            }
         }
+
+        return word.Build(0, 0);
     }
 }

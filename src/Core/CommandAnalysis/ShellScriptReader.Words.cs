@@ -286,6 +286,7 @@ internal sealed partial class ShellScriptReader
         {
             [{ Text: "echo" }, { Text: not ("-n" or "-e" or "-E") }, ..] words => [.. words.Skip(1)],
             [{ Text: "printf" }, { Text: "%s" or "%s\\n" }, var text] => [text],
+            [{ Text: "cat" }] => _state.Commands[^1].Document?.Body,
             _ => null,
         },
     };

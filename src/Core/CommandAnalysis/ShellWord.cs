@@ -58,6 +58,9 @@ internal sealed class HereDocument
 {
     /// <summary>The dependencies of the body, in the format of <see cref="ShellWord.Dependencies"/>, or null for constant text.</summary>
     public string? Dependencies { get; set; }
+
+    /// <summary>The body as one word, without its last line break. Empty until the body has been read.</summary>
+    public List<ShellWord> Body { get; } = [];
 }
 
 /// <summary>The quoting context of a template within a shell script.</summary>

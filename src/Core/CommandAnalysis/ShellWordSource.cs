@@ -25,6 +25,9 @@ internal sealed record ShellExpansion(int Offset, bool IsQuoted, string? Name = 
     /// <summary>The literal text of an array subscript, or null.</summary>
     public string? Subscript { get; init; }
 
+    /// <summary>Whether the subscript contains an expansion, which its literal text leaves out.</summary>
+    public bool HasComputedSubscript { get; init; }
+
     /// <summary>The operator after the name, such as <c>:-</c> or <c>%%</c>. Empty if there is none.</summary>
     public string Operator { get; init; } = "";
 

@@ -48,6 +48,13 @@ public sealed class KnownValueTests
     [InlineData("set -- /etc; for d do chown -R app \"$d\"; done", RootRule)]
     [InlineData("for d do chown -R app /etc; done", RootRule)]
     [InlineData("set -- a b /etc; while test $# -gt 0; do chown -R app \"$1\"; shift; done", RootRule)]
+    [InlineData("#!/bin/bash\nread -ra p <<< '/srv/a /etc'; chown -R app \"${p[1]}\"", RootRule)]
+    [InlineData("#!/bin/bash\nmapfile -t p <<E\n/srv/a\n/etc\nE\nchown -R app \"${p[@]}\"", RootRule)]
+    [InlineData("#!/bin/bash\nread -r -d '' q <<E\nselect 1;\ndrop database shop\nE\npsql -c \"$q\"", "sql.drop-database")]
+    [InlineData("#!/bin/bash\ndeclare -A d=([a]=/srv/a); k=a; d[$k]=/etc; chown -R app \"${d[a]}\"", RootRule)]
+    [InlineData("#!/bin/bash\ndeclare -A d=([a]=/srv/a [ab]=/etc); k=b; chown -R app \"${d[a$k]}\"", RootRule)]
+    [InlineData("#!/bin/bash\ndeclare -n a=b b=a d=t; t=/etc; chown -R \"$a\" \"$d\"", RootRule)]
+    [InlineData("d=/srv/a; test -e x && d=; chown -R app \"$d/\"", RootRule)]
     public void Evaluate_ValueReachesCommand_MatchesRule(string script, string rule) =>
         Evaluate(script).Rules.Select(hit => hit.Id).ShouldContain(rule);
 
@@ -69,6 +76,12 @@ public sealed class KnownValueTests
     [InlineData("show() { ls \"$1\"; }; fix() { chown -R app \"$1\"; }; show /etc; fix /srv/a")]
     [InlineData("file=\"$(date +%F)-report.tar\"; rm \"$file\"")]
     [InlineData("list=; for f in a b c; do list=\"$list $f\"; list=\"$list.gz\"; done; touch \"$list\"")]
+    [InlineData("d=; if test -d /srv/a; then d=/srv/a; else d=/srv/b; fi; chown -R app \"$d/\"")]
+    [InlineData("d=\"${APP_DIR:-}\"; test -n \"$d\" || exit 1; chown -R app \"$d\"/*")]
+    [InlineData("#!/bin/bash\nd=/etc; ls $d; read -r -t 5 d </srv/list; chown -R app \"$d\"")]
+    [InlineData("#!/bin/bash\nread -r a d <<< '/etc /srv/a'; ls \"$a\"; chown -R app \"$d\"")]
+    [InlineData("#!/bin/bash\ndeclare -A d=([conf]=/etc [data]=/srv/a); d[log]=/var; chown -R app \"${d[data]}\"")]
+    [InlineData("#!/bin/bash\ndeclare -A c=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5 [f]=6); touch \"/srv/${c[a]}${c[b]}${c[c]}${c[d]}${c[e]}\"")]
     public void Evaluate_ValueCannotReachCommand_StaysAllowed(string script) => Evaluate(script).Verdict.ShouldBe(Verdict.Allow);
 
     [Fact]
@@ -157,6 +170,23 @@ public sealed class KnownValueTests
     public void Evaluate_CarriedState_AppliesRule(string script, Verdict expected) =>
         Evaluate(ShellRestoreScript.PrependState(new() { Argv = [script], Shell = true }, [new("DIR") { Value = "/etc" }]).Argv[0])
             .Verdict.ShouldBe(expected);
+
+    [Theory]
+    [InlineData("chown -R app \"$OLD_TOKEN\"", "/etc", RootRule)]
+    [InlineData("cp /srv/img \"$OLD_TOKEN\"", "/dev/sdb", "destructive.device-write")]
+    [InlineData("chown -R app \"$OLD_TOKEN\"", "/srv/app", null)]
+    [InlineData("redis-cli -a \"$OLD_TOKEN\" ping", "k3y 'x;$", null)]
+    public void FindSecretDenialReason_RevealedValue_NamesRuleWithoutValue(string script, string value, string? rule)
+    {
+        var plan = PlanCompiler.Compile(CreateRequest(PolicyData.Default, FormatScriptStep(script))).Plan!;
+        var step = plan.Steps[0] with { Terminal = new() { State = [new() { Variables = [new("OLD_TOKEN") { Value = value }] }] } };
+
+        var reason = WorkerPolicyChecker.FindSecretDenialReason(step, PolicyData.Default, plan.EnvironmentProfile, plan.ValidationMode, false);
+
+        (reason is null).ShouldBe(rule is null, reason);
+        reason?.ShouldContain(rule!);
+        reason?.ShouldNotContain(value);
+    }
 
     private static PolicyDecision Evaluate(string script) => PolicyEvaluator.Evaluate(
         new() { Profile = EnvironmentProfile.ProdStandard, Command = new() { Argv = [script], Shell = true } }, PolicyData.Default);

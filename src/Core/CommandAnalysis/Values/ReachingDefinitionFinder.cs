@@ -18,7 +18,23 @@ internal sealed class ReachingDefinitionFinder(ParsedScript script, ShellValueBu
     // A trap or a computed program name can call any function at any time.
     private readonly bool _hasIndirectCalls = script.Commands.Any(command => command.Words is [{ Dynamic: true } or { Text: "trap" }, ..]);
 
+    private List<ShellDefinition> AssignedReferences => field ??= script.Flow.Definitions.FindAll(
+        d => d.Name.StartsWith(ShellDefinition.ReferencePrefix, StringComparison.Ordinal) && _definitions.Contains(GetReferenceName(d)));
+
+    /// <summary>The literal arguments of the script's function calls, and the literal values that it assigns.</summary>
+    private HashSet<string> Arguments => field ??= _calls.SelectMany(calls => calls).SelectMany(call => call.Words.Skip(1))
+        .Concat(script.Flow.Definitions.SelectMany(d => d.Words)).Select(word => word.Text.Split('=', 2)[^1]).ToHashSet(StringComparer.Ordinal);
+
     public IEnumerable<ShellDefinition> ListAll(string name) => _definitions[name];
+
+    /// <summary>Returns the references, declared with <c>-n</c>, through which the script may assign a variable.</summary>
+    public List<string> ListReferencesTo(string name)
+    {
+        budget.Spend(AssignedReferences.Count);
+        // A function that returns its result through `local -n out=$1` is given the variable's name as an argument.
+        bool MayName(ShellWord word) => word.Dynamic ? Arguments.Contains(name) : word.Text.Split('=', 2)[^1] == name;
+        return [.. AssignedReferences.Where(d => d.Words is [var word] && MayName(word)).Select(GetReferenceName).Distinct(StringComparer.Ordinal)];
+    }
 
     public ReachingDefinitions Find(string name, ShellSite site)
     {
@@ -40,6 +56,8 @@ internal sealed class ReachingDefinitionFinder(ParsedScript script, ShellValueBu
 
         return _cache[(name, site.Position)] = new([.. found.OrderBy(d => d.Site.Position)], mayBeInherited);
     }
+
+    private static string GetReferenceName(ShellDefinition reference) => reference.Name[ShellDefinition.ReferencePrefix.Length..];
 
     /// <summary>Adds the definitions that reach a point from within its function. Returns whether one of them certainly has run.</summary>
     private bool CollectInSameFunction(string name, ShellSite site, HashSet<ShellDefinition> found)

@@ -50,6 +50,9 @@ internal enum ShellDefinitionKind
     /// <summary>The positional parameters after <c>shift</c>.</summary>
     Shift,
 
+    /// <summary>A part of a here-string or here-document.</summary>
+    Read,
+
     /// <summary>A value that is read at run time.</summary>
     Unknown,
 }
@@ -59,6 +62,9 @@ internal sealed class ShellDefinition(string name, ShellDefinitionKind kind, IRe
 {
     /// <summary>The name under which the positional parameters are tracked.</summary>
     public const string Positional = "@";
+
+    /// <summary>After <c>declare -n ref=target</c>, the target's name is tracked under this prefix and the reference's name.</summary>
+    public const string ReferencePrefix = "&";
 
     public string Name => name;
 
@@ -82,6 +88,9 @@ internal sealed class ShellDefinition(string name, ShellDefinitionKind kind, IRe
 
     /// <summary>For an assignment before a command, the position of the only command that sees it.</summary>
     public int? OnlyFor { get; set; }
+
+    /// <summary>For a variable that is read from known text, the part that it receives. The text is the only word.</summary>
+    public ShellReadTarget? ReadTarget { get; init; }
 
     /// <summary>Whether the definition ends with its function.</summary>
     public bool IsLocal { get; set; }

@@ -17,6 +17,9 @@ internal sealed class ShellFlowRecorder(bool isBash)
 
     public List<ShellDefinition> Definitions { get; } = [];
 
+    /// <summary>The arrays that are declared with <c>-A</c>, whose subscripts are text rather than arithmetic.</summary>
+    public HashSet<string> AssociativeArrays { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Whether the blocks are not nested as expected, in which case any definition may reach any command.</summary>
     public bool IsUnstructured { get => field || _block.Parent is not null; private set; }
 
@@ -105,21 +108,41 @@ internal sealed class ShellFlowRecorder(bool isBash)
             definition.OnlyFor = site.Position;
         if (program.Text is "export" or "readonly" or "local" or "declare" or "typeset")
             DefineDeclarations(words, command.Arrays);
-        else if (program.Text is "read" or "printf" && FindCopiedValue(words, command.Input) is var (name, value))
+        else if (program.Text is "read" or "mapfile" or "readarray")
+            DefineReadTargets(command, site);
+        else if (FindCopiedValue(words) is var (name, value))
             Define(new(name, ShellDefinitionKind.Scalar, [ToAssignmentWord(value)], CreateSite()) { Builtin = program.Text }, isBash);
-        else if (program.Text is "unset" or "read" or "set" or "shift" or "cd")
+        else if (program.Text is "unset" or "set" or "shift" or "cd")
             DefineBuiltinEffects(program.Text, [.. words.Skip(1)]);
         return site;
     }
 
-    /// <summary>Recognizes the forms of <c>read</c> and <c>printf -v</c> that copy one word into a variable.</summary>
-    private static (string Name, ShellWord Value)? FindCopiedValue(List<ShellWord> words, ShellWord? input) => words switch
+    /// <summary>Recognizes the forms of <c>printf -v</c> that copy one word into a variable.</summary>
+    private static (string Name, ShellWord Value)? FindCopiedValue(List<ShellWord> words) => words switch
     {
-        [{ Text: "read" }, _] or [{ Text: "read" }, { Text: "-r" }, _] when input is { Source: not null } text => (words[^1].Text, text),
         [{ Text: "printf" }, { Text: "-v" }, var name, var text] => (name.Text, text),
         [{ Text: "printf" }, { Text: "-v" }, var name, { Text: "%s" }, var text] => (name.Text, text),
         _ => null,
     };
+
+    /// <param name="site">The command's own site, at which an assignment to <c>IFS</c> before it is visible.</param>
+    private void DefineReadTargets(ScriptCommandBuilder command, ShellSite site)
+    {
+        var input = command.Document is { } document
+            ? new ShellWord("", Dynamic: true) { Source = new(0, 0) { Expansions = [new(0, true) { PrintedWords = document.Body }] } }
+            : command.Input;
+        var builtin = command.Words[0].Text;
+        // Other shells reject bash's options, which leaves the earlier value in place.
+        var isCertain = isBash || (builtin == "read" && command.Words.TrueForAll(word => word.Text is "-r" or not ['-', ..]));
+        foreach (var target in ShellReadTarget.ParseCall(command.Words))
+        {
+            Define(
+                input is { Source: not null } text && !target.HasOtherSource
+                    ? new(target.Name, ShellDefinitionKind.Read, [text], site) { Builtin = builtin, ReadTarget = target }
+                    : new(target.Name, ShellDefinitionKind.Unknown, [], site) { Builtin = builtin },
+                isCertain);
+        }
+    }
 
     private static ShellWord ToAssignmentWord(ShellWord value) => new("=" + value.Text)
     {
@@ -135,11 +158,14 @@ internal sealed class ShellFlowRecorder(bool isBash)
             && !options.Contains('g', StringComparison.Ordinal);
         // A declaration that the shell rejects leaves the earlier value in place.
         var isCertain = words[0].Text switch { "local" => isLocal, "declare" or "typeset" => isBash, _ => true };
+        var isReference = words[0].Text is "declare" or "typeset" or "local" && options.Contains('n', StringComparison.Ordinal);
         for (var i = 1; i < words.Count; i++)
         {
             var first = Definitions.Count;
+            if (options.Contains('A', StringComparison.Ordinal))
+                AssociativeArrays.Add(words[i].Text.Split('=')[0]);
             if (words[i].Text.Contains('=', StringComparison.Ordinal))
-                DefineAssignment(new(words[i], arrays?.GetValueOrDefault(i)), builtin, isCertain);
+                DefineAssignment(new(words[i], arrays?.GetValueOrDefault(i)), builtin, isCertain, isReference);
             else if ((isLocal || builtin == "readonly") && !words[i].Dynamic)
                 Define(new(words[i].Text, ShellDefinitionKind.List, [], CreateSite()) { Appends = true, Builtin = builtin }, isCertain);
             foreach (var definition in Definitions.Skip(first))
@@ -152,10 +178,8 @@ internal sealed class ShellFlowRecorder(bool isBash)
         void Add(string name, ShellDefinitionKind kind, IReadOnlyList<ShellWord> words) =>
             Define(new(name, kind, words, CreateSite()) { Builtin = builtin });
 
-        var hasOnlyPlainOptions = arguments.TrueForAll(word => !word.Text.StartsWith('-') || word.Text is "-r" or "-v");
-        if (builtin is "unset" or "read" && hasOnlyPlainOptions)
-            arguments.FindAll(word => !word.Dynamic)
-                .ForEach(word => Add(word.Text, builtin == "read" ? ShellDefinitionKind.Unknown : ShellDefinitionKind.List, []));
+        if (builtin == "unset" && arguments.TrueForAll(word => word.Text is "-v" or not ['-', ..]))
+            arguments.FindAll(word => !word.Dynamic).ForEach(word => Add(word.Text, ShellDefinitionKind.List, []));
         else if (builtin == "shift")
             Add(ShellDefinition.Positional, ShellDefinitionKind.Shift, arguments);
         else if (builtin == "set" && arguments.FindIndex(word => word is { Dynamic: false, Text: "--" }) is var end and >= 0)
@@ -168,7 +192,7 @@ internal sealed class ShellFlowRecorder(bool isBash)
             Add("PWD", ShellDefinitionKind.Unknown, []);
     }
 
-    private void DefineAssignment(ShellAssignment assignment, string? builtin, bool isCertain)
+    private void DefineAssignment(ShellAssignment assignment, string? builtin, bool isCertain, bool isReference = false)
     {
         var target = assignment.Word.Text.Split('=', 2)[0];
         var name = target.Split('[', '+')[0];
@@ -177,7 +201,7 @@ internal sealed class ShellFlowRecorder(bool isBash)
             return;
         var kind = assignment.Elements is null ? ShellDefinitionKind.Scalar : ShellDefinitionKind.List;
         Define(
-            new(name, kind, assignment.Elements ?? [assignment.Word], CreateSite())
+            new(isReference ? ShellDefinition.ReferencePrefix + name : name, kind, assignment.Elements ?? [assignment.Word], CreateSite())
             {
                 Appends = hasSubscript || target.EndsWith('+'),
                 HasSubscript = hasSubscript || assignment.Elements?.Any(element => element.Text.StartsWith('[')) == true,

@@ -15,7 +15,10 @@ internal static class ShellParameterOperators
             return value;
         if (operation[^1] is '-' or '=' or '+' or '?')
         {
-            var isMissing = value.Length == 0 || (operation[0] == ':' && value is [""]) || (value is [[UnknownPart]] && evaluation.Choose(2) == 1);
+            // An empty default, as in `${name:-}`, only keeps `set -u` from stopping the script.
+            var hasDefault = operation[^1] == '+' || expansion.Operand is not { Text: "", Source.Expansions: [] };
+            var isMissing = value.Length == 0 || (operation[0] == ':' && value is [""])
+                || (value is [[UnknownPart]] && hasDefault && evaluation.Choose(2) == 1);
             return operation[^1] switch
             {
                 '+' => isMissing ? [] : [getOperand()],

@@ -16,6 +16,7 @@ internal static partial class ShellParameterParser
         {
             IsIndirect = content.Text[0] == '!',
             Subscript = header.Groups["subscript"] is { Success: true } subscript ? subscript.Value : null,
+            HasComputedSubscript = content.Source.Expansions.Any(e => e.Offset < header.Length),
             Operator = operation,
             Operand = new ShellWord(content.Text[header.Length..]) { Source = new(0, 0) { Expansions = [.. expansions] } },
         };

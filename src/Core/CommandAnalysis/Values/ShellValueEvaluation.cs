@@ -15,6 +15,11 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
     private readonly Dictionary<ShellDefinition, string[]> _results = [];
     private readonly HashSet<ShellDefinition> _inProgress = [];
     private readonly Dictionary<(string Name, ShellDefinition? Previous, int Count), int> _picks = [];
+    private readonly Dictionary<string, int> _referencePicks = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _followedReferences = new(StringComparer.Ordinal);
+
+    // The keys under which each value of an array was stored. A computed key is empty.
+    private readonly Dictionary<(string Name, string Value), HashSet<string>> _keys = [];
     private int _nextChoice;
     private int _depth;
 
@@ -44,6 +49,23 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
     /// <summary>Returns the elements of a variable: one for a plain value, and none if it is unset.</summary>
     public string[] GetValue(string name, ShellSite site)
     {
+        var reference = ShellDefinition.ReferencePrefix + name;
+        var writers = resolver.Definitions.ListReferencesTo(name);
+        var count = 1 + writers.Count + (resolver.Definitions.ListAll(reference).Any() ? 1 : 0);
+        if (count == 1)
+            return GetAssignedValue(name, site);
+        if (!_referencePicks.TryGetValue(name, out var pick))
+            _referencePicks[name] = pick = Choose(count);
+        if (pick <= writers.Count || !_followedReferences.Add(name))
+            return GetAssignedValue(pick > 0 && pick <= writers.Count ? writers[pick - 1] : name, site);
+        var value = GetAssignedValue(reference, site) is [{ Length: > 0 } target] ? GetValue(target, site) : UnknownValue;
+        _followedReferences.Remove(name);
+        return value;
+    }
+
+    /// <summary>Returns a value that was assigned under this very name, without following references.</summary>
+    private string[] GetAssignedValue(string name, ShellSite site)
+    {
         var reaching = resolver.Definitions.Find(name, site);
         resolver.Budget.Spend(WorkPerWord + reaching.Items.Count);
         // A value that grows in each round of a loop has no end, so each of its assignments is applied at most once, in written order.
@@ -55,7 +77,9 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
         var key = (name, candidates.FindLast(d => d.Site.Position < site.Position), candidates.Count + inherited.Count);
         if (!_picks.TryGetValue(key, out var pick))
             _picks[key] = pick = Choose(candidates.Count + inherited.Count);
-        return pick < candidates.Count ? Evaluate(candidates[pick]) : inherited[pick - candidates.Count];
+        var value = pick < candidates.Count ? Evaluate(candidates[pick]) : inherited[pick - candidates.Count];
+        // An empty value that the script goes on to replace only declares the variable, so it counts as unset.
+        return value is [] or [""] && pick < candidates.Count - 1 && !isGrowing ? UnknownValue : value;
     }
 
     public string[] Evaluate(ShellDefinition definition)
@@ -71,8 +95,12 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
             ShellDefinitionKind.List => ExpandElements(definition),
             ShellDefinitionKind.Loop => ExpandElements(definition) is { Length: > 0 } items ? [items[Choose(items.Length)]] : UnknownValue,
             ShellDefinitionKind.Shift => ShiftParameters(definition),
+            ShellDefinitionKind.Read =>
+                definition.ReadTarget!.SelectFrom(ExpandText(definition.Words[0], definition.Site), GetSeparators(definition.Site), this),
             _ => UnknownValue,
         };
+        if (definition is { Kind: ShellDefinitionKind.Scalar, HasSubscript: true })
+            RecordKey(definition.Name, definition.Words[0], value[0]);
         if (definition.Appends)
         {
             var previous = GetValue(definition.Name, definition.Site);
@@ -91,9 +119,22 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
 
     private string[] ExpandElements(ShellDefinition definition) =>
     [
-        .. ExpandWords(definition.Words, definition.Site).Select(word =>
-            definition.HasSubscript && word.Text.Split("]=", 2) is [_, var value] ? value : ToValue(word)),
+        .. definition.Words.SelectMany(written => ExpandWords([written], definition.Site).Select(word =>
+            definition.HasSubscript && word.Text.Split("]=", 2) is [_, var value] ? RecordKey(definition.Name, written, value) : ToValue(word))),
     ];
+
+    /// <summary>Records the key of a word such as <c>[key]=value</c>, and returns the value.</summary>
+    private string RecordKey(string name, ShellWord written, string value)
+    {
+        var (start, end) = (written.Text.IndexOf('[', StringComparison.Ordinal) + 1, written.Text.IndexOf("]=", StringComparison.Ordinal));
+        var isLiteral = end >= start && written.Source?.Expansions.Any(e => e.Offset <= end) != true;
+        _keys.TryAdd((name, value), new(StringComparer.Ordinal));
+        _keys[(name, value)].Add(isLiteral ? written.Text[start..end] : "");
+        return value;
+    }
+
+    private string GetSeparators(ShellSite site) =>
+        GetValue("IFS", site) is [var separators] && !separators.Contains(UnknownPart, StringComparison.Ordinal) ? separators : " \t\n";
 
     private string[] ShiftParameters(ShellDefinition shift)
     {
@@ -130,8 +171,7 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
             fields.AppendLiteral(word.Text[copied..expansion.Offset]);
             copied = expansion.Offset;
             var elements = Expand(expansion, site);
-            fields.AppendElements(elements, expansion.IsQuoted ? null : GetValue("IFS", site) is [var separators]
-                && !separators.Contains(UnknownPart, StringComparison.Ordinal) ? separators : " \t\n");
+            fields.AppendElements(elements, expansion.IsQuoted ? null : GetSeparators(site));
         }
 
         fields.AppendLiteral(word.Text[copied..]);
@@ -147,7 +187,7 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
             return UnknownValue;
         if (++_depth > MaxDepth)
             throw new TooManyShellValuesException();
-        var selected = SelectElements(name, expansion.Subscript, site);
+        var selected = SelectElements(name, expansion.HasComputedSubscript ? "" : expansion.Subscript, site);
         if (expansion.IsIndirect)
             selected = selected is [{ Length: > 0 } target] && expansion.Subscript is null ? SelectElements(target, null, site) : UnknownValue;
         var isList = name is "@" or "*" || expansion.Subscript is "@" or "*";
@@ -163,6 +203,12 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
         var elements = GetValue(isPositional ? ShellDefinition.Positional : name, site);
         if (name is "@" or "*" || subscript is "@" or "*" || elements.Length == 0)
             return elements;
+        if (subscript is { Length: > 0 } && resolver.IsAssociativeArray(name))
+        {
+            var matches = Array.FindAll(elements, e => !_keys.TryGetValue((name, e), out var keys) || keys.Contains(subscript) || keys.Contains(""));
+            return matches.Length == 0 ? UnknownValue : [matches[Choose(matches.Length)]];
+        }
+
         if (!int.TryParse(isPositional ? name : subscript ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out var index)
             || (elements.Length > 1 && resolver.Definitions.ListAll(name).Any(d => d.HasSubscript)))
             return [elements[Choose(elements.Length)]];

@@ -20,6 +20,8 @@ internal sealed class ShellValueResolver(ParsedScript script, ShellEnvironment? 
 
     public ShellValueBudget Budget => budget;
 
+    public bool IsAssociativeArray(string name) => script.Flow.AssociativeArrays.Contains(name);
+
     /// <summary>Converts an expanded word to a variable's value.</summary>
     public static string ToValue(ShellWord word) =>
         !word.Dynamic ? word.Text : word.Source?.Expansions is [{ Offset: 0 }, ..] ? UnknownPart + word.Text : word.Text + UnknownPart;
