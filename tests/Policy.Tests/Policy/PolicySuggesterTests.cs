@@ -49,6 +49,7 @@ public sealed class PolicySuggesterTests
     [Theory]
     [InlineData("kubectl get pvc $claim", "`kubectl get pvc $*`", "Secrets")]
     [InlineData("git -C /srv/app \"$action\"", "`git -C /srv/app *`", "an option")]
+    [InlineData("python3 -u - 5 <<E\nprint(1)\nE", "`python3 -u - 5`", "any program")]
     public void Suggest_UnknownArgument_NamesWhatElseIsAllowed(string script, string entry, string risk)
     {
         var suggestion = Suggest(PolicyData.Default, script);

@@ -12,6 +12,7 @@ internal static class SuggestionScopeDescriber
         IReadOnlyList<AllowListEntry> entries, IEnumerable<(string Program, string Pattern)> reads, EnvironmentProfile profile) =>
     [
         .. entries.SelectMany(DescribeEntry),
+        .. entries.SelectMany(ListInterpreterCalls).Select(call => $"`{call}` with any program on standard input."),
         .. reads.Where(read => read.Pattern.Split(' ').Contains(DeclaredTool.AnyOperand))
             .Select(read => $"`{read.Program} {read.Pattern}` with any operand in place of each *, as a read-only command."),
         $"The same commands in every runbook and ad hoc command in {EnvironmentProfileCatalog.GetRules(profile).Name}, on any host and with any input or environment."
@@ -25,7 +26,16 @@ internal static class SuggestionScopeDescriber
                 + $"Upgrade them first, or accept that it allows {DescribeWholeEntry(entry)}."]
             : entry.Arguments.Where(patterns => patterns.Any(IsOpen)).Select(patterns =>
                 $"Cavra cannot tell what every argument of `{Format(entry, patterns)}` contains, so the entry allows more than the runbook needs. "
-                + "Write the value in the command or pass it as an input, or accept the wider entry."));
+                + "Write the value in the command or pass it as an input, or accept the wider entry."))
+            .Concat(entries.SelectMany(ListInterpreterCalls).Select(call =>
+                $"`{call}` reads its program from standard input, so the entry allows any program. Run a script file instead, or accept that."));
+
+    /// <summary>Returns the calls in which an interpreter has no script argument. An entry cannot restrict their input.</summary>
+    private static IEnumerable<string> ListInterpreterCalls(AllowListEntry entry) =>
+        entry.Programs[0].TrimEnd(".0123456789".ToCharArray()) is "python" or "perl" or "ruby" or "node" or "php" or "lua" or "tclsh" or "pwsh"
+            ? entry.Arguments.Where(patterns => patterns.TakeWhile(p => p != "-").All(p => p is ['-', not ('v' or 'V')]))
+                .Select(patterns => Format(entry, patterns))
+            : [];
 
     private static bool IsOpen(string pattern) =>
         pattern == ArgumentPatternMatcher.AnyText || pattern.EndsWith(ArgumentPatternMatcher.AnyExpansion, StringComparison.Ordinal);
