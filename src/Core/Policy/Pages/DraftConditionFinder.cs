@@ -26,8 +26,20 @@ internal sealed partial class DraftConditionFinder(string page)
                 .Select(b => b.Text).Append(block.Introduction);
         var ofListItems = block.Conditions.Where(c => c.Question.IsFromParagraph).Select(c => c.Question.Text);
         var conditions = block.Section.GetPath().Select(DescribeSection).OfType<string>().Concat(ofListItems.Concat(texts).Where(StatesCondition))
+            .Concat(ListLaterConditions(block, _blocks.ElementAtOrDefault(before.Count)))
             .Select(text => MarkdownText.Truncate(ListMarkerRegex().Replace(text, "").Trim(), MaxConditionLength));
         return [.. conditions.Distinct(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Finds conditions in a code block's opening comment, and in the paragraph after it if that refers back to the block.</summary>
+    private static IEnumerable<string> ListLaterConditions(MarkdownBlock block, MarkdownBlock? next)
+    {
+        if (block.CodeBlockLine is null)
+            return [];
+        var comments = block.Text.Split('\n').Select(line => line.Trim()).TakeWhile(line => line is "" or ['#', ..])
+            .Select(line => line.TrimStart('#', ' ')).Where(text => CommentConditionRegex().IsMatch(text));
+        return next is { CodeBlockLine: null, Kind: not MarkdownBlockKind.Heading } && !next.Text.TrimEnd().EndsWith(':')
+            && BackReferenceRegex().IsMatch(MarkdownText.Truncate(next.Text, MaxConditionLength)) ? comments.Append(next.Text) : comments;
     }
 
     private static string? DescribeSection(MarkdownSection section) => section.Condition is { Question: { Answers.IsEmpty: false } question }
@@ -41,8 +53,19 @@ internal sealed partial class DraftConditionFinder(string page)
     [GeneratedRegex(
         @"(?<!\b(check|checks|checking|see|verify|test|determine|confirm|know|out|show|shows|even|as)\s+)\bif\b"
             + @"|\b(unless|otherwise|in case|last resort|optional(ly)?|alternative(ly)?|only (when|after|on|for)|failing that|(when|as) (needed|necessary|required))\b"
+            + @"|\b(in the event|provided that|as long as|assuming|depending on)\b|\bonly\W*$|\?\s+then\b"
             + @"|(^|[.!]\s)\W*(should (the|it|this|that|you|there)|still)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ConditionRegex();
+
+    // A root prompt looks like a comment, so a bare "if" does not count when it starts a shell statement.
+    [GeneratedRegex(@"^if\s+(?!.*;\s*then\b)[a-z]|\b(only (if|when)|unless|last resort|optional(ly)?|if (needed|necessary|required))\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex CommentConditionRegex();
+
+    [GeneratedRegex(@"\b(only (do|run|use) (this|that|it)|(do|run|use) (this|that|it)( \w+)? only|(skip|do not run|don't run) (this|that|it)"
+        + @"|(this|that)( \w+)? is (only (needed|necessary|required)|a last resort|optional))\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex BackReferenceRegex();
 
     [GeneratedRegex("`[^`]*`", RegexOptions.None, 1000)]
     private static partial Regex CodeRegex();

@@ -49,6 +49,11 @@ public sealed class GuidedDraftTests
     [InlineData("Otherwise, run `rm -f /srv/old`.", "Otherwise")]
     [InlineData("1. Unless it is needed, run `rm -f /srv/old`.", "Unless it is needed")]
     [InlineData("If `{{ $labels.disk }}` is full, do not use the <cache>:\n\n```bash\nrm -f /srv/old YOUR_FILE\n```", "is full")]
+    [InlineData("In the event that this fails:" + Delete, "this fails")]
+    [InlineData("On the primary only:" + Delete, "primary only")]
+    [InlineData("Not enough? Then:" + Delete, "Not enough")]
+    [InlineData("Delete it:" + Delete + "Only do this if the replica is down.", "replica is down")]
+    [InlineData("Delete it:\n\n```bash\n# only if the replica is down\nrm -f /srv/old\n```", "replica is down")]
     public void Draft_ConditionalCommand_RunsOnlyAfterQuestion(string markdown, string condition)
     {
         var page = $"# Disk\n\n## Look\n\n```bash\ndf -h\n```\n\n{markdown}\n\n## Verify\n\nCheck if it helped:\n\n```bash\nuptime\n```";
