@@ -8,6 +8,8 @@ internal static partial class SecretOutputDetector
     public static bool PrintsSecret(string script)
     {
         var secretVariables = new HashSet<string>(StringComparer.Ordinal);
+        var secretFiles = new HashSet<string>(StringComparer.Ordinal);
+        bool UsesSecret(string text) => VariableRegex().Matches(text).Any(variable => secretVariables.Contains(variable.Groups["name"].Value));
         foreach (var line in MarkdownRunbookHeuristics.GetCommandLines(script.Replace("|\n", "| ", StringComparison.Ordinal)))
         {
             if (SecretCommandRegex().IsMatch(line))
@@ -19,10 +21,16 @@ internal static partial class SecretOutputDetector
                     secretVariables.Add(capture.Groups["name"].Value);
                 else if (!IsConsumed(line[(call.Index + call.Length)..]) && !FileRedirectionRegex().IsMatch(call.Value))
                     return true;
+                else if (TargetFileRegex().Match(line, call.Index) is { Success: true } target)
+                    secretFiles.Add(target.Groups["file"].Value.Trim('"', '\''));
             }
 
-            if (secretVariables.Count > 0 && EchoRegex().Matches(line).Any(echo => !IsConsumed(line[echo.Index..])
-                && VariableRegex().Matches(echo.Value).Any(variable => secretVariables.Contains(variable.Groups["name"].Value))))
+            if (secretVariables.Count + secretFiles.Count == 0)
+                continue;
+            secretVariables.UnionWith(AssignmentRegex().Matches(line).Where(m => UsesSecret(m.Value)).Select(m => m.Groups["name"].Value).ToList());
+            if (EchoRegex().Matches(line).Any(echo => !IsConsumed(line[echo.Index..]) && UsesSecret(echo.Value))
+                || ViewerRegex().Matches(line).Any(viewer => !IsConsumed(line[viewer.Index..]) && viewer.Value.Split(' ')
+                    .Any(word => secretFiles.Contains(word.Trim('"', '\'')) || secretVariables.Contains(word))))
                 return true;
         }
 
@@ -72,6 +80,16 @@ internal static partial class SecretOutputDetector
 
     [GeneratedRegex(@"(?<![$]\()\b(echo|printf)\s[^|;&]*|<<<[^|;&]*", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex EchoRegex();
+
+    [GeneratedRegex(@"\s1?>>?\s*(?!/dev/)(?<file>[^\s;&|]+)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex TargetFileRegex();
+
+    [GeneratedRegex(@"\b(?<name>\w+)=(""?\$\((echo|printf|base64|jq)\s[^()]*|""[^""]*|[^\s;]*)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex AssignmentRegex();
+
+    // Matches a program that prints the file or the variable that it is given.
+    [GeneratedRegex(@"(?<![$]\()(?<![\w./-])(cat|head|tail|base64|jq|printenv)\s[^|;&]*", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ViewerRegex();
 
     [GeneratedRegex(@"\$\{?(?<name>\w+)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex VariableRegex();

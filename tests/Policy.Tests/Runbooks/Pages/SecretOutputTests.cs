@@ -21,6 +21,9 @@ public sealed class SecretOutputTests
     [InlineData("kubectl config view --raw")]
     [InlineData("echo \"$(kubectl get secret login --template={{.data.pass}})\"")]
     [InlineData("PW=$(kubectl get secret login --template={{.data.pass}})\necho \"$PW\" | base64 -d")]
+    [InlineData("kubectl get secret login --template={{.data.pass}} | base64 -d > pw && cat pw")]
+    [InlineData("export PW=$(kubectl get secret login --template={{.data.pass}})\nprintenv PW")]
+    [InlineData("RAW=$(kubectl get secret login --template={{.data.pass}})\nPW=$(echo \"$RAW\" | base64 -d)\necho \"$PW\"")]
     public void Load_BlockThatPrintsSecret_IsManualStep(string script) => LoadStep(script).Ask.ShouldNotBeNull().Text.ShouldContain("prints a secret");
 
     [Theory]
@@ -32,6 +35,8 @@ public sealed class SecretOutputTests
     [InlineData("kubectl get secret login --template={{.data.key}} > key")]
     [InlineData("kubectl create secret generic a --from-file=k --dry-run=client -o yaml | kubectl apply -f -")]
     [InlineData("PW=$(kubectl get secret login --template={{.data.pass}} | base64 -d)")]
+    [InlineData("kubectl get secret login --template={{.data.crt}} > crt\ncat crt | openssl x509 -noout -dates\ncat other")]
+    [InlineData("PW=$(kubectl get secret login --template={{.data.pass}})\nUP=$(redis-cli -a \"$PW\" ping)\necho \"$UP\"")]
     public void Load_BlockThatPrintsNoSecret_IsCommandStep(string script) => LoadStep(script).Ask.ShouldBeNull();
 
     private static RunbookStep LoadStep(string script)
