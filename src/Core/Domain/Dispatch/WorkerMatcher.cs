@@ -81,7 +81,7 @@ internal static class WorkerMatcher
 
     private static UnmetRule? CheckAvailability(WorkerView worker, DispatchRequest request)
     {
-        if (worker.State is WorkerState.Draining) return new("draining", worker.Reason ?? "is not accepting new runs");
+        if (worker.State is WorkerState.Draining) return new("draining", $"is draining: {worker.Reason ?? "it accepts no new runs"}");
         if (worker.Transport is null) return new("no_channel", "is not connected");
         return request.Requirements.MaxLatencyMs is { } maxLatency && worker.RoundTripMs is { } roundTrip && roundTrip > maxLatency
             ? new("latency", FormatInvariant($"has a round-trip time of {roundTrip} ms (limit: {maxLatency} ms)"))
