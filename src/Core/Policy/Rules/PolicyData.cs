@@ -133,6 +133,12 @@ public sealed class PolicyData
     /// <summary>The SHA-256 of the policy text, in lowercase hex.</summary>
     public string Revision { get; }
 
+    /// <summary>The preset that the policy builds on, <c>team</c> or <c>strict</c>, or null if it stands alone.</summary>
+    public string? Preset { get; internal init; }
+
+    /// <summary>The preset's settings, with the changes that the policy makes to them.</summary>
+    public PolicySettings Settings { get; internal init; } = PolicySettings.Strict;
+
     /// <summary>The name of the policy file, as shown in denial messages.</summary>
     public string Source { get; internal init; } = BuiltInPolicyFile;
 
