@@ -49,6 +49,6 @@ public sealed class StepCheckRegistries(
     }
 
     private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
-        !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).Revision, StringComparison.Ordinal)
+        !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).DecisionRevision, StringComparison.Ordinal)
         || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty || step.Cluster is not null);
 }

@@ -30,7 +30,7 @@ internal static class AutomaticRollbackRule
             : new RuleHit(IrreversibleRule,
                 $"'rollback: auto' cannot undo '{action}'. Replace it with 'irreversible: true', or write a rollback command.");
         var verdict = action is null ? Verdict.Allow : Verdict.Deny;
-        return new() { Verdict = verdict, Rules = [hit], Reason = hit.Reason, Revision = request.Policy.Revision };
+        return new() { Verdict = verdict, Rules = [hit], Reason = hit.Reason, Revision = request.Policy.DecisionRevision };
     }
 
     private static string? FindIrreversibleAction(AnalyzedCommand command)

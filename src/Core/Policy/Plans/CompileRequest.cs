@@ -83,7 +83,7 @@ public sealed record CompileRequest
     public EmergencyGrant? Emergency { get; init; }
 
     /// <summary>The combined revision of the built-in policy and the external policy engine, if any.</summary>
-    internal string PolicyRevision => ExternalDecisions is null ? Policy.Revision : Policy.Revision + "+" + ExternalDecisions.Revision;
+    internal string PolicyRevision => Policy.DecisionRevision + (ExternalDecisions is null ? "" : "+" + ExternalDecisions.Revision);
 
     /// <summary>
     /// Computes a key for caching the compiled plan. Callers must invalidate entries when <see cref="Credentials"/> or the inventory

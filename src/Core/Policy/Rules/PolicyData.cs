@@ -57,6 +57,9 @@ internal sealed record AllowListEntry(
 
     /// <summary>The entry's line number in the policy file.</summary>
     public int Line { get; init; }
+
+    /// <summary>Whether a preset supplies the entry. Its line is then a line of the shipped policy.</summary>
+    public bool IsFromPreset { get; init; }
 }
 
 /// <summary>A policy rule that matches commands. Empty conditions are ignored, and all other conditions must match.</summary>
@@ -70,6 +73,9 @@ internal sealed record CommandRule
 
     /// <summary>The rule's line number in the policy file.</summary>
     public int Line { get; init; }
+
+    /// <summary>Whether a preset supplies the rule. Its line is then a line of the shipped policy.</summary>
+    public bool IsFromPreset { get; init; }
 
     public ImmutableArray<EnvironmentProfile> Profiles { get; init; } = [];
 
@@ -118,8 +124,8 @@ internal sealed record BlastRadiusThresholds(int Medium, int High, ImmutableArra
 }
 
 /// <summary>
-/// The immutable contents of <c>policies/data.yaml</c>: command scopes and rules. <see cref="Revision"/> is the digest of the text, so each
-/// decision identifies the exact policy that produced it.
+/// The immutable contents of <c>policies/data.yaml</c>: command scopes and rules. Each decision carries <see cref="DecisionRevision"/>,
+/// which identifies the exact policy that produced it.
 /// </summary>
 public sealed class PolicyData
 {
@@ -130,14 +136,29 @@ public sealed class PolicyData
 
     internal PolicyData(string revision) => Revision = revision;
 
-    /// <summary>The SHA-256 of the policy text, in lowercase hex.</summary>
+    /// <summary>The SHA-256 of the policy text, in lowercase hex. An upgrade never changes it, so proposals and workers can refer to it.</summary>
     public string Revision { get; }
+
+    /// <summary>
+    /// The revision in plans and decisions. With a preset, it is <c>REVISION+PRESET.DIGEST</c>, where the digest covers the shipped files
+    /// that the policy builds on. Otherwise it equals <see cref="Revision"/>.
+    /// </summary>
+    public string DecisionRevision => field ??= Preset is null ? Revision : $"{Revision}+{Preset}.{PolicyPresetCatalog.Get(Preset).Digest}";
 
     /// <summary>The preset that the policy builds on, <c>team</c> or <c>strict</c>, or null if it stands alone.</summary>
     public string? Preset { get; internal init; }
 
     /// <summary>The preset's settings, with the changes that the policy makes to them.</summary>
     public PolicySettings Settings { get; internal init; } = PolicySettings.Strict;
+
+    /// <summary>Whether the policy names a preset and only tightens it, so that it allows nothing that the preset alone would not.</summary>
+    public bool OnlyTightensPreset { get; internal init; }
+
+    /// <summary>The line that names the preset.</summary>
+    internal int PresetLine { get; init; }
+
+    /// <summary>The files that cannot be read without approval, even where other reads can.</summary>
+    internal ImmutableArray<string> CredentialFiles { get; init; } = [];
 
     /// <summary>The name of the policy file, as shown in denial messages.</summary>
     public string Source { get; internal init; } = BuiltInPolicyFile;
@@ -191,7 +212,16 @@ public sealed class PolicyData
     /// <summary>The thresholds that raise a change's blast radius above the value that its author declared.</summary>
     internal BlastRadiusThresholds? BlastThresholds { get; init; }
 
-    internal bool ShouldAutoApproveReads(EnvironmentProfile profile) => ReadAutoApprovalProfiles.Contains(profile);
+    internal bool ShouldAutoApproveReads(EnvironmentProfile profile) =>
+        ReadAutoApprovalProfiles.Contains(profile) || GetApprovalSettings(profile).ShouldAutoApproveReads;
+
+    /// <summary>Returns the settings that decide approvals in a profile. No setting changes those of prod-critical or dev-flex.</summary>
+    public PolicySettings GetApprovalSettings(EnvironmentProfile profile) =>
+        PolicyPresetCatalog.Profiles.Contains(profile) ? Settings : PolicySettings.Strict;
+
+    /// <summary>Formats the place of a rule or an allow list entry for a message.</summary>
+    internal string FormatLocation(int line, bool isFromPreset) =>
+        isFromPreset ? $"the {Preset} preset ({BuiltInPolicyFile}, line {line})" : $"{Source} (line {line})";
 
     /// <summary>The built-in policy that ships with this build.</summary>
     public static PolicyData Default { get; } = LoadDefault();
@@ -224,10 +254,12 @@ public sealed class PolicyData
             ? ReportFileTooLarge(problemList)
             : RunbookDialect.ReadYaml(text, problemList);
         if (root is not null)
-            new ShapeValidator(problemList).ValidateNode(root, PolicyFileSchema.Root, "");
+            new ShapeValidator(problemList).ValidateNode(root, PolicyFileSchema.GetShape(root), "");
         var data = !problemList.HasProblems && root is RawMap map
             ? PolicyDataBinder.Bind(map, problemList, text, ComputeRevision(text), source ?? BuiltInPolicyFile)
             : null;
+        if (data is not null)
+            data = PolicyPresetBinder.ApplyPreset(data, (RawMap)root!, problemList, source ?? "the policy file");
         problems = problemList.HasProblems ? problemList.ToSortedList() : [];
         return problemList.HasProblems ? null : data;
     }
@@ -240,11 +272,14 @@ public sealed class PolicyData
 
     private static string ComputeRevision(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    private static PolicyData LoadDefault()
+    /// <summary>Reads one of the files in <c>policies/</c> that are embedded in this assembly.</summary>
+    internal static string ReadShippedFile(string path)
     {
-        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("policies/data.yaml")!;
+        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream(path)!;
         using var reader = new StreamReader(stream, Encoding.UTF8);
-        return Load(reader.ReadToEnd(), out var problems)
-            ?? throw new InvalidOperationException("The built-in policy is invalid: " + string.Join("; ", problems));
+        return reader.ReadToEnd();
     }
+
+    private static PolicyData LoadDefault() => Load(ReadShippedFile(BuiltInPolicyFile), out var problems)
+        ?? throw new InvalidOperationException("The built-in policy is invalid: " + string.Join("; ", problems));
 }

@@ -182,7 +182,7 @@ public static class PolicyEvaluator
     private static string FormatRuleReason(CommandRule rule, string match, PolicyData data)
     {
         var reason = !rule.OpaqueTypes.IsEmpty ? $"{rule.Reason.TrimEnd('.')}: {match}." : rule.Reason;
-        return rule.Effect == RuleEffect.Deny ? $"{reason} See rule {rule.Id} in {data.Source} (line {rule.Line})." : reason;
+        return rule.Effect == RuleEffect.Deny ? $"{reason} See rule {rule.Id} in {data.FormatLocation(rule.Line, rule.IsFromPreset)}." : reason;
     }
 
     /// <summary>Returns the commands that the profile's allow list does not allow.</summary>
@@ -237,7 +237,10 @@ public static class PolicyEvaluator
         var unlistedHosts = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
         if (unlistedHosts.Count > 0 && data.AllowList.Any(e => CommandRuleMatcher.IsAllowedIgnoringHosts(data, e, question, command)))
             return $"The command can only connect to hosts that are listed in the step. Add {unlistedHosts[0]} to the step's `network`.";
-        if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && e.Programs.Contains(command.Program)) is { } writeEntry)
+        if (entry.IsFromPreset)
+            return $"The {data.Preset} preset does not allow this use of {command.Program}. To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
+        if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && !e.IsFromPreset && e.Programs.Contains(command.Program))
+            is { } writeEntry)
             return $"The files that this command is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
         if (SuggestAllowListEntry(data, question, command) is { } line)
             return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
@@ -310,7 +313,7 @@ public static class PolicyEvaluator
             Verdict = verdict,
             Rules = rules,
             Reason = rules[0].Reason,
-            Revision = data.Revision,
+            Revision = data.DecisionRevision,
             TwoKey = verdict != Verdict.Deny && ordered.Any(h => h.Effect == RuleEffect.TwoKeys),
         };
     }

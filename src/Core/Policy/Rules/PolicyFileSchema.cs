@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -89,7 +90,14 @@ internal static class PolicyFileSchema
             true),
         new FieldShape("hosts", new IntegerShape("The maximum number of hosts that the change can affect.", 0, 100), true));
 
-    public static readonly ObjectShape Root = new("A policy that defines which commands are allowed and which require approval.",
+    private static readonly ObjectShape StandaloneRoot = new("A policy that defines which commands are allowed and which require approval.",
+        new FieldShape("preset", new ChoiceShape(
+            "Builds on the shipped policy and this preset's settings. Without it, version, trusted_folders, shell_builtins, allow and rules are required.",
+            [.. PolicyPresetCatalog.Names])),
+        new FieldShape("settings", PolicySettingCatalog.Shape),
+        new FieldShape("credential_files", new ListShape("More files that cannot be read without approval. Requires a preset.",
+            new TextShape("An absolute path, or a relative path that matches in every directory. * matches any part of one name.", 256,
+                "^/?[^/]+(/[^/]+)*$", "a path such as /srv/app/secrets or *.token, without a slash at the end"), 1, 500)),
         new FieldShape("version", new IntegerShape("The file format version.", 1, 1), true),
         new FieldShape("trusted_folders", WordList, true),
         new FieldShape("shell_builtins", WordList, true),
@@ -121,4 +129,9 @@ internal static class PolicyFileSchema
             "Approval requirements and restrictions based on the requester, target and time.", RequirementShape, 0, 100)),
         new FieldShape("emergencies", new ListShape(
             "The emergency changes that an on-call engineer can make without a second approver. Default: none.", EmergencyShape, 0, 100)));
+
+    /// <summary>All fields of a policy file. None is required, because a preset supplies them.</summary>
+    public static readonly ObjectShape Root = StandaloneRoot with { Fields = [.. StandaloneRoot.Fields.Select(f => f with { Required = false })] };
+
+    public static ObjectShape GetShape(RawNode file) => file is RawMap map && map["preset"] is not null ? Root : StandaloneRoot;
 }

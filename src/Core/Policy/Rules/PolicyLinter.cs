@@ -18,9 +18,14 @@ public static class PolicyLinter
                 approvalRule.Line,
                 $"Requirement {approvalRule.Id} requires approval by {approvalRule.Approval!.Text}, but {denies.Id} (line {denies.Line}) denies the same changes, so "
                     + "approval is never requested."))),
-        .. data.AllowList.SelectMany(entry => data.Rules.Where(rule => IsEntryFullyDenied(rule, entry)).Select(rule => new PolicyDoubt(
-            entry.Line, $"{string.Join(", ", entry.Programs)} is allowed here, but rule {rule.Id} (line {rule.Line}) denies it. The deny rule takes "
-                + "precedence."))),
+        // Denying what a preset allows is how a policy tightens the preset, so only the file's own entries are checked.
+        .. data.AllowList.Where(entry => !entry.IsFromPreset).SelectMany(entry => data.Rules.Where(rule => IsEntryFullyDenied(rule, entry))
+            .Select(rule => new PolicyDoubt(
+                entry.Line, $"{string.Join(", ", entry.Programs)} is allowed here, but rule {rule.Id} "
+                    + $"({(rule.IsFromPreset ? $"from the {data.Preset} preset" : $"line {rule.Line}")}) denies it. The deny rule takes precedence."))),
+        .. data.Rules.Where(rule => !rule.IsFromPreset && data.Rules.Any(other => other.IsFromPreset && other.Id == rule.Id))
+            .Select(rule => new PolicyDoubt(
+                rule.Line, $"Rule {rule.Id} does not replace the {data.Preset} preset's rule with that ID. Both apply. Choose another ID.")),
     ];
 
     /// <summary>

@@ -6,6 +6,21 @@ public sealed record PolicySettings
     /// <summary>The settings of a policy that names no preset and changes no setting.</summary>
     public static PolicySettings Strict { get; } = new();
 
+    /// <summary>Whether proven reads and enforced previews run without approval, unless they can reveal credentials or database contents.</summary>
+    public bool ShouldAutoApproveReads { get; init; }
+
+    /// <summary>Whether a run that requests no approval mode has one approval for all of its steps.</summary>
+    public bool ShouldApproveOnce { get; init; }
+
+    /// <summary>Whether a command that is not on the allow list needs approval instead of being denied.</summary>
+    public bool CanApproveUnknownPrograms { get; init; }
+
+    /// <summary>Whether code that cannot be analyzed needs two approvals instead of being denied.</summary>
+    public bool CanApproveUnanalyzableCode { get; init; }
+
+    /// <summary>Whether one approval is enough for an irreversible step whose programs are all on the allow list.</summary>
+    public bool CanApproveIrreversibleAlone { get; init; }
+
     /// <summary>Whether a change that is started without a ticket gets a generated one.</summary>
     public bool ShouldGenerateTickets { get; init; }
 

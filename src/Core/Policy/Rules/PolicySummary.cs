@@ -20,13 +20,14 @@ public sealed record PolicySummary(
             .Select(p => SummarizeProfile(policy, p))],
         [.. policy.Rules.Select(r => new RuleSummary(
             r.Id, r.Effect switch { RuleEffect.Deny => "deny", RuleEffect.TwoKeys => "two_keys", _ => "approval" }, r.Reason, r.Programs,
-            r.Profiles, r.Line))],
+            r.Profiles, r.IsFromPreset ? policy.PresetLine : r.Line))],
         [.. policy.Requirements.Select(r => new RequirementSummary(r.Id, r.When.Text, r.Zone.Id, r.Approval?.Text, r.Reason, r.Line))],
         [.. policy.Emergencies.Select(e => new EmergencySummary(e.Id, e.OnCallSchedule, e.When.Text, e.MaxHosts, e.Line))],
         policy.BlastThresholds?.High);
 
     private static ProfileSummary SummarizeProfile(PolicyData policy, ProfileRules rules) => new(
-        rules.Profile, rules.Environment, rules.AllowListOnly, rules.RollbackMandatory,
+        rules.Profile, rules.Environment,
+        rules.AllowListOnly && !policy.GetApprovalSettings(rules.Profile).CanApproveUnknownPrograms, rules.RollbackMandatory,
         rules.Environment == TargetEnvironment.Prod && !policy.ShouldAutoApproveReads(rules.Profile),
         policy.BlastThresholds is { } thresholds && (thresholds.Profiles.IsEmpty || thresholds.Profiles.Contains(rules.Profile)));
 }
@@ -47,7 +48,7 @@ public sealed record ProfileSummary(
 /// <param name="Reason">The rule's explanation.</param>
 /// <param name="Programs">The programs that the rule applies to. Empty if it matches commands in another way.</param>
 /// <param name="Profiles">The profiles that the rule applies to. Empty for all profiles.</param>
-/// <param name="Line">The rule's line in the policy.</param>
+/// <param name="Line">The rule's line in the policy, or the line that names the preset which supplies the rule.</param>
 public sealed record RuleSummary(
     string Id, string Effect, string Reason, ImmutableArray<string> Programs, ImmutableArray<EnvironmentProfile> Profiles, int Line);
 

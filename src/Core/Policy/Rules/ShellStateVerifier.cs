@@ -28,7 +28,7 @@ public static class ShellStateVerifier
             if (change is null)
                 continue;
             var reason = $"Step {step.Number} is riskier than planned. Because of the variables or working directory set by earlier steps, it {change}.";
-            return new PolicyDecision { Verdict = Verdict.Deny, Reason = reason, Rules = [new RuleHit(RuleId, reason)], Revision = data.Revision };
+            return new() { Verdict = Verdict.Deny, Reason = reason, Rules = [new RuleHit(RuleId, reason)], Revision = data.DecisionRevision };
         }
 
         return null;

@@ -80,7 +80,7 @@ public static class CommandRechecker
         questions.Select(question => PolicyEvaluator.Evaluate(question, policy)).MaxBy(DecisionStrictnessComparer.GetStrictnessLevel);
 
     private static PolicyDecision ToDenial(RuleHit hit, PolicyData policy) =>
-        new() { Verdict = Verdict.Deny, Reason = hit.Reason, Rules = [hit], Revision = policy.Revision };
+        new() { Verdict = Verdict.Deny, Reason = hit.Reason, Rules = [hit], Revision = policy.DecisionRevision };
 
     private static PolicyDecision CreateDenial(StepCheckRequest request, PolicyDecision current, bool isCausedByValues) =>
         isCausedByValues ? CreateValueDenial(current) : current with

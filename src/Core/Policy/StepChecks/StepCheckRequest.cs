@@ -54,5 +54,5 @@ public sealed record StepCheckRequest
     public bool HasLookup { get; init; }
 
     // Compare by prefix: with an external evaluator the revision names both policies, and only the built-in one is available here.
-    internal bool HasPolicyChanged => !Plan.PolicyRevision.StartsWith(Policy.Revision, StringComparison.Ordinal);
+    internal bool HasPolicyChanged => !Plan.PolicyRevision.StartsWith(Policy.DecisionRevision, StringComparison.Ordinal);
 }

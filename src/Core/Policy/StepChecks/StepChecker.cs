@@ -110,5 +110,5 @@ public static class StepChecker
         deniedStep == nextStep ? "" : $"No change was made, because step {deniedStep} can no longer run. ";
 
     private static StepCheckResult.Denied Deny(StepCheckRequest request, RuleHit rule, string reason) =>
-        new(new() { Verdict = Verdict.Deny, Reason = reason, Rules = [rule], Revision = request.Policy.Revision });
+        new(new() { Verdict = Verdict.Deny, Reason = reason, Rules = [rule], Revision = request.Policy.DecisionRevision });
 }

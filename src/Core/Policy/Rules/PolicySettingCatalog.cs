@@ -1,0 +1,45 @@
+using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Schema;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>Defines the fields under <c>settings</c>. Each has a strict and a relaxed value.</summary>
+public static class PolicySettingCatalog
+{
+    private static readonly Setting[] All =
+    [
+        new("reads", "approval_in_prod", "automatic", "Whether proven reads and enforced previews run without approval.",
+            s => s.ShouldAutoApproveReads, (s, value) => s with { ShouldAutoApproveReads = value }),
+        new("approvals", "per_step_in_prod", "once_per_run", "How often a run asks for approval if it requests no approval mode.",
+            s => s.ShouldApproveOnce, (s, value) => s with { ShouldApproveOnce = value }),
+        new("unknown_programs", "deny", "one_approval", "What happens to a command that is not on the allow-list.",
+            s => s.CanApproveUnknownPrograms, (s, value) => s with { CanApproveUnknownPrograms = value }),
+        new("unanalyzable_code", "deny", "two_approvals", "What happens to code that Cavra cannot analyze.",
+            s => s.CanApproveUnanalyzableCode, (s, value) => s with { CanApproveUnanalyzableCode = value }),
+        new("changes_without_rollback", "two_approvals", "one_approval", "What an irreversible step needs in prod if its programs are known.",
+            s => s.CanApproveIrreversibleAlone, (s, value) => s with { CanApproveIrreversibleAlone = value }),
+        new("missing_ticket", "refuse", "generate", "What happens to a change that is started without a ticket.",
+            s => s.ShouldGenerateTickets, (s, value) => s with { ShouldGenerateTickets = value }),
+        new("prod_only_runbooks", "prod-critical", "prod-standard", "The default profile of a runbook that can run only in prod.",
+            s => s.IsCriticalProfileExplicit, (s, value) => s with { IsCriticalProfileExplicit = value }),
+    ];
+
+    internal static ObjectShape Shape { get; } = new("Overrides single settings of the preset. Requires a preset.",
+        [.. All.Select(s => new FieldShape(s.Name, new ChoiceShape(s.Description, s.StrictValue, s.RelaxedValue)))]);
+
+    /// <summary>Returns each setting's name and value, as they are written in a policy file.</summary>
+    public static ImmutableArray<(string Name, string Value)> ListValues(PolicySettings settings) =>
+        [.. All.Select(s => (s.Name, s.IsRelaxed(settings) ? s.RelaxedValue : s.StrictValue))];
+
+    /// <summary>Returns the settings with the values that a validated file sets.</summary>
+    internal static PolicySettings ApplyOverrides(PolicySettings settings, RawMapReader file) =>
+        All.Aggregate(settings, (result, s) =>
+            file.GetMap("settings")?.GetString(s.Name) is { } value ? s.WithRelaxed(result, value == s.RelaxedValue) : result);
+
+    internal static bool IsAtLeastAsStrict(PolicySettings settings, PolicySettings other) =>
+        Array.TrueForAll(All, s => !s.IsRelaxed(settings) || s.IsRelaxed(other));
+
+    private sealed record Setting(
+        string Name, string StrictValue, string RelaxedValue, string Description,
+        Func<PolicySettings, bool> IsRelaxed, Func<PolicySettings, bool, PolicySettings> WithRelaxed);
+}
