@@ -14,6 +14,7 @@ using Cavra.Actors.Cli.Dev.StaticConsole;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Dev.Verify;
 using Cavra.Actors.Cli.Evidence;
+using Cavra.Actors.Cli.Help;
 using Cavra.Actors.Cli.Hooks;
 using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Investigations;
@@ -107,7 +108,8 @@ internal static class CliApplication
         }
         catch (CliFailureException failure)
         {
-            await context.Error.WriteLineAsync("cavra: error: " + TerminalTextEscaper.EscapeMultiline(failure.Message));
+            var message = new ManualLinks(context, result).ReplacePaths(failure.Message);
+            await context.Error.WriteLineAsync("cavra: error: " + TerminalTextEscaper.EscapeMultiline(message));
             return failure.ExitCode;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -132,7 +134,7 @@ internal static class CliApplication
         // Avoid `RootCommand`, which would show the executable's file name in every usage line.
         var root = new Command("cavra", "Cavra runs operational runbooks safely, with policy checks, approvals, rollback and signed evidence.")
         {
-            new HelpOption { Action = new GroupedHelpAction() },
+            new HelpOption { Action = new GroupedHelpAction(context) },
             new VersionOption { Action = new PrintVersionAction() },
         };
         var selected = Array.FindAll(TopLevelCommands, command => command.Name == firstArgument);

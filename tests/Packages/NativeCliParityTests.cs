@@ -91,7 +91,7 @@ public sealed class NativeCliParityTests(BuiltPackagesFixture packages)
 
             each() {
               same "$@" --help
-              for verb in $("$lib/cavra" "$@" --help | sed -n -E '/^Commands:|COMMANDS$/,/^$/s/^  ([a-z][a-z-]*).*/\1/p'); do each "$@" "$verb"; done
+              for verb in $("$lib/cavra" help "$@" --all | sed -n -E '/^Commands:|COMMANDS$/,/^$/s/^  ([a-z][a-z-]*).*/\1/p'); do each "$@" "$verb"; done
             }
             each
             echo "$commands commands, $different different"

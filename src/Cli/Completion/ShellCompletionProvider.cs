@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
+using Cavra.Actors.Cli.Help;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Completion;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Help;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
@@ -39,6 +40,7 @@ internal static class HookSecretCommand
         if (call.Printer.IsJson || saved.GetText("secret") is not { Length: > 0 } secret)
             return;
         call.Printer.PrintLine($"secret       {secret}");
-        call.Printer.PrintStatus("The secret will not be shown again. Add it to your alert provider as described in docs/guides/webhooks.md.");
+        call.Printer.PrintStatus(new ManualLinks(call.Context, call.Parsed).ReplacePaths(
+            "The secret will not be shown again. To add it to your alert provider, see docs/guides/webhooks.md"));
     }
 }

@@ -38,7 +38,7 @@ internal static class CommandAliases
     internal static IReadOnlyList<string> ExpandArguments(Command root, IReadOnlyList<string> args) => args switch
     {
         [] => ["--help"],
-        ["help", ..] => [.. args.Skip(1), "--help"],
+        ["help", ..] => [.. args.SkipWhile(word => word == "help"), "--help"],
         ["do" or "exec", ..] => DoArgumentSplitter.InsertSeparator(root.Subcommands.First(c => c.Name == "do"), args),
         [var noun, ReplaceAlias, ..] when !args.Contains(ReplaceOption) && CanReplace(root, noun) => [.. args, ReplaceOption],
         [var noun, "edit", ..] when args.Contains(ReplaceOption) && CanReplace(root, noun) => [noun, ReplaceAlias, .. args.Skip(2)],

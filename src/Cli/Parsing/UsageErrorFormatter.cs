@@ -11,7 +11,8 @@ internal static partial class UsageErrorFormatter
     internal static IReadOnlyList<string> GetErrors(ParseResult result)
     {
         var command = result.CommandResult.Command;
-        if (result.Action is { ClearsParseErrors: true }) return [];
+        var isUnknownHelpTopic = result.CommandResult.Parent is null && result.UnmatchedTokens is [[not '-', ..], ..];
+        if (result.Action is { ClearsParseErrors: true } && !isUnknownHelpTopic) return [];
         // An unknown command or option causes most of the parser's other errors, so report only the first one.
         if (command.Subcommands.Any(c => !c.Hidden) && result.UnmatchedTokens is [var word, ..] && !word.StartsWith('-'))
             return [$"unknown command '{word}' for '{FormatCommand(result)}'.{FormatSuggestion(SuggestCommand(result, word))}"];

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Help;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Testing.Documents;
+using static Cavra.Actors.Cli.Help.CommandHelpWriter;
 
 namespace Cavra.Actors.Cli.Tests.Terminal;
 
@@ -8,8 +10,6 @@ namespace Cavra.Actors.Cli.Tests.Terminal;
 public sealed class CliPageTests
 {
     private const string TableHeader = "| Argument or option | Description |\n|---|---|\n";
-
-    private static readonly string[] ConnectionOptions = ["--context", "--api", "--token", "--as"];
 
     [Fact]
     public void CliReferencePage_MatchesCommandDefinitions()
@@ -25,7 +25,7 @@ public sealed class CliPageTests
             This page lists every `cavra` command. Add `--help` to a command to see the same information in your terminal.
 
             ```sh
-            {string.Join('\n', GroupedHelpAction.Examples)}
+            {string.Join('\n', CommandExamples.ForCommand(root, ""))}
             ```
 
             In a source checkout, run the `./cavra` script instead. It adds the development commands `test`, `bench`, `simulate` and `package`.
@@ -47,12 +47,6 @@ public sealed class CliPageTests
         GeneratedDocument.CompareOrWrite("docs/reference/cli.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
-    private static bool IsConnectionOption(Command command, Option option) =>
-        ConnectionOptions.Contains(option.Name, StringComparer.Ordinal) && command.Options.Any(o => o.Name == "--api");
-
-    private static bool IsOutputOption(Command command, Option option) =>
-        option.Name is "--output" or "--json" or "--jq" && command.Options.Any(o => o.Name == "--jq");
-
     private static void AppendCommand(StringBuilder page, Command command, string path)
     {
         page.Append(path.Count(c => c == ' ') == 1 ? "\n### " : "\n#### ").Append(path).Append('\n');
@@ -66,6 +60,8 @@ public sealed class CliPageTests
             page.Append(CultureInfo.InvariantCulture, $"\n```text\nUsage: {path}{arguments}{(options.Count > 0 ? " [options]" : "")}\n```\n");
         }
 
+        if (command.Subcommands.Count == 0 && CommandExamples.ForCommand(command, path["cavra ".Length..]) is [var example, ..] && example != path)
+            page.Append("\nExample: `").Append(example).Append("`\n");
         var rows = command.Arguments.Select(a => FormatRow(a.Name, a.Description))
             .Concat(options.Where(o => !IsConnectionOption(command, o) && !IsOutputOption(command, o)).Select(FormatRow))
             .ToList();
