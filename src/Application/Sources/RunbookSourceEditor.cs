@@ -18,7 +18,7 @@ public sealed class RunbookSourceEditor(
     private static readonly RegistryMessages Messages = new(
         "a repository", "Repository", RunbookSource.MaxSourcesPerTenant,
         (ApiError.SourcesFull, $"The limit of {RunbookSource.MaxSourcesPerTenant} repositories has been reached."),
-        "Another request is changing the repositories. Reload them");
+        "Someone else changed the list of Git repositories at the same time. Reload it");
 
     /// <summary>Adds or replaces a source. An existing source keeps its push webhook URL.</summary>
     public Task<EditResult<RunbookSource>> PutSourceAsync(RunbookSource requested, ChangeAuthor author) =>

@@ -44,8 +44,7 @@ internal sealed partial class RunbookCatalogGrain
                 [],
                 Refusal.Create(
                     ApiError.RunbookUsed,
-                    $"Runbook {id} cannot be deleted because runs refer to it. To hide the runbook and prevent new runs, archive it with `cavra runbook "
-                        + "retire`.")
+                    $"Runbook {id} cannot be deleted because runs refer to it. To hide the runbook and prevent new runs, archive it instead.")
             );
         if (outcome != AppendOutcome.Committed)
         {

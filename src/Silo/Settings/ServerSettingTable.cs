@@ -31,7 +31,7 @@ public static class ServerSettingTable
     public static readonly Setting RedactionPatterns = new("REDACTION:PATTERNS", "", "a path",
         "File with additional patterns to mask in output (docs/reference/redaction.md). Also applies to workers.");
     public static readonly Setting Jwks = new("JWKS", "", "a file or URL",
-        "The identity provider's JWT signing keys. Also set this option on silos. Default: the development identity provider in the data directory.");
+        "The identity provider's JWT signing keys. Set the same value on every server, including those that run only `cavra-silo`. Default: the development identity provider in the data directory.");
 
     /// <summary>All settings in this table, in declaration order.</summary>
     public static IReadOnlyList<Setting> All { get; } = Setting.GetDeclaredSettings(typeof(ServerSettingTable));

@@ -133,7 +133,7 @@ public static class SiloSettingTable
         "Certificate (PEM) for mutual TLS between servers, valid for server and client authentication. Required for non-loopback addresses.");
     public static readonly Setting ClusterKey = new("CLUSTER:TLS:KEY", "", "a path", "Private key (PEM) for the cluster certificate.");
     public static readonly Setting ClusterAuthority = new("CLUSTER:TLS:CA", "", "a path",
-        "CA certificate (PEM) that signs cluster certificates. Never give a cluster certificate to a worker: it grants full access to the cluster.");
+        "CA certificate (PEM) that signs the certificates with which Cavra's servers authenticate each other. Never give one to a worker: it grants full access to all servers.");
     public static readonly Setting<bool> AllowPlainTcp = Setting.DefineBoolean("CLUSTER:PLAIN",
         "Allows unencrypted TCP between servers. Use only on networks that are already encrypted.");
     public static readonly Setting<bool> AcceptWorkers = Setting.DefineBoolean("CLUSTER:ACCEPT_WORKERS",

@@ -103,7 +103,7 @@ public sealed class RollingUpdatePlanTests
     }
 
     [Theory]
-    [InlineData("{name: A, command: [echo, '{{host.name}}']}", "steps[0].command", "can only be used in the nested `steps`")]
+    [InlineData("{name: A, command: [echo, '{{host.name}}']}", "steps[0].command", "is set only during a rolling update")]
     [InlineData("{name: A, steps: [{name: B, command: [df]}]}", "steps[0]", "requires hosts")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, comand: [df]}]}", "steps[0].steps[0]", "")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, hosts: web, command: [echo, '{{inputs.x}}']}]}", "steps[0].steps[0].command", "not declared")]

@@ -11,7 +11,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
 {
     public const string BasePath = DrillEndpoints.BasePath + "/acknowledgements/audit-delivery";
 
-    private const string DryRunDescription = "Report the planned actions without performing them (default: true, unless execute is true)";
+    private const string DryRunDescription = "Report the planned actions without performing them. To perform them, set this to false or set execute to true";
 
     public void Map(IEndpointRouteBuilder routes)
     {

@@ -28,7 +28,7 @@ internal static class AutomaticRollbackRule
         var hit = action is null
             ? new RuleHit(AllowedRule, "Allowed: the rollback restores only the Kubernetes objects that the step changed.")
             : new RuleHit(IrreversibleRule,
-                $"'rollback: auto' cannot undo '{action}'. Replace it with 'irreversible: true', or write a rollback command.");
+                $"'rollback: auto' cannot undo '{action}'. Write a rollback command instead, or set 'irreversible: true'.");
         var verdict = action is null ? Verdict.Allow : Verdict.Deny;
         return new() { Verdict = verdict, Rules = [hit], Reason = hit.Reason, Revision = request.Policy.DecisionRevision };
     }

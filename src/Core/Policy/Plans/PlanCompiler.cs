@@ -59,7 +59,8 @@ public static class PlanCompiler
         problems.AddRange(PlanValidator.ValidateSteps(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
             problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
-                "A step's approval requirements are too complex to combine into one approval rule."));
+                "A step's approval requirements are too complex to combine into one approval rule. "
+                    + "Name fewer approver groups in the step, or in the policy requirements that match it."));
         var plan = AssemblePlan(request, profile, mode, steps, problems, interner);
         return new CompiledPlan(plan, [.. problems])
         {

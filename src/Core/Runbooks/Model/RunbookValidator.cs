@@ -234,7 +234,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
     }
 
     private string FormatUnknownInputError(string name) => name.StartsWith(StepWave.HostPrefix, StringComparison.Ordinal)
-        ? $"{{{{{name}}}}} can only be used in the nested `{StepWave.Field}` of a rolling update."
+        ? $"{{{{{name}}}}} is set only during a rolling update. Move this step into the `{StepWave.Field}` list of a step that has `hosts`."
         : name.StartsWith(EnvironmentValue.InputNamePrefix, StringComparison.Ordinal)
         ? $"The value {name[EnvironmentValue.InputNamePrefix.Length..]} is not defined under `values`."
             + (SpellingSuggester.FindClosestMatch(name, _inputNames) is { } closestValue

@@ -42,7 +42,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         if (!request.IsResourceRequest)
         {
             return !request.IsMutating && InformationalPaths.Contains(request.Path.Split('/')[1]) ? request
-                : throw new KubernetesRefusalException($"'{request}' is not allowed. Apart from resources, steps can read only discovery, version, health and metrics paths");
+                : throw new KubernetesRefusalException($"'{request}' is not allowed. A step can access Kubernetes objects, and read the API server's discovery, version, health and metrics paths");
         }
 
         if ((FindModeViolation(request) ?? FindNamespaceViolation(request)) is { } violation)

@@ -38,7 +38,7 @@ public static class ChannelCloseReasons
     [
         new(1000, Replaced, "The worker opened a new channel, or another machine is using the same certificate and name."),
         new(1000, Unregistered, "The worker unregistered."),
-        new(1000, Lost, "The server received nothing from the worker for four ping intervals."),
+        new(1000, Lost, "The server received nothing from the worker for too long (20 seconds by default)."),
         new(1000, UnknownChannel, "The server restarted and no longer recognizes this channel."),
         new(1000, SendQueueFull, "The worker is not reading the messages that the server sends to it."),
         new(1000, Unavailable, "The server was unable to save the worker's reports for one minute."),
