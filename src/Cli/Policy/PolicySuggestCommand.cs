@@ -5,12 +5,32 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Policy;
 
-/// <summary>Implements <c>cavra policy suggest</c>, which prints the policy entries that a runbook needs and can propose them.</summary>
+/// <summary>Implements <c>cavra policy suggest</c>, which prints the policy entries that commands need and can propose them.</summary>
 internal sealed class PolicySuggestCommand(CliContext context)
 {
-    private readonly Argument<string> _runbook = new("RUNBOOK") { Description = "Runbook ID, or the path of a runbook file" };
-    private readonly Option<string> _profile = new("--profile", "-p") { Description = "Environment profile", HelpName = "PROFILE", Required = true };
-    private readonly Option<string[]> _input = new("--input", "-i") { Description = "Runbook input (repeatable)", HelpName = "NAME=VALUE" };
+    internal const string ApiPath = "/api/v1/policy/suggest";
+
+    private readonly Argument<string?> _runbook = new("RUNBOOK")
+    {
+        Description = "Runbook ID, or the path of a runbook file or of any Markdown page",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private readonly Option<string> _profile = new("--profile", "-p")
+    {
+        Description = "Environment profile",
+        HelpName = "PROFILE",
+        DefaultValueFactory = _ => "prod-standard",
+    };
+    private readonly Option<string[]> _hosts = new("--hosts") { Description = "Hosts that the command or page runs on (repeatable)", HelpName = "HOSTS" };
+    private readonly Option<string?>[] _commandOptions =
+    [
+        new("--command") { Description = "Command to allow, instead of a runbook", HelpName = "TEXT" },
+        new("--rollback") { Description = "Rollback of the command, which must also be allowed", HelpName = "COMMAND" },
+        new("--become") { Description = "User that the command or page runs as", HelpName = "USER" },
+        new("--cluster") { Description = "Kubernetes cluster that the command or page uses", HelpName = "NAME" },
+        new("--namespace") { Description = "Default Kubernetes namespace of the command", HelpName = "NAME" },
+    ];
+    private readonly Option<string[]> _input = new("--input", "-i") { Description = "Runbook input, or the value of a page's placeholder (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<bool> _propose = new("--propose") { Description = "Submit the suggested rules as a policy proposal, which another admin must accept" };
     private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason for the policy change (used with --propose)", HelpName = "TEXT" };
 
@@ -24,19 +44,27 @@ internal sealed class PolicySuggestCommand(CliContext context)
     {
         var suggest = new PolicySuggestCommand(context);
         suggest._profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
-        return new Command("suggest", "Suggest the minimal policy rules needed to allow a runbook's commands\n"
+        var command = new Command("suggest", "Suggest the minimal policy rules needed to allow a runbook, a page or a command\n"
             + "Exit codes: 0 (success), 1 (adding policy rules cannot fix a problem, or a rule leaves an argument open), 2 (usage error).")
         {
-            suggest._runbook, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason,
-        }.WithApiHandler(context, "admin", suggest.RunAsync);
+            suggest._runbook, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason, suggest._hosts,
+        };
+        foreach (var option in suggest._commandOptions) command.Add(option);
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(suggest._runbook) is null == result.GetValue(suggest._commandOptions[0]) is null)
+                result.AddError("Specify either RUNBOOK or --command TEXT.");
+        });
+        return command.WithApiHandler(context, "admin", suggest.RunAsync);
     }
 
-    private async Task<int> RunAsync(ApiCommandContext call)
+    /// <summary>Prints a suggestion with its scope and remaining problems, and returns the exit code.</summary>
+    /// <param name="proposalReason">The reason with which to propose the suggestion, or null to only print it.</param>
+    internal static async Task<int> PrintAndProposeAsync(ApiCommandContext call, JsonElement suggestion, string? proposalReason)
     {
-        var suggestion = await RequestSuggestionAsync(call);
         var problems = suggestion.GetItems("problems").Select(ApiJsonExtensions.ToDisplayString).ToList();
         var hasAddition = suggestion.GetText("addition").Length > 0;
-        var shouldPropose = hasAddition && call.GetValue(_propose);
+        var shouldPropose = hasAddition && proposalReason is not null;
         // With --propose, the JSON output is the proposal.
         if (!call.Printer.IsJson && hasAddition)
             call.Printer.WriteLines(suggestion.GetText("addition"));
@@ -46,21 +74,36 @@ internal sealed class PolicySuggestCommand(CliContext context)
             call.Printer.PrintStatus("also allows: " + ApiJsonExtensions.ToDisplayString(use));
         foreach (var problem in problems)
             call.Printer.PrintStatus("problem: " + problem);
-        if (shouldPropose)
-            await PolicyProposalCommands.ProposePolicyAsync(call, suggestion.GetProperty("data").GetString()!,
-                call.GetValue(_reason) ?? $"Allow the commands of {suggestion.GetText("runbook_id")} in {call.GetValue(_profile)}");
+        if (shouldPropose) await PolicyProposalCommands.ProposePolicyAsync(call, suggestion.GetProperty("data").GetString()!, proposalReason);
         return problems.Count == 0 ? ExitCodes.Ok : ExitCodes.Failed;
+    }
+
+    private async Task<int> RunAsync(ApiCommandContext call)
+    {
+        var suggestion = await RequestSuggestionAsync(call);
+        var subject = call.GetValue(_runbook) is { } runbook ? "the commands of " + Path.GetFileName(runbook) : "an ad hoc command";
+        var reason = call.GetValue(_reason) ?? $"Allow {subject} in {call.GetValue(_profile)}";
+        return await PrintAndProposeAsync(call, suggestion, call.GetValue(_propose) ? reason : null);
     }
 
     private async Task<JsonElement> RequestSuggestionAsync(ApiCommandContext call)
     {
-        var runbook = call.GetValue(_runbook)!;
-        var isFile = !runbook.StartsWith("rb-", StringComparison.Ordinal) || File.Exists(Path.GetFullPath(runbook, context.CurrentDirectory));
-        var draft = isFile ? await PolicyCommands.ReadTextFileAsync(context, runbook, call.CancellationToken) : null;
+        var runbook = call.GetValue(_runbook);
+        var isFile = runbook is not null && (runbook.AsSpan().ContainsAny('.', '/') || File.Exists(Path.GetFullPath(runbook, context.CurrentDirectory)));
+        var draft = isFile ? await PolicyCommands.ReadTextFileAsync(context, runbook!, call.CancellationToken) : null;
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, isFile ? null : runbook, call.GetValue(_input) ?? []);
-        return await call.Api.PostAsync("/api/v1/policy/suggest", json =>
+        return await call.Api.PostAsync(ApiPath, json =>
         {
-            json.WriteString(isFile ? "draft" : "runbook_id", draft ?? runbook);
+            if (runbook is not null) json.WriteString(isFile ? "draft" : "runbook_id", draft ?? runbook);
+            foreach (var option in _commandOptions.Where(option => call.GetValue(option) is not null))
+                json.WriteString(option.Name[2..], call.GetValue(option));
+            if (call.GetValue(_hosts) is [_, ..] hosts)
+            {
+                json.WriteStartArray("hosts");
+                foreach (var host in hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries))) json.WriteStringValue(host);
+                json.WriteEndArray();
+            }
+
             json.WriteString("environment_profile", call.GetValue(_profile));
             json.WriteStartArray("read_only");
             foreach (var words in call.GetValue(_readOnly) ?? [])

@@ -35,6 +35,10 @@ public sealed class PolicySuggesterTests
     [InlineData("wget -q \"https://repo/$file\"", "wget -q \"${url}https://repo/\"")]
     [InlineData("wget -q \"https://repo/$file\"", "wget -q https://repo/$file")]
     [InlineData("zpool scrub \"$pool\"", "zpool scrub -s")]
+    [InlineData("/opt/shop/bin/clear-cache --all", "/tmp/clear-cache --all")]
+    [InlineData("/opt/shop/bin/clear-cache --all", "/opt/shop/bin/ls")]
+    [InlineData("/opt/shop/bin/clear-cache --all", "clear-cache --all")]
+    [InlineData("./tool run", "./tool purge")]
     [InlineData("logger '' 1.50 null ~ 'a\"b\nc'", "logger other")]
     public void Suggest_Accepted_AllowsTheCommandAndNotItsNeighbor(string script, string other)
     {
@@ -73,7 +77,6 @@ public sealed class PolicySuggesterTests
     [Theory]
     [InlineData("ls", null)]
     [InlineData("rm -r /etc", "destructive.root")]
-    [InlineData("/opt/tool status", "/opt/tool status is not on the allow-list")]
     [InlineData("curl http://web:80/", "add web:80 to the step's `network`")]
     public void Suggest_NoEntryWouldHelp_AddsNothing(string script, string? denial)
     {
@@ -114,6 +117,22 @@ public sealed class PolicySuggesterTests
 
         suggestion.Denials.ShouldBeEmpty();
         GetOutcome(CreateRequest(suggestion.Policy!, FormatScriptStep("ceph status; zfs list"))).ShouldBe("approval");
+    }
+
+    [Theory]
+    [InlineData("preset: team")]
+    [InlineData("preset: strict\nallow:\n  - {programs: [ceph]}\n")]
+    public void Suggest_OwnScriptUnderPreset_AddsOneLineToTheShortFile(string text)
+    {
+        const string Entry = "  - {programs: [\"/opt/shop/ls\"], arguments: [[]], profiles: [prod-standard]}\n";
+
+        var suggestion = Suggest(PolicyData.Load(text, out _)!, "/opt/shop/ls; uptime");
+
+        suggestion.Addition.ShouldBe("allow:\n" + Entry);
+        suggestion.Denials.ShouldBeEmpty();
+        suggestion.AlsoAllows.ShouldContain(use => use.StartsWith("Whatever file is at /opt/shop/ls.", StringComparison.Ordinal));
+        suggestion.Policy!.Text.ShouldContain(Entry);
+        suggestion.Policy.Text.Split('\n').Length.ShouldBeLessThan(7);
     }
 
     private static PolicySuggestion Suggest(PolicyData policy, string script, params string[] readOnly) =>

@@ -31,10 +31,9 @@ internal static class CommandRuleMatcher
     /// <summary>Returns whether the entry would allow the command if the step listed the hosts that the command connects to.</summary>
     public static bool IsAllowedIgnoringHosts(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         (entry.Profiles.IsEmpty || entry.Profiles.Contains(question.Profile))
-        && entry.Programs.Contains(command.Program)
+        && NamesProgram(data, entry, command)
         && (!entry.StepShell || command.Origin == CommandOrigin.StepShell)
         && (entry.Accounts.IsEmpty || RunsAsAnyAccount(entry.Accounts, command))
-        && IsTrustedProgramPath(data, command.Path)
         && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command)))
         && entry.Tool?.MatchesArguments(command.Arguments) != false
         && (entry.Arguments.IsEmpty || entry.Arguments.Any(patterns => ArgumentPatternMatcher.Matches(patterns, command.Arguments)))
@@ -53,6 +52,11 @@ internal static class CommandRuleMatcher
         !question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments)
         || data.AllowList.Any(e => !e.IsReadOnly && e.Arguments.IsEmpty && e.Programs.Contains(command.Program)
             && (e.Profiles.IsEmpty || e.Profiles.Contains(question.Profile)));
+
+    /// <summary>An entry with <c>arguments</c> can also name one file by its path, which does not make the rest of its folder trusted.</summary>
+    private static bool NamesProgram(PolicyData data, AllowListEntry entry, AnalyzedCommand command) =>
+        (entry.Programs.Contains(command.Program) && IsTrustedProgramPath(data, command.Path))
+        || (!entry.Arguments.IsEmpty && entry.Programs.Contains(command.Path));
 
     /// <summary>
     /// Returns whether a program path is trusted. A bare name is resolved through the worker's fixed <c>PATH</c>. Any other path must be

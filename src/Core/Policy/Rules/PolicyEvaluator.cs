@@ -227,6 +227,9 @@ public static class PolicyEvaluator
             return question.IsOnHosts
                 ? "Policy does not recognize these sudo or doas options. Set become: USER on the step instead."
                 : "Steps on the worker run as unprivileged users. For a step on inventory hosts, set become: root.";
+        if (!CommandRuleMatcher.IsTrustedProgramPath(data, command.Path))
+            return "Its folder is not one of the policy's `trusted_folders`. To allow it, add an `allow` entry with its path and `arguments`, "
+                + "which `cavra policy suggest` writes for you.";
         if (data.AllowList.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
         if (entry.Tool is not null && !command.AppearsReadOnly)

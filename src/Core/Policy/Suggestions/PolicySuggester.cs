@@ -32,7 +32,8 @@ public static class PolicySuggester
         var profile = plan.EnvironmentProfile;
         var questions = plan.Steps.Where(step => step is { Omitted: null, Ask: null }).SelectMany(step => ListQuestions(step, profile)).ToList();
         var commands = questions.SelectMany(q => q.Question.AnalyzeCommand(active).Commands).ToList();
-        var reads = commands.Where(c => !c.AppearsReadOnly && readOnlyCommands.Any(prefix => StartsWithWords(c, prefix)))
+        var reads = commands.Where(c => !c.AppearsReadOnly && CommandRuleMatcher.IsTrustedProgramPath(active, c.Path))
+            .Where(c => readOnlyCommands.Any(prefix => StartsWithWords(c, prefix)))
             .Select(c => (c.Program, Pattern: CreatePattern(c))).Where(t => t.Pattern is not null).Select(t => (t.Program, Pattern: t.Pattern!))
             .Distinct().ToList();
         var tools = reads.GroupBy(t => t.Program, t => t.Pattern).Select(group => PolicyTextEditor.FormatTool(group.Key, group, profile)).ToList();
@@ -115,9 +116,13 @@ public static class PolicySuggester
         // Policy cannot see what sudo runs if it does not understand the options.
         if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
             return null;
-        var entry = new AllowListEntry([command.Program], [], command.Origin == CommandOrigin.StepShell, [question.Profile])
+        // A file outside the trusted folders is allowed by its path. Its name says nothing about what it does.
+        var isOwnFile = !CommandRuleMatcher.IsTrustedProgramPath(data, command.Path);
+        if (isOwnFile && (IsPlaceholder(command.Path) || command.Path.AsSpan().ContainsAny("*?$")))
+            return null;
+        var entry = new AllowListEntry([isOwnFile ? command.Path : command.Program], [], command.Origin == CommandOrigin.StepShell, [question.Profile])
         {
-            IsReadOnly = command.AppearsReadOnly,
+            IsReadOnly = command.AppearsReadOnly && !isOwnFile,
             Accounts = command.BecomeUser is { } account ? [account] : [],
         };
         if (canLimitArguments && !entry.StepShell)

@@ -12,6 +12,8 @@ internal static class SuggestionScopeDescriber
         IReadOnlyList<AllowListEntry> entries, IEnumerable<(string Program, string Pattern)> reads, EnvironmentProfile profile) =>
     [
         .. entries.SelectMany(DescribeEntry),
+        .. entries.Select(entry => entry.Programs[0]).Where(program => program.Contains('/', StringComparison.Ordinal)).Distinct(StringComparer.Ordinal)
+            .Select(path => $"Whatever file is at {path}{(path[0] == '/' ? "" : ", in any working directory")}. Cavra does not check its content."),
         .. entries.SelectMany(ListInterpreterCalls).Select(call => $"`{call}` with any program on standard input."),
         .. reads.Where(read => read.Pattern.Split(' ').Contains(DeclaredTool.AnyOperand))
             .Select(read => $"`{read.Program} {read.Pattern}` with any operand in place of each *, as a read-only command."),
@@ -32,7 +34,7 @@ internal static class SuggestionScopeDescriber
 
     /// <summary>Returns the calls in which an interpreter has no script argument. An entry cannot restrict their input.</summary>
     private static IEnumerable<string> ListInterpreterCalls(AllowListEntry entry) =>
-        entry.Programs[0].TrimEnd(".0123456789".ToCharArray()) is "python" or "perl" or "ruby" or "node" or "php" or "lua" or "tclsh" or "pwsh"
+        entry.Programs[0].Split('/')[^1].TrimEnd(".0123456789".ToCharArray()) is "python" or "perl" or "ruby" or "node" or "php" or "lua" or "tclsh" or "pwsh"
             ? entry.Arguments.Where(patterns => patterns.TakeWhile(p => p != "-").All(p => p is ['-', not ('v' or 'V')]))
                 .Select(patterns => Format(entry, patterns))
             : [];
