@@ -7,8 +7,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// Writes RFC 9457 problem details with this API's extension members: <c>code</c>, <c>trace_id</c>, <c>errors</c>, <c>rules</c> and
-/// <c>problems</c>.
+/// Writes RFC 9457 problem details with this API's extension members: <c>code</c>, <c>trace_id</c>, <c>next_step</c>, <c>errors</c>,
+/// <c>rules</c> and <c>problems</c>.
 /// </summary>
 internal static class ProblemResponseWriter
 {
@@ -60,6 +60,7 @@ internal static class ProblemResponseWriter
         json.WriteString("detail", refusal.Detail);
         json.WriteString("code", refusal.Code);
         json.WriteString("trace_id", RequestTrace.GetOrCreate(context).TraceId);
+        if (ApiNextSteps.ForHttp(refusal) is { } nextStep) json.WriteString("next_step", nextStep);
         if (status == 400 || refusal.Errors.Count > 0) WriteFieldErrors(json, refusal);
         if (!refusal.Rules.IsDefaultOrEmpty)
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Security.Cryptography;
 using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Wire;
 using ModelContextProtocol.Protocol;
 
@@ -56,6 +57,7 @@ internal static class ToolResultFactory
         }
 
         if (CloneProperty(problem, "session_id") is { } sessionId) error["run"] = sessionId;
+        if (ApiNextSteps.ForMcp(problem["code"]?.GetValue<string>()) is { } nextStep) error["next_step"] = nextStep;
 
         var result = FromText(error.ToJsonString(ReadableJsonOptions));
         result.IsError = true;

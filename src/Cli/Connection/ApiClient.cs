@@ -80,7 +80,7 @@ internal sealed class ApiClient : IDisposable
     internal async Task<byte[]> GetBytesAsync(string path, CancellationToken cancellationToken)
     {
         var (status, body) = await SendForBytesAsync(HttpMethod.Get, path, null, null, cancellationToken);
-        return IsSuccess(status) ? body : throw ApiErrorTranslator.ToException(status, body, Target);
+        return IsSuccess(status) ? body : throw ApiErrorTranslator.ToException(status, body);
     }
 
     /// <summary>
@@ -96,7 +96,7 @@ internal sealed class ApiClient : IDisposable
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (!IsSuccess(response.StatusCode))
                 throw ApiErrorTranslator.ToException(
-                    response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), Target);
+                    response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
             await using var file = openDestination();
             await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);
             var buffer = new byte[64 << 10];
@@ -130,7 +130,7 @@ internal sealed class ApiClient : IDisposable
                 using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
                 if (!IsSuccess(response.StatusCode))
                     throw ApiErrorTranslator.ToException(
-                    response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), Target);
+                    response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
                 if (response.StatusCode != HttpStatusCode.PartialContent) destination.SetLength(0);
                 await response.Content.CopyToAsync(destination, cancellationToken);
             }
@@ -198,7 +198,7 @@ internal sealed class ApiClient : IDisposable
     )
     {
         var (status, responseBody) = await SendForBytesAsync(method, path, body, header, cancellationToken);
-        if (!IsSuccess(status)) throw ApiErrorTranslator.ToException(status, responseBody, Target);
+        if (!IsSuccess(status)) throw ApiErrorTranslator.ToException(status, responseBody);
         try
         {
             using var document = JsonDocument.Parse(responseBody.Length > 0 ? responseBody : "{}"u8.ToArray());

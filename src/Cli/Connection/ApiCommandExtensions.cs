@@ -1,8 +1,7 @@
 using System.CommandLine;
-using Cavra.Actors.Cli.Parsing;
+using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -84,16 +83,15 @@ internal static class ApiCommandExtensions
 
     private static async Task<int> InvokeAsync(ApiCommandContext call, Func<ApiCommandContext, Task<int>> handler)
     {
-        await RunIdResolver.ResolveAllAsync(call);
-        if (ConsoleLinks.TryOpenRequestedPage(call)) return ExitCodes.Ok;
         try
         {
-            return await handler(call);
+            await RunIdResolver.ResolveAllAsync(call);
+            return ConsoleLinks.TryOpenRequestedPage(call) ? ExitCodes.Ok : await handler(call);
         }
-        catch (CliFailureException e) when (e.Code == ApiError.RunbookNotFound)
+        catch (CliFailureException failure)
         {
-            if (await TypoSuggester.SuggestRunbookAsync(call) is not { } suggestion) throw;
-            throw new CliFailureException($"{e.Message.Split('\n')[0]}\n  Did you mean {suggestion}?", e.ExitCode) { Code = e.Code };
+            if (await RefusalFormatter.AddNextStepsAsync(call, failure) is { } advised) throw advised;
+            throw;
         }
     }
 }

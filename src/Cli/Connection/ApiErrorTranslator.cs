@@ -5,15 +5,14 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Connection;
 
 /// <summary>
-/// Converts an API error response (<c>application/problem+json</c>) to an exception whose message has the error code, details, locations
-/// and a hint.
+/// Converts an API error response (<c>application/problem+json</c>) to an exception whose message has the error code, details and
+/// locations.
 /// </summary>
 internal static class ApiErrorTranslator
 {
     private const string TokenRejectionPrefix = "The token was rejected: ";
 
-    /// <param name="target">The connection that the request used, which selects the hint for an authentication error.</param>
-    internal static CliFailureException ToException(HttpStatusCode status, byte[] body, ApiConnectionSettings? target = null)
+    internal static CliFailureException ToException(HttpStatusCode status, byte[] body)
     {
         using var document = ParseJsonOrNull(body);
         var problem = document?.RootElement ?? default;
@@ -32,12 +31,14 @@ internal static class ApiErrorTranslator
         if (diagnostics is [var only] && detail.EndsWith(only, StringComparison.Ordinal)) text.Append(codes[0]);
         else foreach (var (diagnostic, codeSuffix) in diagnostics.Zip(codes)) text.Append("\n  ").Append(diagnostic).Append(codeSuffix);
         if (problem.GetByPath("errors") is { ValueKind: JsonValueKind.Object } errors) AppendFieldErrors(text, errors);
-        if (GetHint(status, code, problem, target is { IsDevelopment: true }) is { } hint) text.Append("\n  ").Append(hint);
+        if (code == ApiError.AlreadyDecided)
+            text.Append("\n  Decided by ").Append(problem.GetText("decided_by")).Append(" at ").Append(problem.GetLocalTimeText("decided_at")).Append('.');
         // A trace ID helps only to find a server-side failure in the logs.
         if ((int)status >= 500 && problem.GetText("trace_id") is { Length: > 0 } trace) text.Append("\n  trace ").Append(trace);
+        var copy = document?.RootElement.Clone() ?? default;
         return IsOutcomeUnknown(status, code)
-            ? new UnknownOutcomeException(text.ToString())
-            : new CliFailureException(text.ToString()) { Code = code, Problem = document?.RootElement.Clone() ?? default };
+            ? new UnknownOutcomeException(text.ToString()) { Problem = copy }
+            : new CliFailureException(text.ToString()) { Code = code, Problem = copy };
     }
 
     /// <summary>Returns why the server rejected a token, from the detail of a 401 response, or an empty string.</summary>
@@ -76,42 +77,6 @@ internal static class ApiErrorTranslator
     private static bool IsOutcomeUnknown(HttpStatusCode status, string code) =>
         status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
         || code == ApiError.IdempotencyInProgress;
-
-    private static string? GetHint(HttpStatusCode status, string code, JsonElement problem, bool isDevelopment) =>
-        code switch
-        {
-            _ when code == ApiError.Unauthorized => isDevelopment
-                ? $"The development token has expired or is from another instance. Restart `{CliExecutable.Name} up`."
-                : $"Run `{CliExecutable.Name} login`, or set CAVRA_TOKEN to a valid token for this server.",
-            _ when code == ApiError.Forbidden => isDevelopment
-                ? "To act as another test user, add --as operator, approver, admin or auditor."
-                : $"To see your roles: {CliExecutable.Name} whoami",
-            _ when code == ApiError.TicketBusy => $"To see the ticket's active run: {CliExecutable.Name} run show {problem.GetText("session_id")}",
-            _ when code == ApiError.RunbookNotDerivable =>
-                $"Specify a runbook: {CliExecutable.Name} run start RUNBOOK --ticket ... (see {CliExecutable.Name} runbook list)",
-            _ when code == ApiError.RunbookNotFound => $"To see the available runbooks: {CliExecutable.Name} runbook list",
-            _ when code == ApiError.SelfApproval && problem.GetText("detail").Contains("answer", StringComparison.Ordinal) => null,
-            _ when code == ApiError.SelfApproval => "Someone other than the requester must approve or reject this step.",
-            _ when code == ApiError.NoQuestion => $"To see the pending question and how to answer it, run: {CliExecutable.Name} run show ID",
-            _ when ApiError.IsAnyOf(code, ApiError.AccountScope, ApiError.AccountBudgetUsed) =>
-                $"To see the account's limits, which an admin can change: {CliExecutable.Name} account show NAME",
-            _ when code == ApiError.PersonRequired => "Use your personal token instead of a service account token.",
-            _ when code == ApiError.TooManyTokens =>
-                $"List the tokens with {CliExecutable.Name} account show NAME, then revoke one with {CliExecutable.Name} account token revoke NAME "
-                    + "TOKEN.",
-            _ when code == ApiError.AlreadyDecided => $"Decided by {problem.GetText("decided_by")} at {problem.GetLocalTimeText("decided_at")}.",
-            _ when code == ApiError.ApprovalExpired =>
-                $"The approval expired and was replaced by {problem.GetText("successor")}. To see it: {CliExecutable.Name} approvals",
-            _ when code == ApiError.NotAwaitingApproval => $"To see pending approvals: {CliExecutable.Name} approvals",
-            _ when code == ApiError.NotPaused => $"This action requires a paused run. To check the run's state: {CliExecutable.Name} run show ID",
-            _ when ApiError.IsAnyOf(code, ApiError.RateLimited, ApiError.Unavailable) => "Try again in a few seconds.",
-            _ when code == ApiError.DigestMismatch =>
-                $"The step has changed since you reviewed it. Review it with {CliExecutable.Name} run show ID, then try again.",
-            // More specific not-found codes already identify the missing resource and need no hint.
-            _ when code == ApiError.NotFound && status == HttpStatusCode.NotFound =>
-                "Check that the ID is correct and that your token belongs to the right tenant.",
-            _ => null,
-        };
 
     private static string FirstNonEmpty(params string[] texts) => texts.First(t => t.Length > 0);
 

@@ -61,7 +61,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
         WriteSection("Examples", CommandExamples.ForCommand(root, "").Select(example => "$ " + example));
         WriteSection("Learn more",
         [
-            "Use `cavra help <command>` for details" + (showsAll ? "." : ", and `cavra help --all` for all commands."),
+            "Use `cavra help COMMAND` for details" + (showsAll ? "." : ", or `cavra help --all` for all commands."),
             "Manual: " + links.GetIndexUrl(),
         ]);
     }

@@ -104,7 +104,8 @@ internal sealed class McpStdioBridge : IDisposable
             await WriteErrorAsync(
                 id,
                 InternalError,
-                ApiErrorTranslator.ToException(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken)).Message,
+                ApiErrorTranslator.ToException(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken)).Message
+                    + (response.StatusCode == HttpStatusCode.Unauthorized ? " Run `cavra login`, or set CAVRA_TOKEN to a valid token." : ""),
                 cancellationToken
             );
             return;

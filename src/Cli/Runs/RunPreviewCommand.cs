@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -18,7 +19,11 @@ internal static class RunPreviewCommand
         {
             var plan = await request.SendRequestAsync(call, "/api/v1/executions/preview", null);
             var mode = request.IsSingleApproval(call) ? "once" : plan.GetText("validation_mode");
-            return call.Printer.PrintResponse(plan, () => PrintPlan(call.Printer, plan, mode, call.GetValue(verbose)));
+            return call.Printer.PrintResponse(plan, () =>
+            {
+                PrintPlan(call.Printer, plan, mode, call.GetValue(verbose));
+                RefusalFormatter.PrintNextSteps(call, plan);
+            });
         });
     }
 

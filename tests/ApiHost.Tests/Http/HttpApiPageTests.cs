@@ -111,7 +111,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             Errors use the `application/problem+json` format, with the fields `code`, `title`, `status`, `detail` and `trace_id`. The meaning of a
             `code` never changes. Search the server log for the `trace_id` to find more details. A 400 response lists `errors` by field, and a
-            policy denial lists the `rules` that caused it. The following tables list the error codes for each HTTP status.
+            policy denial lists the `rules` that caused it. `next_step`, if present, says what to do. The following tables list the error codes for each HTTP status.
 
             """);
         foreach (var status in ApiError.All.GroupBy(code => code.Status).OrderBy(s => s.Key))

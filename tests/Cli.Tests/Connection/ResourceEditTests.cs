@@ -71,7 +71,7 @@ public sealed class ResourceEditTests
 
         (await cli.RunAsync("host", "edit", "web-1", "--key-exchange", "curve25519-sha256")).ShouldBe(1);
 
-        cli.Error.ShouldContain("key_exchange: is not a known field");
+        cli.Error.ShouldContain("--key-exchange: is not a known field");
     }
 
     [Theory]

@@ -134,7 +134,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(1);
 
-        cli.Error.Trim().ShouldBe("cavra: error: validation_failed: " + Detail);
+        cli.Error.Split("\n  To ")[0].ShouldBe("cavra: error: validation_failed: " + Detail);
     }
 
     [Fact]

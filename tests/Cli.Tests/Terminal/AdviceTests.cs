@@ -42,7 +42,8 @@ public sealed class AdviceTests
 
         (await cli.RunAsync("do", "--run", "7", "--", "touch", "a")).ShouldBe(1);
 
-        cli.Error.ShouldContain("--rollback COMMAND or --no-rollback REASON");
+        cli.Error.Split("--rollback COMMAND").Length.ShouldBe(2, cli.Error);
+        cli.Error.ShouldContain("--no-rollback");
         cli.Error.ShouldNotContain("irreversible");
     }
 }

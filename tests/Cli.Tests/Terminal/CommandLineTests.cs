@@ -116,7 +116,7 @@ public sealed class CommandLineTests
 
         (await cli.RunAsync("run", "start", "rb-disk-presure")).ShouldBe(1);
 
-        cli.Error.ShouldEndWith("not found.\n  Did you mean rb-disk-pressure?\n");
+        cli.Error.ShouldEndWith("not found.\n  To use rb-disk-pressure:\n    cavra run start rb-disk-pressure\n");
     }
 
     [Theory]
@@ -130,7 +130,7 @@ public sealed class CommandLineTests
 
         (await cli.RunAsync("run", "start", "rb-x")).ShouldBe(1);
 
-        cli.Error.ShouldBe("cavra: error: inputs_invalid: The input path is required.\n" + trace);
+        cli.Error.ShouldBe($"cavra: error: inputs_invalid: The input path is required.\n{trace}  Replace VALUE in:\n    cavra run start rb-x --input path=VALUE\n");
     }
 
     [Theory]

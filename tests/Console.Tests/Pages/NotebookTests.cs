@@ -44,4 +44,26 @@ public sealed class NotebookTests(ConsoleFixture fixture)
         await page.ReloadAsync();
         await Assertions.Expect(GetBlock(3).GetByLabel("Output")).ToHaveTextAsync("/usr/bin");
     }
+
+    [Fact]
+    public async Task Notebook_DeniedBlock_OneClickProposesItsEntry()
+    {
+        using var http = fixture.Installation.CreateClient();
+        using var response = await http.PostAsJsonAsync(
+            "/api/v1/investigations", new { ticket_id = "INC-UNLISTED", environment_profile = "staging-standard", page = "```bash\n/opt/shop/warm --all\n```\n" });
+        var id = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("investigation_id");
+        await using var user = await fixture.SignInAsync("all_roles");
+        await user.Page.GotoAsync($"/investigations/{id}");
+        var block = user.Page.GetByRole(AriaRole.Region, new() { Name = "Block 1" });
+
+        await block.GetByRole(AriaRole.Button, new() { Name = "Propose a policy entry" }).ClickAsync();
+
+        await block.GetByText("programs: [\"/opt/shop/warm\"]").WaitForAsync();
+        (await PageQualityChecker.FindProblemsAsync(user, "console-notebook-proposal")).ShouldBeEmpty();
+        // Other tests expect no open proposal.
+        var proposalId = (await block.GetByRole(AriaRole.Link).InnerTextAsync()).Split(' ')[^1];
+        using var admin = fixture.Installation.CreateClient("admin");
+        using var declined = await admin.PostAsJsonAsync($"/api/v1/policy/proposals/{proposalId}/decline", new { notes = "test" });
+        declined.IsSuccessStatusCode.ShouldBeTrue();
+    }
 }

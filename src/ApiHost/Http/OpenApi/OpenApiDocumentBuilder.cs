@@ -63,7 +63,7 @@ internal static class OpenApiDocumentBuilder
     }
 
     private const string ProblemSchema =
-        """{"type":"object","properties":{"type":{"type":"string"},"title":{"type":"string"},"status":{"type":"integer"},"detail":{"type":"string"},"code":{"type":"string"},"trace_id":{"type":"string"},"errors":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},"rules":{"type":"array","items":{"type":"object","properties":{"id":{"type":"string"},"reason":{"type":"string"}}}}},"required":["type","title","status","detail","code","trace_id"]}""";
+        """{"type":"object","properties":{"type":{"type":"string"},"title":{"type":"string"},"status":{"type":"integer"},"detail":{"type":"string"},"code":{"type":"string"},"trace_id":{"type":"string"},"next_step":{"type":"string"},"errors":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},"rules":{"type":"array","items":{"type":"object","properties":{"id":{"type":"string"},"reason":{"type":"string"}}}}},"required":["type","title","status","detail","code","trace_id"]}""";
 
     private static JsonObject BuildOperation(RouteEndpoint endpoint, string path, string method, RouteDoc doc, OpenApiSchemaRegistry schemas)
     {

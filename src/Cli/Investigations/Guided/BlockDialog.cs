@@ -72,6 +72,9 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
                 return int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= client.Blocks.Count()
                     ? new(GoTo: number)
                     : throw new CliFailureException($"block '{text}' does not exist; enter a number from 1 to {client.Blocks.Count()}", ExitCodes.Usage);
+            case ["p" or "propose"]:
+                await new BlockPolicyProposer(call, client).ProposeAsync(Block, _overrides);
+                return null;
             case ["l" or "list"]:
                 printer.PrintList();
                 return null;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Policy;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 
@@ -21,6 +22,8 @@ internal sealed record BlockOverrides
 /// <summary>Loads and changes an investigation's notebook, and submits its blocks.</summary>
 internal sealed class NotebookClient(ApiCommandContext call, JsonElement investigation)
 {
+    internal JsonElement Investigation => investigation;
+
     /// <summary>The notebook as last loaded.</summary>
     internal JsonElement Notebook { get; private set; }
 
@@ -64,23 +67,33 @@ internal sealed class NotebookClient(ApiCommandContext call, JsonElement investi
     internal Task<JsonElement> StartAsync(JsonElement block, BlockOverrides overrides) =>
         SubmitAsync("/commands", block, overrides, RunStartCommand.CreateIdempotencyKey());
 
-    private Task<JsonElement> SubmitAsync(string path, JsonElement block, BlockOverrides overrides, string? idempotencyKey) =>
-        call.Api.PostAsync(InvestigationResolver.GetApiPath(investigation, path), json =>
+    /// <summary>Asks for the policy entries that would allow a block, with the variables that earlier blocks set.</summary>
+    internal Task<JsonElement> SuggestPolicyAsync(ApiClient api, JsonElement block, BlockOverrides overrides) =>
+        api.PostAsync(PolicySuggestCommand.ApiPath, json =>
         {
-            json.WriteString("block", block.GetText("id"));
-            var (hosts, cluster) = GetTarget(block, overrides);
-            WriteHosts(json, hosts);
-            (string Name, string? Value)[] fields =
-            [
-                ("command", overrides.Command), ("become", overrides.Become), ("timeout", overrides.Timeout),
-                ("rollback", overrides.NoRollback is null ? overrides.Rollback : ""), ("no_rollback", overrides.NoRollback),
-                ("cluster", cluster), ("namespace", cluster.Length > 0 ? null : ""),
-            ];
-            foreach (var (name, value) in fields)
-            {
-                if ((value ?? block.GetText(name)) is { Length: > 0 } text) json.WriteString(name, text);
-            }
-        }, idempotencyKey, call.CancellationToken);
+            json.WriteNumber("investigation_id", investigation.GetInt64OrNull("investigation_id") ?? 0);
+            WriteBlock(json, block, overrides with { Timeout = "", NoRollback = overrides.NoRollback is null ? null : "" });
+        }, null, call.CancellationToken);
+
+    private Task<JsonElement> SubmitAsync(string path, JsonElement block, BlockOverrides overrides, string? idempotencyKey) => call.Api.PostAsync(
+        InvestigationResolver.GetApiPath(investigation, path), json => WriteBlock(json, block, overrides), idempotencyKey, call.CancellationToken);
+
+    private void WriteBlock(Utf8JsonWriter json, JsonElement block, BlockOverrides overrides)
+    {
+        json.WriteString("block", block.GetText("id"));
+        var (hosts, cluster) = GetTarget(block, overrides);
+        WriteHosts(json, hosts);
+        (string Name, string? Value)[] fields =
+        [
+            ("command", overrides.Command), ("become", overrides.Become), ("timeout", overrides.Timeout),
+            ("rollback", overrides.NoRollback is null ? overrides.Rollback : ""), ("no_rollback", overrides.NoRollback),
+            ("cluster", cluster), ("namespace", cluster.Length > 0 ? null : ""),
+        ];
+        foreach (var (name, value) in fields)
+        {
+            if ((value ?? block.GetText(name)) is { Length: > 0 } text) json.WriteString(name, text);
+        }
+    }
 
     private async Task UpdateAsync(Action<Utf8JsonWriter> writeChange) =>
         Notebook = await call.Api.PostAsync(InvestigationResolver.GetApiPath(investigation, "/notebook"), writeChange, null, call.CancellationToken);

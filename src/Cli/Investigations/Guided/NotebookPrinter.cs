@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Terminal;
 using Spectre.Console;
 
@@ -14,6 +15,7 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
           v         Change the block's placeholder values
           t         Change the target
           o         Set the block's user, timeout and rollback
+          p         Propose a policy entry that allows the block
           l         List all blocks
           g NUMBER  Go to a block
           state     Show the variables and working directory set by earlier blocks
@@ -83,6 +85,8 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
         if (preview.GetItems("problems").FirstOrDefault() is { ValueKind: JsonValueKind.Object } problem)
         {
             if (problem.GetText("code") == "rollback_required") call.Printer.PrintLine("Policy: the block makes changes, so it needs a rollback.");
+            else if (RefusalFormatter.HasUnlistedProgram(problem))
+                PrintProblem($"Cannot run: {RefusalFormatter.RemoveAdvice(problem.GetText("detail"))}\nTo propose a policy entry that allows it, enter p.");
             else PrintProblem($"Cannot run: {problem.GetText("detail")}");
             return;
         }

@@ -7,7 +7,8 @@ import { Chip, Note, Wrong } from '../design/Mark'
 import { UserText } from '../workspace/UserText'
 import { BlockOutput } from './BlockOutput'
 import { BlockValues } from './BlockValues'
-import { outlookOf, runLabel } from './outlook'
+import { isUnlisted, outlookOf, runLabel } from './outlook'
+import { ProposeEntry } from './ProposeEntry'
 import { type HandCommand, useActing, useOutlook } from './useInvestigation'
 import { splitHosts, useNotebookChange } from './useNotebook'
 
@@ -137,6 +138,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
         </div>
       )}
       <Wrong>{problem}</Wrong>
+      {outlook && plan.data && isUnlisted(plan.data) && <ProposeEntry id={id} body={body} profile={plan.data.environment_profile} />}
       {typeof block.session_id === 'number' && <BlockOutput id={block.session_id} canCancel={canRun} />}
     </section>
   )

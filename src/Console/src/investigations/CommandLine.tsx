@@ -2,7 +2,8 @@ import { useState } from 'react'
 import { Problem } from '../api/request'
 import { Icon } from '../design/Icon'
 import { Wrong } from '../design/Mark'
-import { outlookOf, runLabel } from './outlook'
+import { isUnlisted, outlookOf, runLabel } from './outlook'
+import { ProposeEntry } from './ProposeEntry'
 import { type HandCommand, useActing, useOutlook } from './useInvestigation'
 
 interface Typed {
@@ -66,6 +67,7 @@ export function CommandLine({ id }: { id: number }) {
           {isEmpty ? 'Each command runs independently. Press Enter to run it, or Shift+Enter for a new line.' : (problem ?? (outlook && plan.isOf ? outlook.words : 'Checking…'))}
         </p>
         <Wrong>{run.error?.message}</Wrong>
+        {!isEmpty && plan.isOf && plan.data && isUnlisted(plan.data) && <ProposeEntry id={id} body={body} profile={plan.data.environment_profile} />}
       </form>
       <form
         className="inside row"

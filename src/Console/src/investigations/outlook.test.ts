@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Preview, PreviewStep } from '../api/shapes'
-import { outlookOf, runLabel } from './outlook'
+import { isUnlisted, outlookOf, runLabel, suggestCommandOf } from './outlook'
 
 const step = (given: Partial<PreviewStep>): PreviewStep => ({ verdict: 'allow', reason: '', targets: [], hosts: ['web-1'], gate: null, ...given }) as PreviewStep
 const sheet = (given: Partial<PreviewStep>, problems: Preview['problems'] = []): Preview => ({ steps: [step(given)], problems }) as unknown as Preview
@@ -28,4 +28,10 @@ test('labels the button with what it does', () => {
   expect(label({ gate: gate(true, 'auto.reads') })).toBe('Run (read-only)')
   expect(label({ gate: gate(true, 'auto.confidence'), targets: ['host:web-1'] })).toBe('Run (may make changes)')
   expect(label({ gate: gate(false, 'gate.prod') })).toBe('Request approval and run')
+})
+
+test('offers a policy entry only for an unlisted program', () => {
+  const denied = (id: string) => sheet({}, [{ code: 'policy_denied', detail: 'd', rules: [{ id, reason: '' }] }])
+  expect([isUnlisted(denied('scope.allow-list')), isUnlisted(denied('deny.mkfs'))]).toEqual([true, false])
+  expect(suggestCommandOf({ command: 'zfs list', hosts: [] }, 'prod-standard').slice(3)).toEqual(['--command', 'zfs list', '--profile', 'prod-standard', '--propose'])
 })

@@ -1,6 +1,7 @@
 import type { Preview } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
 import type { Tone } from '../design/states'
+import type { HandCommand } from './useInvestigation'
 
 export interface Outlook {
   /** What would happen, in a line. */
@@ -36,4 +37,13 @@ export function runLabel(outlook: Outlook | undefined): string {
   if (!outlook?.startable) return 'Run'
   if (outlook.tone === 'wait') return 'Request approval and run'
   return outlook.looks ? 'Run (read-only)' : 'Run (may make changes)'
+}
+
+/** Whether the command is denied because the allow-list lacks one of its programs, which a policy entry can fix. */
+export const isUnlisted = (preview: Preview): boolean => preview.problems.some((problem) => problem.rules.some((rule) => rule.id === 'scope.allow-list'))
+
+/** The words of the CLI command that proposes a policy entry for a command. */
+export function suggestCommandOf({ command, hosts, cluster, namespace, become, rollback }: HandCommand, profile: string): string[] {
+  const options = Object.entries({ command, hosts: hosts?.join(' '), cluster, namespace, become, rollback, profile })
+  return ['cavra', 'policy', 'suggest', ...options.flatMap(([name, value]) => (value ? [`--${name}`, value] : [])), '--propose']
 }

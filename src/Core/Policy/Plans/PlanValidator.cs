@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -50,7 +51,7 @@ internal static class PlanValidator
             ValidateSubstitutedValues(steps, valueProblems),
             ValidateCredentialsExist(request, steps),
             ValidateCredentialScopes(request, steps, profile),
-            ValidateNoStepIsDenied(steps),
+            ValidateNoStepIsDenied(steps)?.WithExtra("runbook_id", request.Runbook.RunbookId),
             ValidateMandatoryRollbacks(request, steps, profile),
         }.OfType<Refusal>();
 
@@ -162,12 +163,11 @@ internal static class PlanValidator
         if (withoutRollback.Count == 0)
             return null;
         var numbers = string.Join(", ", withoutRollback.Select(s => s.Number));
-        return Refusal
-            .Create(
-                ApiError.RollbackRequired,
-                $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
-                    + "set irreversible: true if the step cannot be rolled back."
-            )
-            .WithExtra("step_numbers", numbers);
+        var detail = request.Runbook.RunbookId == AdHocCommand.RunbookId
+            ? $"{(steps.Count == 1 ? "The command" : $"Command {numbers}")} can make changes, so {profile.Environment.ToWireName()} requires a rollback. "
+                + "Set 'rollback' to a command that undoes it, or 'no_rollback' to the reason why there is none."
+            : $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
+                + "set irreversible: true if the step cannot be rolled back.";
+        return Refusal.Create(ApiError.RollbackRequired, detail).WithExtra("step_numbers", numbers).WithExtra("runbook_id", request.Runbook.RunbookId);
     }
 }

@@ -1,0 +1,185 @@
+using Cavra.Actors.Cli.Login;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
+using static Cavra.Actors.Wire.ApiError;
+
+namespace Cavra.Actors.Cli.Refusals;
+
+/// <summary>Maps each error code that a CLI user can meet to the commands that lead on from it.</summary>
+internal static class NextStepCatalog
+{
+    private const string Environments = "(dev|staging|prod)";
+    private const string OwnEnvironment = "belongs to " + Environments;
+
+    private static readonly (ApiError[] Codes, Func<RefusedCommand, NextStep[]> GetSteps)[] Entries =
+    [
+        ([Unauthorized], r => [LogIn(r)]),
+        ([Forbidden], r => [r.IsDevelopment ? RetryAs(r, "all_roles") : r.Suggest("To see your roles", "whoami")]),
+        ([SelfApproval, NotEligible], r => [AskAnother(r, "approver")]),
+        ([SelfConfirm], r => [AskAnother(r, "admin")]),
+        ([SelfReview], r => [r.IsDevelopment ? RetryAs(r, "auditor") : r.Retry("Ask an auditor to run")]),
+        ([RoleNotHeld], r => [r.Retry("To decide with the roles that you have", without: ["--role"])]),
+        ([PersonRequired], r => [r.SuggestLocal("To log in as yourself, unset CAVRA_TOKEN and run", "login", ServerUrlParser.Format(r.Target.BaseUrl))]),
+        ([InsecureTransport], r => [r.SuggestLocal("To use the server's HTTPS address", "login", "https://" + r.Target.BaseUrl.Host)]),
+        ([AccountScope, AccountBudgetUsed, AccountDisabled, AccountExpired], r => [r.SuggestToAdmin("An admin can review the accounts with", "account list")]),
+        ([AgentsStopped], r => [r.SuggestToAdmin("An admin can let agents work again with", "account resume-agents")]),
+        ([TooManyTokens, TokenEnded], r => [r.Suggest("To see the account's tokens", "account show", r.Arguments.FirstOrDefault("ACCOUNT"))]),
+
+        ([PolicyDenied], r => [ProposeAllowEntry(r)]),
+        ([RollbackRequired], AddRollback),
+        ([InputsInvalid], r => [AddInputs(r)]),
+        ([EnvironmentNotAllowed, EnvironmentProfileNotDerivable], r => [SwitchEnvironment(r, $@"(?:run in |\(){Environments}") ?? ShowRunbook(r)]),
+        ([HostsInvalid], r => [SwitchEnvironment(r, OwnEnvironment) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
+        ([KubeClusterInvalid], r => [SwitchEnvironment(r, OwnEnvironment) ?? r.Suggest("To list the clusters", "kube list")]),
+        ([UnknownCredential, CredentialScope], r => [PutCredential(r)]),
+        ([SecretInCommand], r => [r.SuggestToAdmin("An admin can store the secret, from standard input, with", "credential put", "ID", "--env", "ENV")]),
+        ([CredentialError, CredentialStore], r => [r.SuggestToAdmin("An admin can check the credentials with", "credential list")]),
+        ([ValidationModeNotAllowed], r => [r.Retry("To use the policy's approval mode", without: ["--mode"])]),
+        ([QuorumUnsatisfiable], r => [r.GetValue("--mode") is null ? ShowPolicy(r) : r.Retry("To use the policy's approval mode", without: ["--mode"])]),
+        ([EmergencyRefused], r => [r.Retry("To request normal approval", without: ["--emergency"])]),
+        ([WorkerPolicyDenied, QueueFull, Unreachable, WorkerNotRegistered], r => [r.Suggest("To see the workers", "worker list")]),
+        ([RunbookNotFound, RunbookNotDerivable], r => [r.Suggest("To list the runbooks", "runbook list")]),
+        ([ConditionInvalid, ConditionTooCostly, RunbookFollowsSource], r => [ShowRunbook(r)]),
+        ([FolderMissing], r => [r.SuggestToAdmin("To upload the runbook with its folders", "runbook apply", "FILE")]),
+        ([RunbookRetired], r => [r.SuggestToAdmin("An admin can restore it with", "runbook restore", r.Runbook ?? "RUNBOOK", "--reason", "Still needed")]),
+        ([RunbookUsed], r => [r.Suggest("To archive it, which prevents new runs", "runbook retire", r.Runbook ?? "RUNBOOK", "--reason", "No longer needed")]),
+        ([IdempotencyKeyReused], r => [r.Retry("To send it as a new request", without: ["--idempotency-key"])]),
+
+        ([TicketBusy, ScheduleRunning], r => [ShowRun(r, "To see the active run", r.GetMember("session_id"))]),
+        ([NotAwaitingApproval, ApprovalExpired, DigestMismatch, AlreadyVoted], r => [r.Suggest("To see what is waiting for approval", "approvals")]),
+        ([QuestionOpen, AnswerInvalid, NoQuestion], r => [ShowRun(r, "To see the run's question and how to answer it")]),
+        ([StepRejected], r => [r.Suggest("To request approval again", "run retry", r.Run ?? "ID", "--reason", r.GetValue("--reason") ?? "Try again")]),
+        (
+            [
+                AlreadyDecided, AlreadyEnded, AlreadyExists, NotPaused, NothingToRetry, NothingToRollBack, RollbackRunning, NoSuchConflict,
+                NoSuchEvent, NotAuthor, TooManyComments, ChangesHeldTargets,
+            ],
+            r => [ShowRun(r, "To see the run's state")]
+        ),
+        ([NoSuchStep], r => [r.Suggest("To list the run's steps", "run steps", r.Run ?? "ID")]),
+        ([NoSuchHost], r => [r.Suggest("To list the run's hosts", "run hosts", r.Run ?? "ID")]),
+        ([NoSuchFile, RangeNotSatisfiable], r => [r.Suggest("To list the run's artifacts", "run files", r.Run ?? "ID")]),
+        ([SessionArchived, FilesFull], r => [r.SuggestToAdmin("An admin can see what is kept with", "retention status")]),
+        ([CommandsRunning], r => [r.Suggest("To find the active commands", "run list", r.Path == "do" ? [] : ["--ticket", GetTicket(r)])]),
+        ([InvestigationClosed], r => [r.Suggest("To open a new one", "investigate", GetTicket(r), "--env", "ENV", "--reason", "Follow-up")]),
+
+        ([PolicyChanged, PolicyInFile], r => [ShowPolicy(r)]),
+        ([ProposalDecided, TooManyProposals], r => [r.Suggest("To list the open proposals", r.Path.Split(' ')[0] == "runbook" ? "runbook proposal list" : "policy proposal list")]),
+        ([AlreadyConfirmed, AlreadyReviewed, BreakGlassOver, NothingToReview], r => [r.Suggest("To list the requests", "break-glass list")]),
+        ([ReviewOpen], r => [r.Suggest("Ask an auditor to run", "break-glass review", r.GetMember("break_glass_id") ?? "ID", "--notes", "TEXT")]),
+        ([AlreadyHeld], r => [r.Suggest("To list the holds", "retention holds")]),
+        ([HostInUse, JumpHostInvalid, InventoryFull], r => [r.Suggest("To list the hosts", "host list")]),
+        ([HostScanFailed], r => [r.Suggest("To fetch the keys from this machine", "host scan", r.Arguments.FirstOrDefault("HOST"))]),
+        ([HostsNotImported], r => [r.Retry("After you correct the file, check it with", ["--dry-run"], ["--dry-run"])]),
+        ([WorkerHasSessions], r => [r.Suggest("To let its runs finish first", "worker drain", r.Arguments.FirstOrDefault("ID"), "--reason", "Removal")]),
+        ([RetryPlanOutdated], r => [r.Suggest("To make a new plan", "assurance plan-retry")]),
+        ([ClusterUpgrading], r => [r.Suggest("To see each server's release", "cluster status")]),
+        ([VersionConflict], r => [Replace(r)]),
+        ([NotFound, AccountsFull, HooksFull, KubeClustersFull, SchedulesFull, SourcesFull, ConnectorNotTestable], r => [List(r, "To see what exists")]),
+        ([ValidationFailed, BodyTooLarge, FileTooLarge, EnrollmentDisabled], r => [r.SuggestLocal("To see the options", r.Path, "--help")]),
+        ([MalformedBody, MethodNotAllowed, UnsupportedMediaType], r => [r.Suggest("To check that this CLI matches the server's release", "cluster status")]),
+        ([RateLimited], r => [r.Retry("Try again in a few seconds")]),
+        // The request may have been applied, so repeating it is not safe.
+        ([Unavailable, Overloaded, InternalError, IdempotencyInProgress], r => [List(r, "Before you try again, check whether it took effect")]),
+    ];
+
+    /// <summary>Returns the next steps for an error code, or none if the code is unknown.</summary>
+    internal static NextStep[] FindSteps(string? code, RefusedCommand refused)
+    {
+        if (code is not null) return Array.Find(Entries, entry => IsAnyOf(code, entry.Codes)).GetSteps?.Invoke(refused) ?? [];
+        return refused.FindInMessage("^(--[a-z-]+) is required") is { } name && refused.FindOption(name) is { } option
+            ? [refused.Retry($"Replace {option.HelpName ?? "VALUE"} in", [name, option.HelpName ?? "VALUE"])]
+            : [];
+    }
+
+    private static NextStep LogIn(RefusedCommand r) => r.IsDevelopment
+        ? r.SuggestLocal("The development token has expired or is from another instance. Restart the instance", "up")
+        : r.SuggestLocal("Set CAVRA_TOKEN to a valid token for this server, or unset it and log in", "login", ServerUrlParser.Format(r.Target.BaseUrl));
+
+    private static NextStep RetryAs(RefusedCommand r, string identity) => r.Retry("To act as another test user", ["--as", identity], ["--as"]);
+
+    private static NextStep AskAnother(RefusedCommand r, string role) => r.IsDevelopment
+        ? RetryAs(r, r.GetValue("--as") == role + "2" ? role : role + "2")
+        : r.Retry($"Ask another {(r.Path == "run answer" ? "person" : role)} to run", without: ["--token", "--context"]);
+
+    private static NextStep ShowPolicy(RefusedCommand r) => r.SuggestToAdmin("An admin can read the active policy with", "policy show");
+
+    private static NextStep ShowRunbook(RefusedCommand r) =>
+        r.Runbook is { } id ? r.Suggest("To see the runbook", "runbook show", id) : r.Suggest("To list the runbooks", "runbook list");
+
+    private static NextStep ShowRun(RefusedCommand r, string purpose, string? id = null) =>
+        (id ?? r.Run) is { } run ? r.Suggest(purpose, "run show", run) : r.Suggest("To list the runs", "run list");
+
+    private static string GetTicket(RefusedCommand r) => r.GetValue("--ticket") ?? (r.Path == "do" ? "TICKET" : r.Arguments.FirstOrDefault("TICKET"));
+
+    private static NextStep List(RefusedCommand r, string purpose) => r.Suggest(purpose, r.Path.Split(' ') switch
+    {
+        [var noun, "proposal" or "channel", ..] words => $"{noun} {words[1]} list",
+        ["host" or "kube" or "credential" or "worker" or "account" or "schedule" or "hook" or "source" or "runbook" or "notification" or "break-glass", ..]
+            words => words[0] + " list",
+        ["investigate" or "investigation", ..] => "investigation list",
+        ["approve" or "reject" or "approval" or "approvals", ..] => "approvals",
+        ["policy", ..] => "policy proposal list",
+        ["retention", ..] => "retention holds",
+        ["assurance", ..] => "assurance health",
+        _ => "run list",
+    });
+
+    private static NextStep Replace(RefusedCommand r) => r.FindOption("--replace") is not null && !r.CopyOptions("--replace").Any()
+        ? r.Retry("To replace all of its settings", ["--replace"])
+        : r.Retry("To apply your change to the current version");
+
+    private static NextStep? SwitchEnvironment(RefusedCommand r, string pattern) =>
+        r.FindOption("--environment") is not null && r.FindInMessage(pattern) is { } environment
+            ? r.Retry($"To use {environment}", ["--env", environment], ["--environment", "--profile"])
+            : null;
+
+    private static NextStep? CorrectHost(RefusedCommand r) =>
+        r.FindInMessage(@"Host (\S+) is not in") is { } typed && r.FindInMessage(@"Did you mean '?([\w.-]+)'?\?") is { } meant ? r.Correct(typed, meant) : null;
+
+    private static NextStep PutCredential(RefusedCommand r)
+    {
+        var environment = r.FindInMessage($"No {Environments} value") ?? (r.GetValue("--environment") ?? r.GetValue("--profile"))?.Split('-')[0];
+        return r.SuggestToAdmin(
+            "An admin can store its value, from standard input, with", "credential put", r.GetMember("credentials")?.Split(',')[0] ?? "ID",
+            "--env", environment ?? "ENV");
+    }
+
+    private static NextStep AddInputs(RefusedCommand r)
+    {
+        var errors = r.Problem.GetByPath("errors");
+        List<JsonProperty> fields = errors.ValueKind == JsonValueKind.Object ? [.. errors.EnumerateObject()] : [];
+        return r.FindOption("--input") is not null && fields.Count > 0 && fields.TrueForAll(IsMissingInput)
+            ? r.Retry("Replace VALUE in", [.. fields.SelectMany(field => new[] { "--input", field.Name["inputs.".Length..] + "=VALUE" })])
+            : ShowRunbook(r);
+
+        static bool IsMissingInput(JsonProperty field) => field.Name.StartsWith("inputs.", StringComparison.Ordinal)
+            && ApiJsonExtensions.ToDisplayString(field.Value).StartsWith("is required", StringComparison.Ordinal);
+    }
+
+    private static NextStep[] AddRollback(RefusedCommand r)
+    {
+        if (r.Path != "do" || r.Arguments.Count == 0) return [ShowRunbook(r)];
+        return
+        [
+            r.GetValue("--hosts") is null && r.Arguments[0].Split(' ')[0] is "kubectl" or "oc" or "helm"
+                ? r.Retry("To restore the changed objects if it fails", ["--rollback", "auto"])
+                : r.Retry("If a command undoes it, replace COMMAND in", ["--rollback", "COMMAND"]),
+            r.Retry("Otherwise, tell the approvers why there is none", ["--no-rollback", "No command undoes it"]),
+        ];
+    }
+
+    private static NextStep ProposeAllowEntry(RefusedCommand r)
+    {
+        var profile = r.FindInMessage("allow-list of ([a-z]+-[a-z]+)");
+        string[]? subject = r is { Path: "do", Arguments: [_, ..] words }
+            ? ["--command", JoinCommand(words), .. r.CopyOptions("--hosts", "--cluster", "--namespace", "--become", "--rollback")]
+            : r.Runbook is { } runbook ? [runbook, .. r.CopyOptions("--input")] : null;
+        return RefusalFormatter.HasUnlistedProgram(r.Problem) && profile is not null && subject is not null
+            ? r.SuggestToAdmin("An admin can propose a policy entry that allows only this", "policy suggest", [.. subject, "--profile", profile, "--propose"])
+            : ShowPolicy(r);
+    }
+
+    // As in `cavra do`, a single argument is already a shell command.
+    private static string JoinCommand(List<string> words) => words is [var script] ? script : string.Join(' ', words.Select(ShellQuoting.Quote));
+}

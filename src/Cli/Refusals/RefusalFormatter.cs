@@ -1,0 +1,94 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Parsing;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Refusals;
+
+/// <summary>Rewrites a refusal for a CLI user: options in place of request fields, and commands in place of the server's general advice.</summary>
+internal static partial class RefusalFormatter
+{
+    /// <summary>How the server's advice starts where a next step says the same as a command.</summary>
+    private static readonly string[] ReplacedAdvice =
+    [
+        "To allow it", "To allow this command", "That allows every use", "To set one, run", "To hide the runbook", "Select one with", "Reload ",
+        "Omit If-Match", "To request normal approval", "Set 'rollback'", "Pass --rollback",
+    ];
+
+    /// <summary>The options whose names do not follow from their request field.</summary>
+    private static readonly Dictionary<string, string> OptionsByField = new(StringComparer.Ordinal)
+    {
+        ["ticket_id"] = "--ticket",
+        ["runbook_id"] = "--runbook",
+        ["environment_profile"] = "--profile",
+        ["validation_mode"] = "--mode",
+        ["time_zone"] = "--zone",
+        ["labels"] = "--label",
+        ["host_keys"] = "--host-key",
+        ["inputs"] = "--input",
+    };
+
+    /// <summary>The step fields that policy messages mention, and the options of <c>cavra do</c> that set them.</summary>
+    private static readonly (string Field, string Option)[] StepFields =
+    [
+        ("'rollback: auto'", "--rollback auto"), ("set 'irreversible: true'", "pass --no-rollback REASON"),
+        ("Set become: USER on the step", "Pass --become USER"), ("set become: root", "pass --become root"),
+    ];
+
+    /// <summary>Returns the failure with its next steps, or null if there are none.</summary>
+    internal static async Task<CliFailureException?> AddNextStepsAsync(ApiCommandContext call, CliFailureException failure)
+    {
+        var refused = new RefusedCommand(call, failure.Message, failure.Problem);
+        var code = failure.Code ?? refused.GetMember("code");
+        NextStep[] steps = code == ApiError.RunbookNotFound && await TypoSuggester.SuggestRunbookAsync(call) is { } meant
+            && refused.Correct(refused.Runbook ?? "", meant) is { } corrected
+            ? [corrected]
+            : NextStepCatalog.FindSteps(code, refused);
+        if (steps.Length == 0) return null;
+        var message = UseOptionNames(RemoveAdvice(failure.Message), refused);
+        return new(message + FormatSteps(steps), failure.ExitCode) { Code = failure.Code, Problem = failure.Problem };
+    }
+
+    /// <summary>Prints the next steps for the first problem that keeps a previewed run from starting.</summary>
+    internal static void PrintNextSteps(ApiCommandContext call, JsonElement preview)
+    {
+        var problem = preview.GetItems("problems").FirstOrDefault();
+        var refused = new RefusedCommand(call, problem.GetText("detail"), problem) { Preview = preview };
+        if (NextStepCatalog.FindSteps(problem.GetText("code"), refused) is [_, ..] steps)
+            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(FormatSteps(steps)));
+    }
+
+    /// <summary>Returns whether a problem is about a program that the allow-list lacks.</summary>
+    internal static bool HasUnlistedProgram(JsonElement problem) =>
+        problem.GetItems("rules").Any(rule => rule.GetText("id") == PolicyEvaluator.AllowListRule);
+
+    internal static string RemoveAdvice(string message) => string.Join('\n', message.Split('\n').Select(line => string.Join(' ', SentenceBreakRegex()
+        .Split(line).Where(sentence => !Array.Exists(ReplacedAdvice, start => sentence.StartsWith(start, StringComparison.Ordinal))))));
+
+    // Each command has a line of its own and is never wrapped, so that it can be copied.
+    private static string FormatSteps(NextStep[] steps) => string.Concat(steps.Select(step => $"\n  {step.Purpose}:\n    {step.Command}"));
+
+    private static string UseOptionNames(string message, RefusedCommand refused)
+    {
+        if (refused is { Path: "do", Arguments.Count: > 0 })
+            message = StepFields.Aggregate(message, (text, pair) => text.Replace(pair.Field, pair.Option, StringComparison.Ordinal));
+        // In other errors, such a word is a field of a runbook, a policy or another file.
+        if (refused.Problem.GetText("code") != ApiError.ValidationFailed || refused.Problem.GetItems("problems").Any()) return message;
+        return FieldRegex().Replace(message.Replace(" See the 'errors' field for details.", "", StringComparison.Ordinal), match =>
+        {
+            var field = match.Groups["field"].Value;
+            var isRejectedValue = match.Value[0] == '\'' && refused.HasValue(field);
+            var name = OptionsByField.GetValueOrDefault(field) ?? "--" + field.Replace('_', '-');
+            return !isRejectedValue && refused.FindOption(name) is not null ? name : match.Value;
+        });
+    }
+
+    [GeneratedRegex(@"(?<=[.?]) (?=[A-Z])", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex SentenceBreakRegex();
+
+    // A field name before its error, or in quotes.
+    [GeneratedRegex(@"(?<=^validation_failed: |\n  )(?<field>[a-z_]+)(?=: )|'(?<field>[a-z_]+)'", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex FieldRegex();
+}
