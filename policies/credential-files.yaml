@@ -1,8 +1,8 @@
 # Well-known credential files. With the setting `reads: automatic`, a command that can print one of them still needs approval.
 # A policy adds its own under the same key.
 #
-# * matches any part of one name. A path that starts with / is absolute, and any other path matches in every directory. A directory stands for
-# everything in it. Names that end in .pub, and authorized_keys and known_hosts, never match.
+# * matches any part of one name. A path that starts with / is absolute, and any other path matches in every directory. A directory ends with /
+# and stands for everything in it. authorized_keys, known_hosts and names that end in .pub, .crt, .example or .sample never match.
 credential_files:
   # Accounts
   - /etc/shadow*
@@ -21,41 +21,41 @@ credential_files:
   - /dev/vd*
   - /dev/xvd*
   - /dev/nvme*
-  - /dev/mapper
+  - /dev/mapper/
   # SSH, TLS and other private keys
   - /etc/ssh/ssh_host_*_key
-  - .ssh
+  - .ssh/
   - id_rsa*
   - id_dsa*
   - id_ecdsa*
   - id_ed25519*
-  - /etc/ssl/private
-  - /etc/pki/*/private
+  - /etc/ssl/private/
+  - /etc/pki/*/private/
   - /etc/letsencrypt/live/*/privkey.pem
   - /etc/letsencrypt/archive/*/privkey*.pem
-  - /etc/letsencrypt/accounts
-  - /etc/wireguard
+  - /etc/letsencrypt/accounts/
+  - /etc/wireguard/
   - "*.key"
   - "*key.pem"
   - privkey*.pem
   - "*.p12"
   - "*.pfx"
   - "*.jks"
-  - .gnupg
+  - .gnupg/
   # Clouds, clusters and registries
-  - .aws
-  - .azure
-  - .config/gcloud
+  - .aws/
+  - .azure/
+  - .config/gcloud/
   - .kube/config*
   - kubeconfig
   - "*.kubeconfig"
   - /etc/kubernetes/*.conf
   - /etc/rancher/*/k3s.yaml
   - /etc/rancher/*/rke2.yaml
-  - /var/lib/kubelet/pki
-  - /var/lib/kubelet/pods/*/volumes
-  - /run/secrets
-  - /var/run/secrets
+  - /var/lib/kubelet/pki/
+  - /var/lib/kubelet/pods/*/volumes/
+  - /run/secrets/
+  - /var/run/secrets/
   - .docker/config.json
   - .vault-token
   - "*.tfstate"
@@ -71,4 +71,3 @@ credential_files:
   - .env.*
   - "*.env"
   - .envrc
-  - .*_history

@@ -26,6 +26,11 @@ decision := {
 denied contains hit if some hit in hits("deny")
 
 denied contains {"id": "scope.allow-list", "reason": sprintf("%s is not on the allow-list of %s.", [command.path, input.profile])} if {
+	not has_setting("unknown_programs", "one_approval")
+	some command in unlisted
+}
+
+unlisted contains command if {
 	profile.allow_list_only
 	some command in input.facts.commands
 	command.program != "(write)"
@@ -51,14 +56,49 @@ two_keys contains {"id": "two-key.high-blast", "reason": "A step with a high bla
 
 two_keys contains {"id": "two-key.declared-destructive", "reason": "A destructive step needs two approvals."} if input.destructive
 
-two_keys contains {"id": "two-key.irreversible", "reason": "An irreversible step needs two approvals in a profile that requires rollbacks."} if input.without_way_back
+two_keys contains {"id": "two-key.irreversible", "reason": "An irreversible step needs two approvals in a profile that requires rollbacks."} if {
+	input.without_way_back
+	not is_reason_enough
+}
 
 approvals contains hit if some hit in hits("approval")
 
 hits(effect) := {{"id": rule.id, "reason": rule.reason} |
-	some rule in data.cavra.rules.rules
+	some shipped in data.cavra.rules.rules
+	rule := adapted(shipped)
 	rule.effect == effect
 	rule_fits(rule)
+}
+
+# --- presets ---
+# input.settings holds the settings of the tenant's preset for this profile. To decide strictly for every tenant, make has_setting false.
+# The built-in evaluator adds the approvals for sensitive reads and for code that is passed to an interpreter.
+
+has_setting(name, value) if input.settings[name] == value
+
+adapted(rule) := object.union(rule, {"id": "opaque.two-approvals", "effect": "two_keys", "reason": "Code that cannot be analyzed needs two approvals."}) if {
+	rule.id == "opaque.allow-list"
+	has_setting("unanalyzable_code", "two_approvals")
+} else := rule
+
+unknown contains command if {
+	some command in unlisted
+	not command.enforced_read
+}
+
+approvals contains {"id": "scope.unknown-program", "reason": sprintf("%s is not on the allow-list of %s.", [command.path, input.profile])} if {
+	has_setting("unknown_programs", "one_approval")
+	some command in unknown
+}
+
+approvals contains {"id": "approval.irreversible", "reason": "The step cannot be rolled back."} if {
+	input.without_way_back
+	is_reason_enough
+}
+
+is_reason_enough if {
+	has_setting("changes_without_rollback", "one_approval")
+	count(unknown) == 0
 }
 
 # --- rules: a rule matches if all of its conditions match ---

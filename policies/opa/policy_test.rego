@@ -75,3 +75,22 @@ test_declared_tool_is_on_the_allow_list if {
 	policy.on_allow_list(object.union(command, {"declared_tool": true})) with input as {"profile": "prod-standard"}
 	not policy.on_allow_list(command) with input as {"profile": "prod-standard"}
 }
+
+team := {"unknown_programs": "one_approval", "unanalyzable_code": "two_approvals", "changes_without_rollback": "one_approval"}
+
+team_verdict(program, opaque, irreversible) := verdict(d) if {
+	d := policy.decision with input as {
+		"profile": "prod-standard",
+		"settings": team,
+		"without_way_back": irreversible,
+		"facts": {"commands": [{"program": program, "path": program, "origin": "argv", "arguments": []}], "opaque": opaque, "functions": []},
+	}
+}
+
+test_team_preset if {
+	team_verdict("zfs", [], false) == "approval"
+	team_verdict("zfs", [], true) == "keys"
+	team_verdict("logrotate", [], true) == "approval"
+	team_verdict("logrotate", [{"kind": "hidden-script"}], false) == "keys"
+	team_verdict("su", [], false) == "deny"
+}

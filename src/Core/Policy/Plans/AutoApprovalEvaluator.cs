@@ -30,7 +30,9 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
             return planned.Decision.Rules[0];
         if (_environment == TargetEnvironment.Prod)
             return policy.ShouldAutoApproveReads(profile) && IsApprovableAsReadOnly(planned, step) ? null
-                : new RuleHit("gate.prod", "Auto-approval is disabled in prod.");
+                : !policy.GetApprovalSettings(profile).ShouldAutoApproveReads ? new RuleHit("gate.prod", "Auto-approval is disabled in prod.")
+                : UnprovenReadDetector.ExplainUnprovenRead(planned, profile, policy)
+                    ?? new RuleHit("gate.prod-change", "In prod, a step needs approval unless it is proven to be read-only.");
         if (planned.BlastRadius > BlastRadius.Medium)
             return new RuleHit("gate.high-blast", $"Step {planned.Number} has a high blast radius.");
         if (MeetsConfidenceThreshold(step))
@@ -44,6 +46,12 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
             );
     }
 
+    /// <summary>Returns the rule that approves the step as a read, or null if it is not one or needs approval anyway.</summary>
+    public RuleHit? FindReadRule(PlannedStep planned, RunbookStep step) =>
+        planned.Decision.Verdict == Verdict.Allow && IsApprovableAsReadOnly(planned, step) && FindBlockingRule(planned, step) is null
+            ? CreateReadRule()
+            : null;
+
     /// <summary>Returns the rule that justifies auto-approving a gate over these steps.</summary>
     public RuleHit ExplainAutoApproval(IEnumerable<(PlannedStep Planned, RunbookStep Step)> covered)
     {
@@ -52,7 +60,7 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
         var environmentName = _environment.ToWireName();
         var confidentSteps = covered.Where(s => _environment != TargetEnvironment.Prod && MeetsConfidenceThreshold(s.Step)).ToList();
         if (confidentSteps.Count == 0)
-            return new RuleHit(RuleHit.ReadOnlyRuleId, $"Approved automatically: read-only, environment {environmentName}.");
+            return CreateReadRule();
         var leastConfident = confidentSteps.MinBy(s => s.Step.ConfidenceScore - s.Step.AutoApproveThreshold).Step;
         return new RuleHit(
             RuleId,
@@ -63,8 +71,13 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
 
     private static bool MeetsConfidenceThreshold(RunbookStep step) => step.ConfidenceScore >= step.AutoApproveThreshold;
 
+    private RuleHit CreateReadRule() => new(RuleHit.ReadOnlyRuleId, $"Approved automatically: read-only, environment {_environment.ToWireName()}.");
+
+    // With `reads: automatic`, a step such as `test` or `sleep`, which inspects nothing, counts as a read too.
     private bool IsApprovableAsReadOnly(PlannedStep planned, RunbookStep step) =>
-        step.Quorum is null && ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, profile, policy);
+        step.Quorum is null && (policy.GetApprovalSettings(profile).ShouldAutoApproveReads
+            ? planned.Keep.IsDefaultOrEmpty && ReadOnlyStepAnalyzer.HasNoSideEffects(planned, profile, policy)
+            : ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, profile, policy));
 
     private static string FormatScore(double value) => value.ToString("0.####", CultureInfo.InvariantCulture);
 }

@@ -39,6 +39,9 @@ public sealed record CompileRequest
     /// <summary>Whether a single approval covers every step that is known before the run starts.</summary>
     public bool ApproveOnce { get; init; }
 
+    /// <summary>Whether the policy's one approval per run applies. A request for any mode other than a single approval overrides it.</summary>
+    internal bool UsesRunApproval => (Mode is null || ApproveOnce) && Policy.GetApprovalSettings(Profile).ShouldApproveOnce;
+
     /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
     public bool IsReadOnly { get; init; }
 

@@ -15,10 +15,12 @@ namespace Cavra.Actors.Policy.Plans;
 /// <param name="totalStepCount">The total number of steps in the plan.</param>
 /// <param name="isModeExplicit">Whether the approval mode was requested explicitly.</param>
 /// <param name="emergency">The grant that opens gates without approval, or null for normal approval.</param>
-internal sealed class GatePlanner(
+internal sealed partial class GatePlanner(
     IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, int totalStepCount, AutoApprovalEvaluator autoApproval, bool isModeExplicit,
     EmergencyGrant? emergency = null)
 {
+    private const int MaxWarnings = 10;
+
     /// <summary>
     /// The keys of the groups whose steps have previews. The previews run just before the group, and their results are approved together
     /// with it.
@@ -29,7 +31,11 @@ internal sealed class GatePlanner(
     /// <summary>Whether any gate has too many quorums to combine into one expression.</summary>
     public bool HasTooManyQuorums { get; private set; }
 
-    public ImmutableArray<PlannedGate> PlanGates(ValidationMode mode) => mode switch
+    // An emergency rule covers single steps, which must not wait for the approval of the others.
+    public ImmutableArray<PlannedGate> PlanGates(CompileRequest request, ValidationMode mode) =>
+        request.UsesRunApproval && emergency is null ? PlanRunApproval() : request.ApproveOnce ? PlanSingleApproval() : PlanGatesForMode(mode);
+
+    private ImmutableArray<PlannedGate> PlanGatesForMode(ValidationMode mode) => mode switch
     {
         ValidationMode.PerStep =>
             [.. GetApprovalUnits().Select(
@@ -44,7 +50,7 @@ internal sealed class GatePlanner(
     /// on earlier output gets its own gate, because it cannot be approved in advance. If the first step is in a per-host group, the gate
     /// precedes the whole group so that no host waits for approval while it is out of its load balancer.
     /// </summary>
-    public ImmutableArray<PlannedGate> PlanSingleApproval()
+    private ImmutableArray<PlannedGate> PlanSingleApproval()
     {
         var knownSteps = steps.Where(s => !IsLateBound(s) && !IsInPreviewedGroup(s)).ToList();
         var first = knownSteps.FindIndex(s => autoApproval.FindBlockingRule(s.Planned, s.Step) is not null);
@@ -132,6 +138,7 @@ internal sealed class GatePlanner(
 
     private static bool RequiresPriorApproval(PlannedStep step) =>
         step.Decision.TwoKey || step.Critical || PolicyRequirement.IsApprovalRequired(step.Decision)
+        || DecisionStrictnessComparer.IsUnknownOrSensitive(step.Decision)
         || (step.Decision.Verdict == Verdict.RequireApproval && DecisionStrictnessComparer.RunsAsAnotherUser(step));
 
     private PlannedGate CreateStepGate((PlannedStep Planned, RunbookStep Step) step, RuleHit? modeRule, bool forceManual = false) =>
@@ -146,6 +153,10 @@ internal sealed class GatePlanner(
         // For a gate over many steps, list each rule only once. Each step still reports its own reasons.
         if (covered.Count > 10 || covered is [{ Step.Wave: not null }, _, ..])
             blockingRules = [.. blockingRules.DistinctBy(o => o.Id)];
+        // Approvers must see these first, even if another rule decided.
+        var warnings = covered.SelectMany(s => s.Planned.Decision.Rules).Where(DecisionStrictnessComparer.IsUnknownOrSensitive);
+        if (blockingRules.Count > 0)
+            blockingRules = [.. warnings.Distinct().Take(MaxWarnings).Union(blockingRules)];
         var isAutoApproved = blockingRules.Count == 0 && !forceManual;
         // A step that the emergency rule does not cover still needs approval, and so does any gate that includes it.
         var emergencyRule = emergency is not null
@@ -194,5 +205,6 @@ internal sealed class GatePlanner(
     private bool IsInPreviewedGroup((PlannedStep Planned, RunbookStep Step) step) =>
         step.Step.Wave is { } wave && _previewedGroups.Contains(wave.Key);
 
-    private static bool LacksMandatoryRollback(PlannedStep step) => step.Decision.Rules.Any(r => r.Id == PolicyEvaluator.IrreversibleRule);
+    private static bool LacksMandatoryRollback(PlannedStep step) =>
+        step.Decision.Rules.Any(r => r.Id is PolicyEvaluator.IrreversibleRule or PolicyEvaluator.IrreversibleApprovalRule);
 }

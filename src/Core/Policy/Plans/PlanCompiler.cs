@@ -36,6 +36,8 @@ public static class PlanCompiler
 
         var wavePlanner = new WavePlanner(request.Hosts, profile.Environment, inputs.Values);
         request = request with { Runbook = StepPreview.InsertPreviewSteps(wavePlanner.ExpandRollingUpdates(request.Runbook)) };
+        if (request.UsesRunApproval)
+            request = request with { Runbook = new PreviewHoister(inputs.Values).HoistPreviews(request.Runbook) };
         var planner = new StepPlanner(request, inputs);
         var interner = new PlanInterner();
         var steps = request.Runbook.EnumerateAllSteps()
@@ -89,7 +91,7 @@ public static class PlanCompiler
         var gatePlanner = new GatePlanner(
             [.. steps.Where(s => s.Planned is { Omitted: null, Ask: null })], steps.Count,
             new AutoApprovalEvaluator(request.Profile, request.Policy), request.Mode is not null, request.Emergency);
-        var gates = request.ApproveOnce ? gatePlanner.PlanSingleApproval() : gatePlanner.PlanGates(mode);
+        var gates = gatePlanner.PlanGates(request, mode);
         if (gatePlanner.HasTooManyQuorums)
             problems.Add(
                 Refusal.Create(ApiError.QuorumUnsatisfiable,
@@ -107,7 +109,7 @@ public static class PlanCompiler
             ValidationMode = mode,
             SandboxProfile = profile.Name,
             Requirements = BuildWorkerRequirements(request, profile.Environment, steps),
-            Steps = [.. steps.Select(s => interner.InternStep(ApplyGatesToDecision(s.Planned, gates)))],
+            Steps = [.. steps.Select(s => interner.InternStep(ApplyGatesToDecision(s.Planned, gates, gatePlanner.ListedReads)))],
             Gates = gates,
             PolicyRevision = request.PolicyRevision,
             Origin = request.Origin,
@@ -166,8 +168,11 @@ public static class PlanCompiler
     /// Merges the covering gates into the step's decision. A manual gate changes the verdict to <c>require_approval</c> and puts the gate's
     /// reason first.
     /// </summary>
-    private static PlannedStep ApplyGatesToDecision(PlannedStep step, ImmutableArray<PlannedGate> gates)
+    private static PlannedStep ApplyGatesToDecision(
+        PlannedStep step, ImmutableArray<PlannedGate> gates, IReadOnlyDictionary<int, RuleHit> listedReads)
     {
+        if (listedReads.TryGetValue(step.Number, out var readRule))
+            gates = [gates.First(g => g.StepNumbers.Contains(step.Number)) with { Automatic = true, Rules = [readRule] }];
         var covering = gates.Where(g => g.StepNumbers.Contains(step.Number)).ToList();
         var manualGate = covering.FindLast(g => !g.Automatic);
         var policy = manualGate?.Quorum ?? (covering.Count > 0 ? "automatic" : "none");

@@ -268,6 +268,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         decision = request.Requirements?.ApplyToDecision(decision, planned.Number) ?? decision;
         decision = ReviewedPreviewRule.ApplyToDecision(request, planned, step, builtInDecision, decision);
         var approveRollback = rollbackDecision is { TwoKey: true }
+            || (rollbackDecision is { Verdict: Verdict.RequireApproval } && DecisionStrictnessComparer.IsUnknownOrSensitive(rollbackDecision))
             || (rollbackDecision is { Verdict: Verdict.RequireApproval } && decision.Verdict == Verdict.Allow && rollbackQuestion!.RunsAsAnotherUser);
         if (rollbackDecision is not null && approveRollback && decision.Verdict != Verdict.Deny)
             decision = MergeRollbackDecision(decision, rollbackDecision);
@@ -306,8 +307,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     }
 
     /// <summary>
-    /// A rollback that needs two approvals or runs as another user is approved together with its step, because no approver may be available
-    /// when the step fails.
+    /// A rollback that needs two approvals, runs as another user, or is unknown or sensitive is approved together with its step, because no
+    /// approver may be available when the step fails.
     /// </summary>
     private static PolicyDecision MergeRollbackDecision(PolicyDecision decision, PolicyDecision rollbackDecision)
     {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -20,10 +21,19 @@ public static class DecisionStrictnessComparer
     {
         var planned = step.Decision;
         var isApprovedLater = mode == ValidationMode.FinalOnly && !step.Critical && planned is { Verdict: Verdict.RequireApproval, TwoKey: false }
-            && !RunsAsAnotherUser(step);
+            && !RunsAsAnotherUser(step) && !IsUnknownOrSensitive(planned);
         var approvedLevel = isApprovedLater ? 0 : GetStrictnessLevel(planned);
         return GetStrictnessLevel(newDecision) > approvedLevel;
     }
+
+    /// <summary>
+    /// Returns whether a decision is about an unknown program or a read of sensitive data. Such a command must be approved before it runs,
+    /// in every approval mode and also as a rollback.
+    /// </summary>
+    internal static bool IsUnknownOrSensitive(PolicyDecision decision) => decision.Rules.Any(IsUnknownOrSensitive);
+
+    internal static bool IsUnknownOrSensitive(RuleHit rule) =>
+        rule.Id is UnknownProgramRule.RuleId or SensitiveReadRule.CredentialRuleId or SensitiveReadRule.DatabaseRuleId;
 
     /// <summary>
     /// Returns whether a step or its rollback runs as a user other than the login user of its hosts. Such a step must be approved before it

@@ -30,7 +30,17 @@ public static class OpaInputWriter
         WriteStringArray(json, "targets", question.Targets);
         if (question.Cluster is { } cluster)
             WriteCluster(json, cluster);
+        if (question.ToolDeclarations is { Preset: not null } policy)
+            WriteSettings(json, policy.GetApprovalSettings(question.Profile));
         WriteFacts(json, question, question.AnalyzeCommand(question.ToolDeclarations));
+        json.WriteEndObject();
+    }
+
+    private static void WriteSettings(Utf8JsonWriter json, PolicySettings settings)
+    {
+        json.WriteStartObject("settings");
+        foreach (var (name, value) in PolicySettingCatalog.ListValues(settings))
+            json.WriteString(name, value);
         json.WriteEndObject();
     }
 

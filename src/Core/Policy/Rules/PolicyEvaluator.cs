@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -40,6 +41,9 @@ public sealed record PolicyQuestion
 
     /// <summary>The targets that the step declares.</summary>
     public ImmutableArray<string> Targets { get; init; } = [];
+
+    /// <summary>The directory in which the command starts, or null for the default.</summary>
+    public string? WorkingDirectory { get; init; }
 
     /// <summary>The step's Kubernetes cluster, or null.</summary>
     public PlannedKubeCluster? Cluster { get; init; }
@@ -81,6 +85,7 @@ public sealed record PolicyQuestion
         Cluster = step.Cluster,
         EnforcesReadOnly = step.EnforceReadOnly,
         IsDryRun = step.IsDryRun,
+        WorkingDirectory = step.WorkingDirectory,
     };
 
     /// <summary>Creates the policy question for a step's rollback command, or returns null if the step has none.</summary>
@@ -96,6 +101,7 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
         Cluster = step.Cluster,
         EnforcesReadOnly = step.EnforceReadOnly,
+        WorkingDirectory = step.WorkingDirectory,
     };
 
     /// <summary>Creates the policy question for the preview that runs again just before a step, or returns null if the step has none.</summary>
@@ -132,6 +138,9 @@ public static class PolicyEvaluator
 
     /// <summary>The ID of the rule that requires two approvals for an irreversible step where rollback is mandatory.</summary>
     public const string IrreversibleRule = "two-key.irreversible";
+
+    /// <summary>The ID of the rule that requires one approval for an irreversible step, if the policy's settings allow that.</summary>
+    public const string IrreversibleApprovalRule = "approval.irreversible";
 
     /// <summary>The ID of the rule that denies programs that are not on the allow list.</summary>
     public const string AllowListRule = "scope.allow-list";
@@ -170,11 +179,18 @@ public static class PolicyEvaluator
         if (question.Destructive)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(DeclaredDestructiveRule, "A destructive step needs two approvals.")));
         if (question.LacksMandatoryRollback)
-            hits.Add(
-                (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
-            );
+            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hits.Exists(h => h.Rule.Id == UnknownProgramRule.RuleId)));
+        if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
+            hits.Add((RuleEffect.Approval, sensitiveRead));
         return BuildDecision(question.Profile, data, hits);
     }
+
+    private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram) =>
+        !settings.CanApproveIrreversibleAlone
+            ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
+        : hasUnknownProgram
+            ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals if Cavra does not know its program."))
+        : (RuleEffect.Approval, new RuleHit(IrreversibleApprovalRule, "The step cannot be rolled back."));
 
     /// <summary>
     /// Formats the reason for a matched rule. A denial also names the rule's file and line so that an administrator can change it.
@@ -208,11 +224,18 @@ public static class PolicyEvaluator
     {
         var profile = EnvironmentProfileCatalog.GetRules(question.Profile);
         var reported = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var command in FindUnlistedCommands(question, facts, data))
+        foreach (var command in FindUnlistedCommands(question, facts, data).Where(c => !UnknownProgramRule.IsEnforcedPreview(question, c, data)))
         {
-            // A loop has a variant for each of its values, and one example is enough.
-            if (!reported.Add(command.Program) && command.IsVariant)
+            var approvable = UnknownProgramRule.FindHits(question, command, data, FormatDeniedCommand(command));
+            // A loop has a variant for each of its values, and one example of each outcome is enough.
+            if (!reported.Add($"{approvable?.First().Effect} {command.Program}") && command.IsVariant)
                 continue;
+            if (approvable is not null)
+            {
+                hits.AddRange([.. approvable.Except(hits)]);
+                continue;
+            }
+
             var hit = (RuleEffect.Deny,
                 new RuleHit(AllowListRule,
                     $"{FormatDeniedCommand(command)} is not on the allow-list of {profile.Name}. {SuggestHowToAllow(data, question, command)}"));

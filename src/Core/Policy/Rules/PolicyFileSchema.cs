@@ -97,7 +97,7 @@ internal static class PolicyFileSchema
         new FieldShape("settings", PolicySettingCatalog.Shape),
         new FieldShape("credential_files", new ListShape("More files that cannot be read without approval. Requires a preset.",
             new TextShape("An absolute path, or a relative path that matches in every directory. * matches any part of one name.", 256,
-                "^/?[^/]+(/[^/]+)*$", "a path such as /srv/app/secrets or *.token, without a slash at the end"), 1, 500)),
+                "^/?[^/]+(/[^/]+)*/?$", "a path such as /srv/app/secrets/ or *.token"), 1, 500)),
         new FieldShape("version", new IntegerShape("The file format version.", 1, 1), true),
         new FieldShape("trusted_folders", WordList, true),
         new FieldShape("shell_builtins", WordList, true),

@@ -71,7 +71,8 @@ public static class CommandRechecker
         var questions = PerHostOutputResolver.GetDistinctCommandVariants(step)
             .Select(s => PolicyQuestion.ForRollback(s, request.Plan.EnvironmentProfile)).OfType<PolicyQuestion>();
         return EvaluateStrictest(questions, request.Policy) is { } current
-            && (current.Verdict == Verdict.Deny || (current.TwoKey && !step.Decision.TwoKey))
+            && (current.Verdict == Verdict.Deny || (current.TwoKey && !step.Decision.TwoKey)
+                || (step.Decision.Verdict == Verdict.Allow && DecisionStrictnessComparer.IsUnknownOrSensitive(current)))
                 ? current
                 : null;
     }

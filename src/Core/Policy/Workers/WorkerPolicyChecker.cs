@@ -85,8 +85,9 @@ public static class WorkerPolicyChecker
     private static bool ExceedsApproval(PolicyDecision decision, PolicyQuestion question, PlannedStep step, ValidationMode? mode, bool isRollback)
     {
         // Approving a step also approves its rollback. A rollback that needs one approval is allowed without it, unless it runs as another
-        // user.
-        var isUnapproved = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.RunsAsAnotherUser;
+        // user or is unknown or sensitive.
+        var isUnapproved = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval
+            && (question.RunsAsAnotherUser || DecisionStrictnessComparer.IsUnknownOrSensitive(decision));
         return isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnapproved
             : DecisionStrictnessComparer.IsStricterThanApproved(decision, step, mode);
     }

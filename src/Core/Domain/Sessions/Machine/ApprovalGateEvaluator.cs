@@ -149,6 +149,8 @@ internal static class ApprovalGateEvaluator
             .Where(n => n >= fromStep && session.Steps[n - 1].IsAhead && !session.IsStepApproved(n, session.Steps[n - 1].Attempt, gateIndex))
             .ToImmutableArray();
         var narrowed = gate with { StepNumbers = steps, Digest = StepDigest.ComputeForGate([.. steps.Select(n => session.Plan.Steps[n - 1])]) };
+        if (!gate.Automatic && FindReadRule(session, steps) is { } readRule)
+            return narrowed with { Automatic = true, Rules = [readRule] };
         if (!gate.Automatic && steps.Length < gate.StepNumbers.Length && steps.All(n => session.Steps[n - 1].Attempt > 1))
             narrowed = CreateReapprovalGate(session, narrowed);
         var first = steps[0];
@@ -156,6 +158,14 @@ internal static class ApprovalGateEvaluator
             a.State == ApprovalState.Approved && a.Request.Gate == gateIndex && a.Request.CoversAttempt(first, session.Steps[first - 1].Attempt));
         return workerChanged ? narrowed with { Rules = [WorkerChangedRule, .. narrowed.Rules] } : narrowed;
     }
+
+    /// <summary>
+    /// Returns the rule that approves the steps automatically, if they are all reads that a run's one approval lists only for information.
+    /// </summary>
+    private static RuleHit? FindReadRule(Session session, ImmutableArray<int> steps) =>
+        steps.All(n => session.Plan.Steps[n - 1].Decision is { Verdict: Verdict.Allow, Rules: [{ Id: RuleHit.ReadOnlyRuleId }, ..] })
+            ? session.Plan.Steps[steps[0] - 1].Decision.Rules[0]
+            : null;
 
     /// <summary>
     /// Adapts a gate for retrying some of its steps. The quorum and rules come from those steps only, so the risks of the gate's other

@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Cases;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Presets;
 
 public sealed class PolicyPresetFileTests
 {
@@ -30,7 +31,7 @@ public sealed class PolicyPresetFileTests
     [InlineData("preset:", "preset", "Must be one of team, strict")]
     [InlineData("preset: team\nsettings: {reads: never}", "settings.reads", "is not one of approval_in_prod, automatic")]
     [InlineData("preset: team\nsettings: {read: automatic}", "settings.read", "Did you mean reads?")]
-    [InlineData("preset: team\ncredential_files: [/srv/keys/]", "credential_files[0]", "without a slash at the end")]
+    [InlineData("preset: team\ncredential_files: [/]", "credential_files[0]", "a path such as")]
     [InlineData(StandalonePolicy + "settings: {reads: automatic}", "settings", "requires a preset")]
     [InlineData("version: 1\nallow: []", "rules", "is required")]
     public void Load_InvalidFile_NamesTheField(string text, string path, string message)

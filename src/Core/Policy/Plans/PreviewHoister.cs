@@ -1,0 +1,88 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>
+/// Moves automatic previews ahead of a run's first change, so that one approval can show all of them. A preview stays in place if an
+/// earlier step could change its result, because its step would then refuse to run.
+/// </summary>
+internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
+{
+    public Runbook HoistPreviews(Runbook runbook)
+    {
+        if (runbook.Steps.Skip(1).All(step => !step.IsDryRun))
+            return runbook;
+        var (start, rest) = (new List<RunbookStep>(), new List<RunbookStep>());
+        var changed = new HashSet<string>(StringComparer.Ordinal);
+        var canHoist = true;
+        foreach (var step in runbook.Steps)
+        {
+            if (step.IsDryRun)
+            {
+                var isIndependent = canHoist && step.When is null && FindChangedObjects(step) is { } names
+                    && (changed.Count == 0 || (names.Count > 0 && !changed.Overlaps(names)));
+                (rest.Count == 0 || isIndependent ? start : rest).Add(step);
+            }
+            else if (rest.Count == 0 && Analyze(step) is { } facts && facts.Commands.All(IsRead))
+            {
+                start.Add(step);
+            }
+            else
+            {
+                rest.Add(step);
+                var objects = canHoist && step is { Ask: null, Wave: null } ? FindChangedObjects(step) : null;
+                canHoist = objects is not null;
+                changed.UnionWith(objects ?? []);
+            }
+        }
+
+        return runbook with { Steps = [.. start, .. rest] };
+    }
+
+    /// <summary>Returns the names of the existing objects that a step edits, or null if it could affect any object.</summary>
+    private List<string>? FindChangedObjects(RunbookStep step)
+    {
+        if (Analyze(step) is not { } facts)
+            return null;
+        var names = new List<string>();
+        foreach (var command in facts.Commands.Where(c => !IsRead(c)))
+        {
+            if (FindEditedObjects(command) is not [_, ..] edited)
+                return null;
+            names.AddRange(edited);
+        }
+
+        return names;
+    }
+
+    private static List<string> FindEditedObjects(AnalyzedCommand command)
+    {
+        if (command is not { Program: "kubectl" or "oc", Subcommand.Verb.Text: "scale" or "set" or "rollout" or "label" or "annotate" or "patch" }
+            || command.Arguments.Any(word => word.Dynamic || word.Text is ['-', 'l' or 'f' or 'k', ..] or "--all"
+                || word.Text.Split('=')[0] is "--selector" or "--filename" or "--kustomize"))
+            return [];
+        var arguments = command.Arguments;
+        var verb = Subcommand.Parse(
+            command.Program, [.. arguments.Where((_, i) => i == 0 || arguments[i - 1].Text is not ("-n" or "--namespace" or "--replicas" or "-p"))
+                .Where(word => word.Text is not ("-n" or "--namespace"))]);
+        var operands = verb.Operands.Skip(verb.Verb?.Text is "set" or "rollout" ? 1 : 0).Select(word => word.Text)
+            .Where(text => !text.Contains('=', StringComparison.Ordinal)).ToList();
+        // Objects are written as TYPE/NAME or as TYPE NAME. Comparing only names errs on the side of a second approval.
+        return operands.Exists(text => text.Contains('/', StringComparison.Ordinal))
+            ? [.. operands.Where(text => text.Contains('/', StringComparison.Ordinal)).Select(text => text.Split('/')[^1])]
+            : [.. operands.Skip(1)];
+    }
+
+    private static bool IsRead(AnalyzedCommand command) => command.AppearsReadOnly || command.Origin == CommandOrigin.StepShell;
+
+    private CommandAnalysisResult? Analyze(RunbookStep step) =>
+        step.Ask is null && !StepOutputSubstitution.GetReferencedOutputs(step.Command).Any()
+        && StepConnectorRegistry.FindByName(step.Connector) is { } connector && connector.ValidateInputValues(step.Command, inputs) is null
+        && CommandAnalyzer.Analyze(connector.ToPolicyCommand(connector.SubstituteInputs(step.Command, inputs)), isOnHosts: false)
+            is { Opaque.Count: 0 } facts
+            ? facts
+            : null;
+}

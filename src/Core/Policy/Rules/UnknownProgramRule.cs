@@ -1,0 +1,73 @@
+using System.Collections.Frozen;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Code;
+using Cavra.Actors.CommandAnalysis.Reading;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>Decides on commands that are not on the allow list, under the setting <c>unknown_programs: one_approval</c>.</summary>
+internal static class UnknownProgramRule
+{
+    public const string RuleId = "scope.unknown-program";
+
+    // The analysis follows the code that these programs receive, or their options only configure them.
+    private static readonly FrozenSet<string> ProgramsWithoutHiddenCode = FrozenSet.ToFrozenSet(
+        ["sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "rbash", "yash", "ssh", "watch", "trap", "env", "make", "git", "rsync", "wget", "less",
+            "ansible-playbook"],
+        StringComparer.Ordinal);
+
+    /// <summary>Returns whether the command needs no decision, because it is part of a preview in which it cannot change anything.</summary>
+    public static bool IsEnforcedPreview(PolicyQuestion question, AnalyzedCommand command, PolicyData data) =>
+        data.GetApprovalSettings(question.Profile).CanApproveUnknownPrograms && question.IsDryRun && question.IsEnforcedRead(command)
+        && CommandRuleMatcher.IsTrustedProgramPath(data, command.Path);
+
+    /// <summary>Returns the approval that the command needs, or null if it stays denied.</summary>
+    /// <param name="description">The command as it is shown in messages.</param>
+    public static IEnumerable<(RuleEffect Effect, RuleHit Rule)>? FindHits(
+        PolicyQuestion question, AnalyzedCommand command, PolicyData data, string description)
+    {
+        var settings = data.GetApprovalSettings(question.Profile);
+        if (!settings.CanApproveUnknownPrograms || IsBoundToFail(question, command, data))
+            return null;
+        if (FindDeniedHost(command, data) is { } host)
+            return [(RuleEffect.Deny, new RuleHit("network.denied-host", $"Steps are not allowed to connect to {host}."))];
+        var unknown = (RuleEffect.Approval, new RuleHit(RuleId, $"Cavra does not know what this does, because it is not on the allow-list: {description}."));
+        if (FindHiddenCode(question, command) is not { } cause)
+            return [unknown];
+        var hidden = new RuleHit(PolicyPresetBinder.UnanalyzableRule, $"{PolicyPresetBinder.UnanalyzableReason}: {cause}.");
+        return settings.CanApproveUnanalyzableCode ? [(RuleEffect.TwoKeys, hidden), unknown] : null;
+    }
+
+    /// <summary>The sandbox would stop these commands after their approval, and the denial says how to fix the step.</summary>
+    private static bool IsBoundToFail(PolicyQuestion question, AnalyzedCommand command, PolicyData data) =>
+        !question.IsOnHosts && (BecomeInvocation.IsSudoOrDoas(command.Program)
+            || (!command.Arguments.Any(word => word.Dynamic)
+                && data.AllowList.Any(entry => CommandRuleMatcher.IsAllowedIgnoringHosts(data, entry, question, command))));
+
+    /// <summary>Any argument of an unknown program could be an address. A name without a dot or colon counts only within a URL.</summary>
+    private static string? FindDeniedHost(AnalyzedCommand command, PolicyData data) => data.DeniedHosts.FirstOrDefault(host =>
+        command.Arguments.Any(word => host.Contains(':', StringComparison.Ordinal)
+            ? word.Text.Contains(host, StringComparison.OrdinalIgnoreCase)
+            : (host.Contains('.', StringComparison.Ordinal) || word.Text.Contains("://" + host, StringComparison.OrdinalIgnoreCase))
+                && word.Text.Split('/', ':', '@', '=', ' ', '?').Contains(host, StringComparer.OrdinalIgnoreCase)));
+
+    /// <summary>Describes the code that the command passes to an interpreter. A script file counts as an unknown program instead.</summary>
+    private static string? FindHiddenCode(PolicyQuestion question, AnalyzedCommand command)
+    {
+        if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
+            return $"these options of {command.Program} hide the command that it runs";
+        if (question.Command.Shell && command.Origin == CommandOrigin.Argv && !BecomeInvocation.IsSudoOrDoas(command.Program))
+            return "the script is not a shell script";
+        if (InterpreterCatalog.FindByProgram(command.Program) is not { Language: CodeLanguage.Other or CodeLanguage.Shell or CodeLanguage.Sed } syntax
+            || ProgramsWithoutHiddenCode.Contains(command.Program) || command.Arguments is [{ Text: "--version" or "-V" or "-v" or "--help" }])
+            return null;
+        var parsed = syntax.ParseArguments(command.Arguments);
+        return parsed.ReadsCodeFromStdin || parsed.ScriptFile?.Text is "-" or "/dev/stdin" || parsed.Code.Any(code => IsHidden(command.Program, code))
+            ? $"{command.Program} runs code that policy cannot inspect"
+            : null;
+    }
+
+    private static bool IsHidden(string program, CodeArgument code) =>
+        code.Language == CodeLanguage.Sed ? SedProgramClassifier.ClassifyProgram(code.Text.Text) == CodeEffect.Mutating && !code.Text.Dynamic
+        : !program.EndsWith("awk", StringComparison.Ordinal) || AwkProgramClassifier.ClassifyProgram(code.Text.Text) == CodeEffect.Mutating;
+}

@@ -1,0 +1,110 @@
+using static Cavra.Actors.Policy.SensitiveReads.NamePattern;
+
+namespace Cavra.Actors.Policy.SensitiveReads;
+
+/// <summary>A normalized path whose names may contain wildcards.</summary>
+/// <param name="IsAbsolute">False if the path starts in a directory that is known only at run time.</param>
+internal sealed record PathPattern(ImmutableArray<string> Names, bool IsAbsolute)
+{
+    public static readonly PathPattern Root = new([], IsAbsolute: true);
+
+    public static readonly PathPattern UnknownDirectory = new([], IsAbsolute: false);
+
+    public PathPattern Append(string relativePath)
+    {
+        var names = Names.ToList();
+        foreach (var name in relativePath.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(name => name != "."))
+        {
+            if (name != "..")
+                names.Add(name);
+            else if (names.Count > 0)
+                names.RemoveAt(names.Count - 1);
+            // This link leads back to the root directory.
+            if (names is ["proc", _, "root"])
+                names.Clear();
+        }
+
+        return this with { Names = [.. names] };
+    }
+
+    public override string ToString() => (IsAbsolute ? "/" : ".../") + string.Join('/', Names);
+}
+
+/// <summary>Matches paths against the patterns under <c>credential_files</c>.</summary>
+internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
+{
+    // A wildcard that is this specific was probably written to match a certain file, and not to match everything in a directory.
+    private const int MinSpecificPrefix = 3;
+
+    private static readonly string[] KeyFolders = ["ssl", "tls", "pki", "private", "keys", "secrets"];
+    private static readonly string[] PublicNames = ["*.pub", "authorized_keys*", "known_hosts*", "*.example", "*.sample", "*.crt"];
+
+    private readonly (PathPattern Path, bool IsDirectory)[] _patterns =
+        [.. patterns.Select(text => (new PathPattern([], text.StartsWith('/')).Append(text), text.EndsWith('/')))];
+
+    /// <summary>Returns whether reading the path can reveal a credential file.</summary>
+    /// <param name="isRecursive">Whether everything below the path is read too.</param>
+    public bool Matches(PathPattern path, bool isRecursive)
+    {
+        if (path.Names is [.., var last] && !isRecursive && Array.Exists(PublicNames, name => Overlaps(name, GetShortestName(last))))
+            return false;
+        if (path.Names is [.., var folder, "*"] ? KeyFolders.Contains(folder) : isRecursive && KeyFolders.Contains(path.Names.LastOrDefault()))
+            return true;
+        return Array.Exists(_patterns,
+            pattern => MatchesFromRoot(path, pattern.Path, pattern.IsDirectory, isRecursive) || MatchesAnywhere(path, pattern.Path, isRecursive));
+    }
+
+    private static bool MatchesFromRoot(PathPattern path, PathPattern pattern, bool isDirectory, bool isRecursive)
+    {
+        if (!path.IsAbsolute)
+            return false;
+        // Hidden files with a relative pattern are known to be in home directories.
+        ImmutableArray<string>[] locations = pattern.IsAbsolute ? [pattern.Names]
+            : pattern.Names is [['.', ..], ..] ? [["root", .. pattern.Names], ["home", "*", .. pattern.Names]]
+            : [];
+        return Array.Exists(locations, names => (isRecursive || path.Names.Length >= names.Length)
+            // The wildcard in /proc/*/status stands for a directory, so it does not match the file /proc/kcore.
+            && (isDirectory || path.Names.Length <= names.Length || !HasWildcard(path.Names[names.Length - 1]))
+            && path.Names.Zip(names).All(pair => CanBeKnownName(pair.First, pair.Second)));
+    }
+
+    /// <summary>An absolute pattern also matches below other directories, such as a backup or a container's file system.</summary>
+    private static bool MatchesAnywhere(PathPattern path, PathPattern pattern, bool isRecursive)
+    {
+        var (names, wanted) = (path.Names, pattern.Names);
+        var isLog = names is ["var", "log", ..];
+        for (var start = 0; start < names.Length && !wanted.IsEmpty; start++)
+        {
+            var isComplete = start + wanted.Length <= names.Length || (isRecursive && !pattern.IsAbsolute);
+            if (isComplete && NamesFile(names[start], wanted[0], isLog)
+                && names.Skip(start + 1).Zip(wanted.Skip(1)).All(pair => CanBeKnownName(pair.First, pair.Second)))
+                return true;
+        }
+
+        // The unknown directory could be the one that contains the file.
+        return !path.IsAbsolute && pattern.IsAbsolute && names is [.., var name] && names.SkipLast(1).All(parent => parent == "*")
+            && wanted is [.., [not '*', ..] file] && !HasWildcard(name) && Overlaps(name, file);
+    }
+
+    /// <summary>Returns whether a name or wildcard can match a file that is known to be in this directory.</summary>
+    private static bool CanBeKnownName(string name, string wanted)
+    {
+        if (wanted is ['.', ..] && name is ['*' or '?', ..])
+            return false;
+        // A * at the end stands for copies such as shadow.bak. It must not make /etc/*release match.
+        return wanted == "*" || Overlaps(name, wanted.TrimEnd('*')) || Overlaps(GetShortestName(name), wanted);
+    }
+
+    /// <summary>Returns whether a name or wildcard singles out a file that could be in any directory. A bare <c>*</c> does not.</summary>
+    private static bool NamesFile(string name, string wanted, bool isLog)
+    {
+        if (!HasWildcard(name) || isLog)
+            return Overlaps(GetShortestName(name), wanted);
+        if (wanted is ['*', ..])
+            return GetExtension(name) is [not ('*' or '?'), ..] extension && Overlaps(extension, GetExtension(wanted)) && Overlaps(name, wanted);
+        return (name[0] == '.' || name.AsSpan().IndexOfAny('*', '?') >= MinSpecificPrefix || GetShortestName(name).Length > MinSpecificPrefix)
+            && CanBeKnownName(name, wanted);
+    }
+
+    private static string GetExtension(string name) => name.LastIndexOf('.') is var dot and >= 0 ? name[(dot + 1)..] : "";
+}

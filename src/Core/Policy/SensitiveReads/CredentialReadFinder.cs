@@ -1,0 +1,100 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Policy.Rules;
+
+namespace Cavra.Actors.Policy.SensitiveReads;
+
+/// <summary>
+/// Finds commands that can print a well-known credential file. It judges paths as they are written, so it cannot see symbolic links or
+/// copies. File permissions remain the protection against a determined user.
+/// </summary>
+internal sealed class CredentialReadFinder
+{
+    private const int MaxPathLength = 80;
+    private const string UnknownFile = "a file whose name is known only at run time";
+
+    private readonly CommandAnalysisResult _facts;
+    private readonly CredentialPathMatcher _matcher;
+    private readonly ScriptPathResolver _paths;
+    private bool _readsUnknownFile;
+
+    private CredentialReadFinder(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
+    {
+        (_facts, _matcher) = (facts, new CredentialPathMatcher(data.CredentialFiles));
+        _paths = new ScriptPathResolver(question.Command, facts, question.WorkingDirectory, question.IsOnHosts);
+    }
+
+    /// <summary>Describes what the command reads that may contain credentials. Returns null if there is nothing.</summary>
+    public static string? FindRead(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
+    {
+        try
+        {
+            return new CredentialReadFinder(question, facts, data).FindRead();
+        }
+        catch (UnsupportedShellException)
+        {
+            return "more files than Cavra can check";
+        }
+    }
+
+    private string? FindRead() =>
+        FindMatch(_paths.ListRedirectedInputs().Select(NoteIfUnknown), isRecursive: false)
+        ?? _facts.Commands.Select(FindRead).FirstOrDefault(found => found is not null)
+        ?? (_readsUnknownFile ? FindSourceOfNames() : null);
+
+    private string? FindRead(AnalyzedCommand command)
+    {
+        if (command.Program == "getent" && command.Arguments.Any(word => word.Text is "shadow" or "gshadow"))
+            return "the shadow database";
+        if (command.Program == "ps" && ShowsEnvironments(command.Arguments))
+            return "the environment of processes";
+        // With this option, a program quotes the file's content in its error messages.
+        if (!FileOperandCatalog.CanPrint(command.Program) && !command.Arguments.Any(word => word.Text.Contains("-files0", StringComparison.Ordinal)))
+            return null;
+        var isPrinter = FileOperandCatalog.IsPrinter(command.Program);
+        var (operands, options) = FileOperandCatalog.SplitArguments(command);
+        _readsUnknownFile |= isPrinter && _facts.Commands.Any(other => other.Program == "xargs");
+        var paths = ListOperandPaths(command, operands).Select(path => isPrinter ? NoteIfUnknown(path) : path)
+            .Concat(operands.Concat(options).SelectMany(_paths.ResolveEmbedded));
+        // Programs such as smartctl inspect a disk without printing its content.
+        return FindMatch(paths.Where(path => isPrinter || path.Names is not ["dev", ..]), FileOperandCatalog.IsRecursive(command));
+    }
+
+    /// <summary>
+    /// A file name that is computed at run time is accepted only if the script lists files, and neither those directories nor any other
+    /// path that it mentions contain credentials. This keeps <c>tail "$(ls -t /var/log/app/* | head -1)"</c> from asking.
+    /// </summary>
+    private string? FindSourceOfNames()
+    {
+        if (!_facts.Commands.Any(FileOperandCatalog.ListsFiles))
+            return UnknownFile;
+        return _facts.Commands.Select(command => FindMatch(
+                ListOperandPaths(command, FileOperandCatalog.SplitArguments(command).Operands), FileOperandCatalog.ListsFiles(command)))
+            .FirstOrDefault(found => found is not null);
+    }
+
+    private IEnumerable<PathPattern> ListOperandPaths(AnalyzedCommand command, List<ShellWord> operands) =>
+        (operands.Count == 0 && FileOperandCatalog.DefaultsToWorkingDirectory(command))
+            || (command.Program == "find" && command.Arguments is [{ Text: ['-', _, _, ..] or "(" or "!" }, ..])
+            ? _paths.WorkingDirectories.Concat(operands.SelectMany(_paths.Resolve))
+            : operands.SelectMany(_paths.Resolve);
+
+    private PathPattern NoteIfUnknown(PathPattern path)
+    {
+        _readsUnknownFile |= !path.IsAbsolute && path.Names.All(name => NamePattern.GetShortestName(name).Length == 0);
+        return path;
+    }
+
+    private string? FindMatch(IEnumerable<PathPattern> paths, bool isRecursive)
+    {
+        if (paths.FirstOrDefault(path => _matcher.Matches(path, isRecursive))?.ToString() is not { } text)
+            return null;
+        return string.Concat(text.Take(MaxPathLength).Select(c => char.IsControl(c) ? '?' : c));
+    }
+
+    /// <summary>Returns whether BSD-style options, as in <c>ps auxe</c>, include <c>e</c>. A word after an option such as -C is its value.</summary>
+    private static bool ShowsEnvironments(IReadOnlyList<ShellWord> arguments) => arguments.Index().Any(argument =>
+        argument.Item.Text.All(char.IsAsciiLetter) && argument.Item.Text.Contains('e', StringComparison.Ordinal)
+        && (argument.Index == 0 || arguments[argument.Index - 1].Text is not (['-', '-', ..] or [.., 'C' or 'G' or 'O' or 'U' or 'g' or 'k' or 'o']
+            or ['-', .., 'u'])));
+}

@@ -1,0 +1,147 @@
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Sessions;
+using static Cavra.Actors.Presets.TeamPlanFixture;
+
+namespace Cavra.Actors.Presets;
+
+/// <summary>Tests which reads still need approval under the team preset.</summary>
+public sealed class SensitiveReadTests
+{
+    [Theory]
+    [InlineData("cat /etc/shadow")]
+    [InlineData("head -n 3 //etc/./ssh/../shadow-")]
+    [InlineData("cat /etc/sha*")]
+    [InlineData("cat /e*/s?ad[o]w")]
+    [InlineData("grep root /etc/*")]
+    [InlineData("cat /etc/ssh/*rsa_key")]
+    [InlineData("base64 ~/.ssh/deploy")]
+    [InlineData("cat \"$HOME/.aws/credentials\"")]
+    [InlineData("cat .pgpass")]
+    [InlineData("cat ../../etc/shadow")]
+    [InlineData("cat /home/*/.kube/config")]
+    [InlineData("cat /home/ann/.*")]
+    [InlineData("cat /srv/app/.env")]
+    [InlineData("cat /srv/app/.env.production")]
+    [InlineData("cat /srv/app/server.k*")]
+    [InlineData("cat /etc/nginx/ssl/*")]
+    [InlineData("cat /etc/letsencrypt/live/example.com/privkey.pem")]
+    [InlineData("cat /backup/etc/shadow")]
+    [InlineData("grep -r x /proc/1/root/etc")]
+    [InlineData("cat /proc/$(pgrep -o nginx)/environ")]
+    [InlineData("d=/proc; p=$(pgrep -o nginx); cat \"$d/$p/environ\"")]
+    [InlineData("tr '\\0' ' ' < /proc/1/environ")]
+    [InlineData("f=shadow; while read -r line; do echo \"$line\"; done < \"/etc/$f\"; uptime")]
+    [InlineData("grep -rn password /etc")]
+    [InlineData("grep --recursive BEGIN /home")]
+    [InlineData("grep -r BEGIN")]
+    [InlineData("grep -e root /etc/shadow")]
+    [InlineData("grep -f /etc/shadow /etc/passwd")]
+    [InlineData("grep -r --include='*.env' SECRET /srv")]
+    [InlineData("cd /etc && cat shadow")]
+    [InlineData("cd /etc; cd ssh; grep -r PRIVATE .")]
+    [InlineData("cd \"$(dirname /etc/passwd)\"; cat shadow")]
+    [InlineData("a=/etc/sha; b=dow; cat \"$a$b\"")]
+    [InlineData("for f in /etc/hosts /etc/shadow; do cat \"$f\"; done")]
+    [InlineData("for f in /etc/ssh/*; do cat \"$f\"; done")]
+    [InlineData("cat \"$(ls /etc/shad*)\"")]
+    [InlineData("cat \"$(echo L2V0Yy9zaGFkb3c= | base64 -d)\"")]
+    [InlineData("timeout 5 awk -F: '{print $2}' /etc/shadow")]
+    [InlineData("diff /etc /srv")]
+    [InlineData("head -c 1000000 /dev/sda")]
+    [InlineData("getent shadow")]
+    [InlineData("ps auxeww")]
+    public void Compile_ReadOfCredentials_NeedsOneApproval(string script)
+    {
+        var plan = Compile(CreateRequest([FormatScriptStep(script)]));
+
+        DescribeApprovals(plan).ShouldBe("1 by 1 of approver");
+        plan.Gates[0].Rules.ShouldContain(rule => rule.Id == SensitiveReadRule.CredentialRuleId);
+    }
+
+    [Theory]
+    [InlineData("find /etc -name 'shad*' -exec cat {} +")]
+    [InlineData("find /srv -name .env -exec cat {} \\;")]
+    [InlineData("find /root -type f | xargs cat")]
+    [InlineData("echo /etc/shadow | xargs -I FILE cat FILE")]
+    [InlineData("tar -cf - /etc/ssh | base64")]
+    [InlineData("tar -C /etc -cf - shadow")]
+    [InlineData("wc --files0-from=/etc/shadow")]
+    [InlineData("curl file:///etc/shadow")]
+    [InlineData("#!/bin/bash\ncat /etc/{passwd,shadow}")]
+    [InlineData("awk 'BEGIN { while ((getline line < \"/etc/shadow\") > 0) print line }'")]
+    [InlineData("jq -n --rawfile a /etc/shadow '$a'")]
+    [InlineData("date -f /etc/shadow")]
+    [InlineData("#!/bin/bash\necho \"$(</etc/shadow)\"; uptime")]
+    [InlineData("cat \"${missing:-/etc/shadow}\"")]
+    [InlineData("cat /etc/\"$(echo shadow)\"")]
+    [InlineData("cat /etc/sha\"$(printf dow)\"")]
+    [InlineData("cat /etc/ssl/*/*")]
+    [InlineData("sh -c 'cat /etc/shadow'")]
+    public void Compile_IndirectReadOfCredentials_IsNeverAutomatic(string script) =>
+        PlanCompiler.Compile(CreateRequest([FormatScriptStep(script)])).Plan!.Gates.ShouldAllBe(gate => !gate.Automatic);
+
+    [Theory]
+    [InlineData("tail -n 100 /var/log/nginx/error.log")]
+    [InlineData("grep -i error /var/log/*")]
+    [InlineData("grep -r 'api.key' /var/log")]
+    [InlineData("grep -c . /var/log/kube* /var/log/syslog* /var/log/*.log")]
+    [InlineData("grep -rn server_name /etc/nginx")]
+    [InlineData("cat /etc/*release /etc/*.conf /etc/passwd /etc/nginx/conf.d/*")]
+    [InlineData("cat /etc/ssh/sshd_config /etc/ssh/*.pub ~/.ssh/authorized_keys")]
+    [InlineData("cat /etc/nginx/ssl/site.crt /srv/app/.env.example")]
+    [InlineData("ls -l /etc/shadow ~/.ssh; stat /srv/app/.env")]
+    [InlineData("find /etc -name '*.key'")]
+    [InlineData("du -sh /* /home/*")]
+    [InlineData("cd /var/log && grep -r timeout .")]
+    [InlineData("cd /etc/nginx && cat nginx.conf sites-enabled/*")]
+    [InlineData("for f in /var/log/a.log /var/log/b.log; do tail \"$f\"; done")]
+    [InlineData("for f in /var/log/*.log; do tail \"$f\"; done")]
+    [InlineData("tail \"$(ls -t /var/log/app/* | head -n 1)\"")]
+    [InlineData("grep \"^$(date +%F)\" /var/log/syslog")]
+    [InlineData("jq .spec.env /srv/app/pod.json")]
+    [InlineData("ps aux; ps -ef; ps -u postgres -o user; ps axo user")]
+    [InlineData("df /dev/sda1; journalctl -u nginx -n 50")]
+    public void Compile_OrdinaryRead_NeedsNoApproval(string script)
+    {
+        var plan = Compile(CreateRequest([FormatScriptStep(script)]));
+
+        plan.Gates.ShouldHaveSingleItem().Automatic.ShouldBeTrue(plan.Steps[0].Decision.Reason + string.Concat(plan.Gates[0].Rules));
+    }
+
+    [Theory]
+    [InlineData("{name: S, command: [psql, -c, 'select 1']}", SensitiveReadRule.DatabaseRuleId)]
+    [InlineData("{name: S, command: [redis-cli, get, session], hosts: web-1}", SensitiveReadRule.DatabaseRuleId)]
+    [InlineData("{name: S, command: [uptime], hosts: web-1, become: root}", "privilege.account")]
+    [InlineData("{name: S, command: [sudo, cat, /var/log/syslog], hosts: web-1}", "privilege.account")]
+    [InlineData("{name: S, command: [cat, shadow], cwd: /etc, hosts: web-1}", SensitiveReadRule.CredentialRuleId)]
+    [InlineData("{name: S, command: [uptime], rollback: {command: [cat, /etc/shadow]}}", SensitiveReadRule.CredentialRuleId)]
+    public void Compile_SensitiveReadWithFullConfidence_NeedsApprovalInStagingAndProd(string step, string rule)
+    {
+        foreach (var profile in new[] { EnvironmentProfile.StagingStandard, EnvironmentProfile.ProdStandard })
+        {
+            var plan = Compile(CreateRequest([step.Insert(1, "confidence_score: 1, ")], profile));
+
+            DescribeApprovals(plan).ShouldBe("1 by 1 of approver");
+            plan.Gates[0].Rules.ShouldContain(hit => hit.Id == rule);
+        }
+    }
+
+    [Theory]
+    [InlineData("credential_files: [/srv/app/secrets]", "cat /srv/app/secrets/token", Verdict.RequireApproval)]
+    [InlineData("", "cat /srv/app/secrets/token", Verdict.Allow)]
+    [InlineData("reading_asks_nobody: [prod-standard]", "psql -c 'select 1'", Verdict.Allow)]
+    public void Compile_PolicyWithAdditions_ChangesWhichReadsAsk(string additions, string script, Verdict expected) =>
+        Compile(CreateRequest([FormatScriptStep(script)]) with { Policy = LoadPolicy(additions) }).Steps[0].Decision.Verdict.ShouldBe(expected);
+
+    [Theory]
+    [InlineData("*rsa_key", "ssh_host_*_key", true)]
+    [InlineData("s?adow", "shadow", true)]
+    [InlineData("*", "", true)]
+    [InlineData("a*c", "*b", false)]
+    [InlineData("*.log", "*.key", false)]
+    [InlineData("ab", "a", false)]
+    public void Overlaps_TwoPatterns_IsTrueIfOneNameMatchesBoth(string first, string second, bool expected) =>
+        (NamePattern.Overlaps(first, second), NamePattern.Overlaps(second, first)).ShouldBe((expected, expected));
+}
