@@ -45,6 +45,13 @@ denied contains {"id": "network.denied-host", "reason": sprintf("Steps are not a
 	lower(name) == lower(host)
 }
 
+denied contains {"id": "network.denied-host", "reason": sprintf("Steps are not allowed to connect to %s.", [host])} if {
+	some command in input.facts.commands
+	some host in command.destinations
+	some name in data.cavra.rules.denied_hosts
+	lower(name) == host
+}
+
 denied contains {"id": "network.none", "reason": "prod-critical gives no step on the worker the network."} if {
 	input.profile == "prod-critical"
 	count(input.network) > 0
@@ -323,6 +330,9 @@ hosts_fit(entry, _) if {
 	not entry.reads
 	not entry.subcommands
 }
+
+# A step on inventory hosts has no network list.
+hosts_fit(_, _) if input.on_hosts
 
 hosts_fit(_, command) if {
 	every host in command.hosts {

@@ -41,13 +41,16 @@ internal sealed record AnalyzedCommand
     public IReadOnlySet<string> Sql { get; init; } = EmptySql;
 
     /// <summary>
-    /// Whether the command appears read-only as written, according to <see cref="Reading.ReadOnlyCommandCatalog"/>. For a proof, see
-    /// <see cref="Proof.ReadOnlyCommandVerifier"/>.
+    /// Whether the command appears read-only, according to <see cref="Reading.ReadOnlyCommandCatalog"/> or <see cref="Proof.ProvenReadFinder"/>.
+    /// For a proof of the whole step, see <see cref="Proof.ReadOnlyCommandVerifier"/>.
     /// </summary>
     public bool AppearsReadOnly { get; init; }
 
     /// <summary>The <c>host:port</c> destinations that the arguments show the command connecting to.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    /// <summary>On inventory hosts, every host that the command may name as a destination. See <see cref="Network.DestinationFinder"/>.</summary>
+    public IReadOnlyList<string> Destinations { get; init; } = [];
 
     /// <summary>The files that the command writes or removes, if it is known to touch no others. See <see cref="WrittenFileAnalyzer"/>.</summary>
     public IReadOnlyList<string> Writes { get; init; } = [];

@@ -9,16 +9,21 @@ namespace Cavra.Actors.CommandAnalysis;
 internal sealed partial class CommandAnalyzer
 {
     private const int MaxVariants = 10_000;
+    private const int MaxInertVariants = 2_000;
 
     private readonly List<AnalyzedCommand> _variants = [];
     private readonly ShellValueBudget _budget = new();
+
+    // Commands such as echo have their own budget, so that they cannot use up that of the commands that matter.
+    private readonly ShellValueBudget _inertBudget = new();
 
     // The variables with which a nested script starts.
     private ShellEnvironment? _environment;
     private bool _isInVariant;
 
     private void AddVariants(
-        IReadOnlyList<ShellWord> words, ScriptCommand command, ShellValueResolver resolver, ImmutableHashSet<string> functions)
+        IReadOnlyList<ShellWord> words, ScriptCommand command, ShellValueResolver resolver, ShellValueResolver inertResolver,
+        ImmutableHashSet<string> functions)
     {
         var wasInVariant = _isInVariant;
         _isInVariant = true;
@@ -28,7 +33,7 @@ internal sealed partial class CommandAnalyzer
         var isInert = words is [{ Dynamic: false } program, ..]
             && (program.Text is "echo" or "printf" or "test" or "[" || functions.Contains(program.Text));
         var subject = isInert ? null : words is [{ Dynamic: false } first, ..] ? first.Text : "a command";
-        foreach (var form in ListForms(words, command.Site!, resolver, subject))
+        foreach (var form in ListForms(words, command.Site!, isInert ? inertResolver : resolver, subject))
             AddCommand(form, CommandOrigin.Script, functions);
         _isInVariant = wasInVariant;
     }
@@ -39,7 +44,7 @@ internal sealed partial class CommandAnalyzer
         try
         {
             var forms = resolver.ListForms(words, site);
-            if (forms.Count == 0 || _variants.Count + forms.Count <= MaxVariants)
+            if (forms.Count == 0 || _variants.Count + forms.Count <= (subject is null ? MaxInertVariants : MaxVariants))
                 return forms;
         }
         catch (TooManyShellValuesException)
@@ -48,10 +53,27 @@ internal sealed partial class CommandAnalyzer
         }
 
         if (subject is not null)
-            ReportOpaque(OpaqueCommandKinds.Unreadable,
-                $"the variables of {subject} have too many possible values to check; split the script or use fewer nested loops");
+            ReportTooManyValues(subject);
         return [];
     }
+
+    /// <summary>Returns the known text of each value that a variable can have for the command that is being added.</summary>
+    private IEnumerable<string> GetKnownValues(string name)
+    {
+        try
+        {
+            return (_environment?.Invoke(name) ?? []).SelectMany(value => value)
+                .Select(value => value.Replace($"{ShellValueResolver.UnknownPart}", "", StringComparison.Ordinal));
+        }
+        catch (TooManyShellValuesException)
+        {
+            ReportTooManyValues(name);
+            return [];
+        }
+    }
+
+    private void ReportTooManyValues(string subject) => ReportOpaque(OpaqueCommandKinds.Unreadable,
+        $"the variables of {subject} have too many possible values to check; split the script or use fewer nested loops");
 
     /// <summary>Runs an action while nested scripts see additional variables.</summary>
     private void WithVariables(IEnumerable<(string Name, string[] Value)> variables, Action action)

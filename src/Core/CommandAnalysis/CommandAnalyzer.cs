@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.CommandAnalysis.Values;
@@ -48,6 +49,9 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     // Whether to leave constant variables unresolved.
     private bool _isAsWritten;
     private string? _account;
+
+    // The proof for the script command that is being added, if it has one.
+    private ReadOnlyProofResult? _proof;
 
     /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
     public static CommandAnalysisResult Analyze(
@@ -116,6 +120,10 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         var resolved = _isAsWritten ? null : ResolveConstants(script, isBash, parsed);
         var environment = _environment;
         var resolver = _isAsWritten ? null : new ShellValueResolver(parsed, environment, _budget);
+        var inertResolver = _isAsWritten ? null : new ShellValueResolver(parsed, environment, _inertBudget);
+        // A nested script may inherit functions and variables that the proof does not see.
+        var proofs = _isAsWritten || _depth > 0 ? null : new ProvenReadFinder(script, isBash, isOnHosts, tools, usesKubeProxy);
+        var outerProof = _proof;
         foreach (var (index, command) in parsed.Commands.Index())
         {
             foreach (var target in command.Writes)
@@ -125,12 +133,14 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
                 : command.Words;
             var functions = inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined;
             _environment = command.Site is null ? null : resolver?.CreateEnvironment(command.Site, isDeferred: words is [{ Text: "trap" }, ..]);
+            _proof = proofs?.FindProof(words);
             AddCommand(words, CommandOrigin.Script, functions);
             if (resolver is not null && command.Site is not null)
-                AddVariants(words, command, resolver, functions);
+                AddVariants(words, command, resolver, inertResolver!, functions);
         }
 
         _environment = environment;
+        _proof = outerProof;
     }
 
     private void AddWrite(ShellWord target) => (_isInVariant ? _variants : _commands).Add(new AnalyzedCommand
@@ -140,6 +150,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         Arguments = [target],
         Origin = CommandOrigin.Script,
         Subcommand = new Subcommand(null, []),
+        Destinations = isOnHosts ? DestinationFinder.FindRedirectDestinations(target) : [],
         BecomeUser = _account,
         IsVariant = _isInVariant,
     });
@@ -181,7 +192,15 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         var sql = SqlArgumentExtractor.FindStatementKinds(program, arguments, origin == CommandOrigin.Script, out var hiddenSqlReason);
         if (hiddenSqlReason is not null)
             ReportOpaque(OpaqueCommandKinds.HiddenSql, hiddenSqlReason);
+        // A proof covers every value of a computed word, so the word cannot be an option that a rule looks for.
+        var proof = arguments.Any(word => word.Dynamic) && !ReadOnlyRuleCatalog.IsAlwaysReadOnly(program) ? _proof : null;
+        if (proof is not null)
+            arguments = [.. arguments.Select(word => word with { Splits = false })];
         var subcommand = Subcommand.Parse(program, arguments);
+        var isReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts) || IsReadOnlyInThisStep(program, arguments)
+            || proof?.Programs.Contains(program) == true;
+        if (proof is not null)
+            hosts = [.. proof.Hosts.Where(call => call.Program == program).Select(call => call.Host)];
         (_isInVariant ? _variants : _commands).Add(new AnalyzedCommand
         {
             Program = program,
@@ -191,8 +210,8 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
             IsFunction = isFunction,
             IsVariant = _isInVariant,
             Sql = sql,
-            AppearsReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts)
-                || IsReadOnlyInThisStep(program, arguments),
+            AppearsReadOnly = isReadOnly,
+            Destinations = isOnHosts ? DestinationFinder.FindDestinations(program, arguments, isReadOnly, GetKnownValues) : [],
             Hosts = program == "curl" && hosts.Count == 0 ? [.. subcommand.Operands.Select(o => o.Text)] : hosts,
             Writes = WrittenFileAnalyzer.FindWrittenFiles(program, arguments),
             Subcommand = subcommand,
@@ -208,8 +227,9 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         if (Shells.Contains(program))
             AddShellInvocation(arguments, origin, ShellScriptParser.SupportsBashSyntax(program));
         else if (program == "find")
-            foreach (var inner in NestedCommandFinder.ParseFindExecCommands(arguments))
-                AddCommand(inner, origin);
+            AddFindActions(arguments, origin);
+        else if (program == "xargs" && XargsInvocation.Parse(arguments) is { } xargs)
+            AddXargsCommand(xargs, origin);
         else if (program == "ssh")
             AddSshCommand(arguments, origin);
         else if (program is "docker" or "podman" or "kubectl" or "oc")

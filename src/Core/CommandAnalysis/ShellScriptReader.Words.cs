@@ -17,6 +17,7 @@ internal sealed partial class ShellScriptReader
         var word = new ShellWordBuilder();
         var start = _position;
         var quoteOffset = -1;
+        var braces = default(BraceExpansionDetector);
         while (_position < _text.Length)
         {
             var c = _text[_position];
@@ -24,6 +25,7 @@ internal sealed partial class ShellScriptReader
                 break;
             if (quoteOffset < 0 && c is '\\' or '\'' or '"')
                 quoteOffset = _position - start;
+            braces.AddUnquoted([c]);
             ReadWordPiece(word, c);
         }
 
@@ -31,12 +33,16 @@ internal sealed partial class ShellScriptReader
         var raw = _text.AsSpan(start, _position - start);
         // Brace expansion is not POSIX, but shells that support it produce several words. A leading tilde produces one word, like
         // `"$HOME"`.
-        if (raw.Contains('{') && raw.Contains('}') && (raw.Contains(',') || raw.IndexOf("..") >= 0))
+        if (braces.IsFound || (!_isOutermost && HasBracesInNestedQuotes(raw)))
             word.MarkPattern(splits: true);
         else if (raw.StartsWith('~'))
             word.MarkPattern(splits: false);
         return word.Build(_offset + start, _position - start);
     }
+
+    /// <summary>Inside quoted backquotes or <c>"${...}"</c>, bash's brace expansion takes a double quote for the end of the outer one.</summary>
+    private static bool HasBracesInNestedQuotes(ReadOnlySpan<char> inner) =>
+        inner.IndexOf('"') is var quote and >= 0 && BraceExpansionDetector.IsFoundIn(inner[quote..]);
 
     private void ReadWordPiece(ShellWordBuilder word, char c)
     {
@@ -61,10 +67,10 @@ internal sealed partial class ShellScriptReader
                 break;
             case '*' or '?':
                 // A glob pattern that starts with literal text cannot expand to an option.
-                word.MarkPattern(splits: word.Text.Length == 0);
+                word.MarkPattern(splits: word.Text.Length == 0, word.Text.Length);
                 goto default;
             case '[' when IsBracketClosedInWord():
-                word.MarkPattern(splits: word.Text.Length == 0);
+                word.MarkPattern(splits: word.Text.Length == 0, word.Text.Length);
                 goto default;
             default:
                 RecordTemplateContext(ShellQuotingContext.Unquoted);
@@ -253,6 +259,8 @@ internal sealed partial class ShellScriptReader
             throw new ShellScriptSyntaxException("a brace is not closed");
         var name = _text[start.._position];
         var content = inner.Build(0, 0);
+        if (HasBracesInNestedQuotes(_text.AsSpan(start, _position + 1 - start)))
+            word.MarkPattern(splits: true);
         if (IsValidVariableName(name))
             AppendVariable(word, name, quoted);
         else
@@ -274,6 +282,8 @@ internal sealed partial class ShellScriptReader
         if (_position >= _text.Length)
             throw new ShellScriptSyntaxException("a backquote is not closed");
         _position++;
+        if (HasBracesInNestedQuotes(_text.AsSpan(start, _position - start)))
+            word.MarkPattern(splits: true);
         var logStart = _state.DependencyLog.Length;
         var firstCommand = _state.Commands.Count;
         new ShellScriptReader(inner.ToString(), _state, offset: _offset + start).ReadToEnd();

@@ -12,9 +12,23 @@ internal readonly record struct ShellWord(string Text, bool Dynamic = false, boo
     /// <summary>Where and how the word is written, if it was read from a script. Not part of the word's identity.</summary>
     public ShellWordSource? Source { get; init; }
 
+    /// <summary>The text with which a dynamic word certainly starts, or null if that is not known. Not part of the word's identity.</summary>
+    public string? KnownStart { get; init; }
+
     public bool Equals(ShellWord other) => (Text, Dynamic, Splits, Dependencies) == (other.Text, other.Dynamic, other.Splits, other.Dependencies);
 
     public override int GetHashCode() => HashCode.Combine(Text, Dynamic, Splits, Dependencies);
+
+    /// <summary>Returns the word as it is after a program such as <c>xargs</c> has put a value in place of a placeholder.</summary>
+    /// <param name="valueStart">The text with which the value starts.</param>
+    public ShellWord ReplacePlaceholder(string placeholder, string valueStart)
+    {
+        // The placeholder may begin in the known part of a dynamic word and end in the rest.
+        if (Dynamic)
+            return this with { KnownStart = KnownStart?.Split(placeholder[0])[0] };
+        var index = Text.IndexOf(placeholder, StringComparison.Ordinal);
+        return index < 0 ? this : this with { Dynamic = true, KnownStart = Text[..index] + valueStart };
+    }
 
     /// <summary>Joins words into a single command string, as ssh and watch do.</summary>
     public static ShellWord Join(IEnumerable<ShellWord> words)

@@ -26,6 +26,9 @@ public sealed class ReadOnlyProofTests
     [InlineData("kubectl --kubeconfig /run/cavra/credentials/kube get pods", KubeCredential)]
     [InlineData("export KUBECONFIG=/run/cavra/credentials/kube; kubectl get pods", KubeCredential)]
     [InlineData("df", "credentials: [{id: a, env: API_TOKEN}]")]
+    [InlineData("ps aux | awk '{print $2, $3}'")]
+    [InlineData("df -h | awk 'NR>1 {printf \"%s %s\", $5, $6}'")]
+    [InlineData("sed -E 's/[0-9]{1,3}/x/' f; docker ps --format \"{{.Names}},{{.Status}}\" | sort")]
     public void Compile_CommonReadInStaging_NeedsNoApproval(string script, string step = "") =>
         GetGate(script, step).Rules.ShouldHaveSingleItem().Id.ShouldBe(RuleHit.ReadOnlyRuleId);
 

@@ -25,7 +25,7 @@ public sealed class PolicySuggesterTests
     }
 
     [Theory]
-    [InlineData("ps aux | awk '{print $2, $3}'", "awk 'BEGIN {system(\"python3 x.py\")}'")]
+    [InlineData("ps aux | awk '{print $2 > \"pids\"}'", "awk 'BEGIN {system(\"python3 x.py\")}'")]
     [InlineData("git -C /srv/app pull", "git -C /srv/app push --force")]
     [InlineData("git -C /srv/app pull", "git -C /srv/app pull --upload-pack=x")]
     [InlineData("docker system df -v", "docker system prune -af --volumes")]

@@ -8,12 +8,8 @@ internal static class ConstantVariableFinder
     {
         try
         {
-            var script = StrictShellParser.Parse(text, isBash);
-            var expander = new ShellWordExpander(script, DeclaredCredentials.None);
-            var names = script.Assignments.Select(a => a.Name).Distinct(StringComparer.Ordinal).ToList();
-            var isTracked = names.TrueForAll(name => IsIgnoredByShell(name, expander)) && script.ArithmeticOperands.TrueForAll(expander.IsNumber)
-                && script.Commands.TrueForAll(command => KeepsVariables(command, expander));
-            return !isTracked ? [] : names
+            return ParseIfTracked(text, isBash) is not var (script, expander) ? [] : script.Assignments.Select(a => a.Name)
+                .Distinct(StringComparer.Ordinal)
                 .Where(name => !script.ReadBeforeAssignment.Contains(name) && expander.GetAssignedValues(name) is [{ Dynamic: false }])
                 .ToDictionary(name => name, name => expander.GetAssignedValues(name)[0].Text, StringComparer.Ordinal);
         }
@@ -23,12 +19,27 @@ internal static class ConstantVariableFinder
         }
     }
 
+    /// <summary>Parses a script. Returns null if it could set a variable, or change how words expand, in a way that is not tracked.</summary>
+    public static (StrictShellParseResult Script, ShellWordExpander Expander)? ParseIfTracked(string text, bool isBash)
+    {
+        try
+        {
+            var script = StrictShellParser.Parse(text, isBash);
+            var expander = new ShellWordExpander(script, DeclaredCredentials.None);
+            var isTracked = script.Assignments.Select(a => a.Name).Distinct(StringComparer.Ordinal)
+                    .All(name => ReadOnlyVariableRules.IsIgnoredByShell(name, expander.GetAssignedValues(name)))
+                && script.ArithmeticOperands.TrueForAll(expander.IsNumber) && script.Commands.TrueForAll(command => KeepsVariables(command, expander));
+            return isTracked ? (script, expander) : null;
+        }
+        catch (UnsupportedShellException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Whether a value stays exactly one unchanged word when it is expanded without quotes.</summary>
     public static bool IsSingleWord(string value) =>
         value.Length > 0 && value.All(c => char.IsAsciiLetterOrDigit(c) || "_-.,:/=@%+".Contains(c, StringComparison.Ordinal));
-
-    private static bool IsIgnoredByShell(string name, ShellWordExpander expander) => name == "KUBECONFIG"
-        || ReadOnlyVariableRules.IsAssignmentAllowed(name, isExported: false, expander.GetAssignedValues(name), DeclaredCredentials.None);
 
     private static bool KeepsVariables(UnexpandedCommand command, ShellWordExpander expander) =>
         // The parser reads bash's `name+=value` as a command.

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Sessions;
 
@@ -7,7 +8,11 @@ namespace Cavra.Actors.CommandAnalysis.Proof;
 /// <summary>The result of trying to prove a command read-only.</summary>
 /// <param name="FailureReason">The reason why the proof failed, as a clause for use in messages, or null if it succeeded.</param>
 /// <param name="Programs">One entry per program invocation that is proven read-only. Empty if the script itself is unsupported.</param>
-internal sealed record ReadOnlyProofResult(string? FailureReason, IReadOnlyList<string> Programs);
+internal sealed record ReadOnlyProofResult(string? FailureReason, IReadOnlyList<string> Programs)
+{
+    /// <summary>The <c>host:port</c> destinations of the proven invocations.</summary>
+    public IReadOnlyCollection<(string Program, string Host)> Hosts { get; init; } = [];
+}
 
 /// <summary>
 /// Proves that a command is read-only. Every shell construct, variable, program and option must be on an allow list, for every value that a
@@ -16,12 +21,17 @@ internal sealed record ReadOnlyProofResult(string? FailureReason, IReadOnlyList<
 internal sealed class ReadOnlyCommandVerifier
 {
     private const int MaxWrappers = 12;
+    private const int MaxStartedWords = 200_000;
     private const int MaxNameLength = 40;
 
     private readonly DeclaredCredentials _credentials;
     private readonly ImmutableArray<DeclaredTool> _tools;
     private readonly List<string> _provenPrograms = [];
+    private readonly HashSet<(string Program, string Host)> _hosts = [];
     private string? _failureReason;
+    private bool _allowsSudo;
+    private int _depth;
+    private int _startedWords;
 
     private ReadOnlyCommandVerifier(DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools) =>
         (_credentials, _tools) = (credentials, tools);
@@ -37,6 +47,23 @@ internal sealed class ReadOnlyCommandVerifier
             verifier.CheckScript(command.Shell ? ParseScript(command.Argv[0]) : CreateScript(command.Argv));
             verifier.CheckSqlClients(command);
             return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms);
+        }
+        catch (UnsupportedShellException error)
+        {
+            return new ReadOnlyProofResult($"it uses {error.Message}", []);
+        }
+    }
+
+    /// <summary>Verifies one command of a script, without its variables and redirections.</summary>
+    /// <param name="allowsSudo">Whether to look through sudo and doas.</param>
+    public static ReadOnlyProofResult VerifyScriptCommand(
+        UnexpandedCommand command, ShellWordExpander expander, DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools, bool allowsSudo)
+    {
+        var verifier = new ReadOnlyCommandVerifier(credentials, tools) { _allowsSudo = allowsSudo };
+        try
+        {
+            verifier.CheckCommand(command, expander);
+            return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms) { Hosts = verifier._hosts };
         }
         catch (UnsupportedShellException error)
         {
@@ -107,34 +134,54 @@ internal sealed class ReadOnlyCommandVerifier
         var variants = path is not null && ReadOnlyRuleCatalog.IsAlwaysReadOnly(NestedCommandFinder.GetProgramName(path))
             ? [[]]
             : expander.ExpandArguments(command.Words.Skip(1));
+        var input = new CommandInput(command.Input == StdinSource.Data, path == "xargs" ? expander.FindInputWordStart(command) : null);
+        _provenPrograms.AddRange(CheckVariants(variants, (arguments, proven) => CheckInvocation(path, arguments, input, proven)));
+    }
+
+    /// <summary>Checks every form of a command, and returns the invocations that are proven in all of them.</summary>
+    private static List<string> CheckVariants(IEnumerable<IReadOnlyList<ShellWord>> variants, Action<IReadOnlyList<ShellWord>, List<string>> check)
+    {
         List<string>? proven = null;
-        foreach (var arguments in variants)
+        foreach (var words in variants)
         {
             var programs = new List<string>();
-            CheckInvocation(path, arguments, command.Input == StdinSource.Data, programs);
-            proven = proven is null ? programs : [.. proven.Intersect(programs, StringComparer.Ordinal)];
+            check(words, programs);
+            proven = proven?.FindAll(programs.Remove) ?? programs;
         }
 
-        _provenPrograms.AddRange(proven ?? []);
+        return proven ?? [];
     }
 
     /// <summary>
     /// Checks one invocation and adds it to <paramref name="proven"/> if it is read-only. Also checks a wrapper's inner command.
     /// </summary>
-    private void CheckInvocation(string? path, IReadOnlyList<ShellWord> arguments, bool hasInput, List<string> proven)
+    private void CheckInvocation(string? path, IReadOnlyList<ShellWord> arguments, CommandInput input, List<string> proven)
     {
         if (path is not { Length: > 0 } || !path.All(c => char.IsAsciiLetterOrDigit(c) || "_-+./:[".Contains(c, StringComparison.Ordinal)))
             throw new UnsupportedShellException("a computed or unusual program name");
         var program = NestedCommandFinder.GetProgramName(path);
+        var hasInput = input.HasData;
         IReadOnlyList<ShellWord> inner = [];
         if (_credentials.HasUndeclaredKubeconfig(program, arguments))
         {
             _failureReason ??= $"{program} uses a kubeconfig that is not one of the step's credentials";
         }
+        else if (_allowsSudo && BecomeInvocation.IsSudoOrDoas(program) && BecomeInvocation.Parse(program, arguments) is { } become)
+        {
+            CheckInnerCommand([.. arguments.Skip(become.CommandIndex)], hasInput, proven);
+        }
+        else if (ListStartedCommands(program, arguments, input) is { } started)
+        {
+            proven.Add(program);
+            foreach (var forms in started)
+                CheckStartedCommand(program, forms, hasInput, proven);
+        }
         else if (ReadOnlyBuiltinRules.IsReadOnlyCall(program, arguments)
             ?? ReadOnlyRuleCatalog.IsReadOnlyCall(program, arguments, hasInput, out inner))
         {
             proven.Add(program);
+            ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts);
+            _hosts.UnionWith(hosts.Select(host => (program, host)));
             CheckWrappedCommand(program, inner, hasInput, proven);
         }
         else if (ReadOnlyBuiltinRules.CanChangeShellState(program) || program == "time")
@@ -159,12 +206,45 @@ internal sealed class ReadOnlyCommandVerifier
         var start = wrapper == "timeout" ? 1 : 0;
         for (; wrapper == "env" && start < words.Count && !words[start].Splits && words[start].Text.Split('=', 2) is [var name, var value]; start++)
             CheckVariable(name, isExported: true, [words[start] with { Text = value }]);
-        if (start >= words.Count)
-            return;
-        if (proven.Count > MaxWrappers)
+        if (start < words.Count)
+            CheckInnerCommand([.. words.Skip(start)], hasInput, proven);
+    }
+
+    private void CheckInnerCommand(IReadOnlyList<ShellWord> words, bool hasInput, List<string> proven)
+    {
+        if (++_depth > MaxWrappers)
             throw new UnsupportedShellException("too many nested wrapper commands");
-        CheckInvocation(words[start].Dynamic ? null : words[start].Text, [.. words.Skip(start + 1)], hasInput, proven);
+        CheckInvocation(words[0].Dynamic ? null : words[0].Text, [.. words.Skip(1)], new CommandInput(hasInput), proven);
+        _depth--;
+    }
+
+    /// <summary>Returns the forms of each command that xargs or find starts, or null if the call may do more than that and reading.</summary>
+    private static IEnumerable<IEnumerable<IReadOnlyList<ShellWord>>>? ListStartedCommands(
+        string program, IReadOnlyList<ShellWord> arguments, CommandInput input) => program switch
+        {
+            "xargs" when XargsInvocation.Parse(arguments) is { } xargs => [xargs.ListCommands(input.WordStart)],
+            "find" when FindInvocation.Parse(arguments) is { HasComputedEnd: false } find
+                && ReadOnlyRuleCatalog.IsReadOnlyCall(program, find.Expression, input.HasData, out _) => find.Actions.Select(find.ListCommands),
+            _ => null,
+        };
+
+    private void CheckStartedCommand(string runner, IEnumerable<IReadOnlyList<ShellWord>> forms, bool hasInput, List<string> proven)
+    {
+        var programs = CheckVariants(forms, (words, found) =>
+        {
+            if ((_startedWords += words.Count) > MaxStartedWords)
+                throw new UnsupportedShellException("too many combinations of values");
+            // A placeholder can also occur in the computed part of a word, so only the text before it is still known.
+            CheckInnerCommand([.. words.Select(w => w.Dynamic ? w with { Text = w.KnownStart ?? "", Dependencies = null } : w)], hasInput, found);
+        });
+        // The placeholder could also occur in the statement that starts the read-only transaction.
+        if (programs.RemoveAll(program => SqlClientAnalyzer.FindByProgram(program) is not null) > 0)
+            _failureReason ??= $"a database client that {runner} starts cannot be limited to a read-only transaction";
+        proven.AddRange(programs);
     }
 
     private static string SanitizeNameForDisplay(string name) => string.Concat(name.Take(MaxNameLength).Select(c => c is > ' ' and <= '~' ? c : '?'));
+
+    /// <param name="WordStart">The text with which each word of the data starts, or null if the data can be anything.</param>
+    private readonly record struct CommandInput(bool HasData, string? WordStart = null);
 }

@@ -10,6 +10,12 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
     public const string CredentialMarker = "credential";
 
     private const string NumberMarker = "number";
+
+    // Stands for a number or a name inside a value, so that the value can be joined and split like constant text. No script can contain it.
+    private const string PlainName = "\0";
+
+    // The start given to a word that begins with a number or a name. It tells rules that the word is neither an option nor a path.
+    private const string PlainNameStart = "0";
     private const int MaxVariants = 256;
     private const int MaxDepth = 16;
     private const int MaxLength = 64 * 1024;
@@ -20,11 +26,18 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
 
     private readonly ILookup<string, ShellVariableAssignment> _assignments = script.Assignments.ToLookup(a => a.Name, StringComparer.Ordinal);
     private readonly Dictionary<string, List<ShellWord>> _values = new(StringComparer.Ordinal);
+    private readonly Dictionary<UnexpandedCommand, PlainOutput?> _outputs = [];
     private int _depth;
     private long _work;
 
     /// <summary>Returns every value that the script assigns to a variable.</summary>
-    public IReadOnlyList<ShellWord> GetAssignedValues(string name)
+    public IReadOnlyList<ShellWord> GetAssignedValues(string name) => GetVariableValues(name).ConvertAll(CompleteWord);
+
+    /// <summary>Returns the text with which each word of a command's standard input starts, or null if the input can be anything.</summary>
+    public string? FindInputWordStart(UnexpandedCommand command) =>
+        command.IsPlain && ClassifyOutput(command.Producer) is { } output ? CompleteWord(new ShellWord(output.Prefix + PlainName)).Text : null;
+
+    private List<ShellWord> GetVariableValues(string name)
     {
         if (_values.TryGetValue(name, out var cached))
             return cached;
@@ -33,7 +46,7 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
         if (++_depth <= MaxDepth)
         {
             var values = _assignments[name]
-                .SelectMany(a => a.IsList ? ExpandFields(a.Value).SelectMany(fields => fields).Select(f => f.Word) : ExpandValue(a.Value))
+                .SelectMany(a => a.IsList ? ExpandFields(a.Value).SelectMany(fields => fields).Select(f => f.Word) : JoinValues(a.Value))
                 .Select(value => value.Splits ? Unknown : value).Distinct().Take(MaxVariants + 1).ToList();
             _values[name] = values.Count is 0 or > MaxVariants ? [Unknown] : values;
         }
@@ -43,7 +56,9 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
     }
 
     /// <summary>Expands a word without field splitting, as in an assignment.</summary>
-    public IEnumerable<ShellWord> ExpandValue(UnexpandedWord word) =>
+    public IEnumerable<ShellWord> ExpandValue(UnexpandedWord word) => JoinValues(word).Select(CompleteWord);
+
+    private IEnumerable<ShellWord> JoinValues(UnexpandedWord word) =>
         CombineValues(word)?.Select(parts => parts.Aggregate(new ShellWord(""), ConcatenateWords)) ?? [Unknown];
 
     /// <summary>Whether the word always expands to an integer or to nothing.</summary>
@@ -59,7 +74,7 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
             var fields = variant.SelectMany(f => f).ToList();
             ConsumeWorkBudget(fields.Sum(f => f.Word.Text.Length + 1L));
             for (var files = 1; files <= (fields.Exists(f => f.IsPattern) ? 3 : 1); files++)
-                yield return [.. fields.SelectMany(f => Enumerable.Repeat(f.Word, f.IsPattern ? files : 1))];
+                yield return [.. fields.SelectMany(f => Enumerable.Repeat(CompleteWord(f.Word), f.IsPattern ? files : 1))];
         }
     }
 
@@ -80,16 +95,60 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
     private IReadOnlyList<ShellWord> GetPossibleValues(ShellWordPiece piece) => piece.Kind switch
     {
         ShellWordPieceKind.Literal => [new ShellWord(piece.Text)],
-        ShellWordPieceKind.Variable when piece.IsAssigned => GetAssignedValues(piece.Text),
+        ShellWordPieceKind.Variable when piece.IsAssigned => GetVariableValues(piece.Text),
         ShellWordPieceKind.Variable when !_assignments.Contains(piece.Text)
             && credentials.PathVariables.FirstOrDefault(path => path.Name == piece.Text) is { } path => [new ShellWord(path.Value)],
         ShellWordPieceKind.Variable when credentials.Variables.Contains(piece.Text) && !_assignments.Contains(piece.Text) =>
             [Unknown with { Dependencies = CredentialMarker }],
+        ShellWordPieceKind.Variable when !_assignments.Contains(piece.Text) => GetLoginValues(piece.Text),
+        ShellWordPieceKind.Output when ClassifyOutput(piece.Command) is { } output => ListOutputs(output),
         ShellWordPieceKind.FileContent when credentials.Files.Contains(piece.Text) => [Unknown with { Dependencies = CredentialMarker }],
         ShellWordPieceKind.Number => [Unknown with { Dependencies = NumberMarker }],
         ShellWordPieceKind.Unknown => [Unknown with { Text = piece.Text }],
         _ => [Unknown],
     };
+
+    /// <summary>Returns the values of a variable that the script never assigns. The login or the shell sets a few to known kinds of value.</summary>
+    private static ShellWord[] GetLoginValues(string name) => name switch
+    {
+        "USER" or "LOGNAME" or "HOSTNAME" => [new(""), new(PlainName)],
+        "HOME" => [new(""), new("/" + PlainName)],
+        "PWD" => [Unknown with { Text = "/" }],
+        _ => [Unknown],
+    };
+
+    private PlainOutput? ClassifyOutput(UnexpandedCommand? command)
+    {
+        if (command is not { IsPlain: true, Words: [{ Literal: { } program }, ..] })
+            return null;
+        // The placeholder ends the recursion if the command's arguments depend on its own output.
+        if (!_outputs.TryAdd(command, null))
+            return _outputs[command];
+        if (++_depth <= MaxDepth)
+        {
+            var outputs = ExpandArguments(command.Words.Skip(1))
+                .Select(arguments => PlainOutputClassifier.Classify(program, arguments, () => ClassifyOutput(command.Producer)));
+            _outputs[command] = outputs.Distinct().Take(2).ToList() is [var only] ? only : null;
+        }
+
+        _depth--;
+        return _outputs[command];
+    }
+
+    /// <summary>Lists the output with no word, with one and, if it can have several, with two and three.</summary>
+    private static ShellWord[] ListOutputs(PlainOutput output) =>
+    [
+        .. Enumerable.Range(0, output.Layout == PlainOutputLayout.Word ? 2 : 4)
+            .Select(count => new ShellWord(string.Join('\n', Enumerable.Repeat(output.Prefix + PlainName, count)))),
+    ];
+
+    /// <summary>Makes a word dynamic from its first number or name.</summary>
+    private static ShellWord CompleteWord(ShellWord word)
+    {
+        if (word.Text.IndexOf(PlainName, StringComparison.Ordinal) is var index and >= 0)
+            word = new ShellWord(index == 0 ? PlainNameStart : word.Text[..index], Dynamic: true);
+        return word.Dynamic ? word with { KnownStart = word.Text } : word;
+    }
 
     private static ShellWord ConcatenateWords(ShellWord word, ShellWord part) =>
         // Limit the length, because values that are computed from each other can grow exponentially.

@@ -17,6 +17,9 @@ internal enum ShellWordPieceKind
     /// <summary>The content of the file named by the piece's text, as in <c>$(cat FILE)</c>.</summary>
     FileContent,
 
+    /// <summary>The output of a pipeline of simple commands.</summary>
+    Output,
+
     /// <summary>Any text that starts with the piece's text.</summary>
     Unknown,
 }
@@ -25,7 +28,11 @@ internal enum ShellWordPieceKind
 /// <param name="Text">The literal text, variable name, file name or known prefix, depending on <paramref name="Kind"/>.</param>
 /// <param name="IsQuoted">Whether the value is protected from field splitting and file name expansion.</param>
 /// <param name="IsAssigned">For a variable, whether the script has assigned it on every path to this point.</param>
-internal readonly record struct ShellWordPiece(ShellWordPieceKind Kind, string Text = "", bool IsQuoted = true, bool IsAssigned = false);
+internal readonly record struct ShellWordPiece(ShellWordPieceKind Kind, string Text = "", bool IsQuoted = true, bool IsAssigned = false)
+{
+    /// <summary>For output, the last command of the pipeline.</summary>
+    public UnexpandedCommand? Command { get; init; }
+}
 
 /// <summary>A shell word before expansion.</summary>
 internal sealed record UnexpandedWord(IReadOnlyList<ShellWordPiece> Pieces)
@@ -58,6 +65,15 @@ internal sealed class UnexpandedCommand(IReadOnlyList<UnexpandedWord> words)
     public IReadOnlyList<UnexpandedWord> Words { get; } = words;
 
     public StdinSource Input { get; set; }
+
+    /// <summary>The offset of the first word in the script.</summary>
+    public int Start { get; init; }
+
+    /// <summary>Whether the command has no assignments, and no redirection but <c>2&gt;/dev/null</c>.</summary>
+    public bool IsPlain { get; init; }
+
+    /// <summary>The simple command whose output only this command reads, or null.</summary>
+    public UnexpandedCommand? Producer { get; set; }
 }
 
 /// <summary>One value that a script may assign to a variable.</summary>

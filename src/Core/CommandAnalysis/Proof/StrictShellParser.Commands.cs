@@ -10,10 +10,13 @@ internal sealed partial class StrictShellParser
         ThrowUnlessSupported(_script.Commands.Count + _script.Assignments.Count < ShellScriptParseState.MaxCommands, "too many commands");
         var (start, firstCommand, input, isRedirected) = (_position, _script.Commands.Count, StdinSource.Step, false);
         var (assignments, words) = (new List<ShellVariableAssignment>(), new List<UnexpandedWord>());
+        var firstWord = 0;
+        var isPlain = true;
         for (SkipBlanks(); IsAtRedirect() || IsAtText("<(") || !IsDelimiter(Current); SkipBlanks())
         {
             if (IsAtRedirect())
             {
+                isPlain &= IsAtWord("2>/dev/null") || IsAtWord("2> /dev/null");
                 ParseRedirect(ref input);
                 isRedirected = true;
             }
@@ -25,6 +28,7 @@ internal sealed partial class StrictShellParser
             }
             else
             {
+                firstWord = words.Count == 0 ? _position : firstWord;
                 words.Add(ParseWord());
                 isRedirected |= words.Count == 1 && assignments.Count > 0;
             }
@@ -38,7 +42,7 @@ internal sealed partial class StrictShellParser
         RecordAssignments(assignments, words, isPersistent: !isRedirected);
         if (words.Count == 0 || TryRecordVariableBuiltin(words))
             return null;
-        var command = new UnexpandedCommand(words) { Input = input };
+        var command = new UnexpandedCommand(words) { Input = input, Start = _offset + firstWord, IsPlain = isPlain && assignments.Count == 0 };
         _script.Commands.Add(command);
         return command;
     }

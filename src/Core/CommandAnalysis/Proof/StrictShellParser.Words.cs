@@ -18,10 +18,13 @@ internal sealed partial class StrictShellParser
         }
 
         var (start, pieces, braceIndex) = (_position, new List<ShellWordPiece>(), -1);
+        var braces = default(BraceExpansionDetector);
         while (!IsDelimiter(Current) && !IsAtText("\\\n"))
         {
+            var pieceStart = _position;
             braceIndex = braceIndex < 0 && Current == '{' ? _position : braceIndex;
             ParseWordPiece(pieces, isFirst: _position == start);
+            braces.AddUnquoted(_text[pieceStart] is '\\' or '\'' or '"' or '$' or '`' ? " " : _text.AsSpan(pieceStart, _position - pieceStart));
         }
 
         ThrowUnlessSupported(_position > start, "unexpected shell syntax");
@@ -29,14 +32,19 @@ internal sealed partial class StrictShellParser
         // Bash parses `12>x` as a redirection of descriptor 12, and `{name}>x` as an assignment to `name`.
         ThrowUnlessSupported(Current is not ('<' or '>') || (braceIndex < 0 && !_text[start.._position].All(char.IsAsciiDigit)),
             "a redirection of an unsupported file descriptor");
-        var braced = braceIndex < 0 ? "" : _text[braceIndex.._position];
-        var expandsBraces = braced.Contains(',', StringComparison.Ordinal) || braced.Contains("..", StringComparison.Ordinal);
+        return new UnexpandedWord(braces.IsFound ? DescribeBraceExpansion(_text[start..braceIndex], _text[braceIndex.._position]) : pieces);
+    }
+
+    /// <summary>Treats a brace expansion after plain text like a file name pattern, and any other as arbitrary words.</summary>
+    private static List<ShellWordPiece> DescribeBraceExpansion(string prefix, string braced)
+    {
         // Brace expansion runs first and can join a dollar sign with the text after the braces.
+        ThrowUnlessSupported((prefix + braced).AsSpan().IndexOfAny("$`\\") < 0, "an expansion next to a brace expansion");
         ThrowUnlessSupported(
-            !expandsBraces || _text.AsSpan(start, _position - start).IndexOfAny("$`\\") < 0, "an expansion next to a brace expansion");
-        ThrowUnlessSupported(
-            !expandsBraces || !braced.Contains("..", StringComparison.Ordinal) || !braced.Any(char.IsAsciiLetter), "a brace expansion with a range of letters");
-        return new UnexpandedWord(expandsBraces ? [new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: false)] : pieces);
+            !braced.Contains("..", StringComparison.Ordinal) || !braced.Any(char.IsAsciiLetter), "a brace expansion with a range of letters");
+        return ConstantVariableFinder.IsSingleWord(prefix)
+            ? [new ShellWordPiece(ShellWordPieceKind.Literal, prefix), new ShellWordPiece(ShellWordPieceKind.Pattern, IsQuoted: false)]
+            : [new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: false)];
     }
 
     private void ParseWordPiece(List<ShellWordPiece> pieces, bool isFirst)
@@ -180,21 +188,25 @@ internal sealed partial class StrictShellParser
     {
         var (firstCommand, start) = (_script.Commands.Count, _position);
         _substitutionDepth++;
-        ParseConditionally(ParseCommandList);
+        var last = ParseConditionally(ParseCommandList);
         ThrowUnlessSupported(TryConsume(")") && _pendingHeredocs.Count == 0, "an unclosed command substitution");
         _substitutionDepth--;
         return _script.Commands.Count == firstCommand + 1 && _script.Commands[firstCommand].Words is [{ Literal: "cat" }, { Literal: { } file }]
             && _text[start..(_position - 1)] == "cat " + file
             ? new ShellWordPiece(ShellWordPieceKind.FileContent, file, isQuoted)
-            : new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: isQuoted);
+            : CreateOutputPiece(last, isQuoted);
     }
+
+    private static ShellWordPiece CreateOutputPiece(UnexpandedCommand? command, bool isQuoted) =>
+        new(command is null ? ShellWordPieceKind.Unknown : ShellWordPieceKind.Output, IsQuoted: isQuoted) { Command = command };
 
     private ShellWordPiece ParseBackquotes(bool isQuoted)
     {
+        var offset = _offset + _position;
         var inner = ReadUntilDelimiter('`');
         ThrowUnlessSupported(inner.AsSpan().IndexOfAny(isQuoted ? "\\\n#\"" : "\\\n#") < 0, "escapes, comments or quotes inside backquotes");
-        new StrictShellParser(inner, _isBash, _script) { _depth = _depth, _assigned = _assigned, _substitutionDepth = 1 }.ParseToEnd();
-        return new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: isQuoted);
+        var parser = new StrictShellParser(inner, _isBash, _script) { _depth = _depth, _assigned = _assigned, _substitutionDepth = 1, _offset = offset };
+        return CreateOutputPiece(parser.ParseToEnd(), isQuoted);
     }
 
     /// <summary>

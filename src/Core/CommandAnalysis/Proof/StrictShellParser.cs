@@ -17,6 +17,9 @@ internal sealed partial class StrictShellParser
     private int _position;
     private int _depth;
 
+    // The position of the text in the outermost script.
+    private int _offset;
+
     // Variables that are assigned on every path to the current position.
     private ImmutableHashSet<string> _assigned = [];
 
@@ -38,23 +41,26 @@ internal sealed partial class StrictShellParser
             throw new UnsupportedShellException(construct);
     }
 
-    private void ParseToEnd()
+    private UnexpandedCommand? ParseToEnd()
     {
-        ParseCommandList();
+        var last = ParseCommandList();
         ThrowUnlessSupported(_position >= _text.Length && _pendingHeredocs.Count == 0, "unexpected shell syntax");
+        return last;
     }
 
     /// <summary>Parses commands up to a closing keyword, a parenthesis, <c>;;</c> or the end of the text.</summary>
-    private void ParseCommandList()
+    /// <returns>The simple command that prints all of the list's output, or null.</returns>
+    private UnexpandedCommand? ParseCommandList()
     {
+        var pipelines = new List<UnexpandedCommand?>();
         ThrowUnlessSupported(++_depth <= ShellScriptParseState.MaxDepth, "deep nesting");
         for (SkipNewlines(); Current is not ('\0' or ')') && !IsAtText(";;") && !Array.Exists(ClosingKeywords, IsAtWord); SkipNewlines())
         {
-            ParsePipeline();
+            pipelines.Add(ParsePipeline());
             while (TryConsume("&&") || TryConsume("||"))
             {
                 SkipNewlines();
-                ParseConditionally(ParsePipeline);
+                pipelines.Add(ParseConditionally(ParsePipeline));
             }
 
             ThrowUnlessSupported(Current != '&', "a background command");
@@ -63,17 +69,20 @@ internal sealed partial class StrictShellParser
         }
 
         _depth--;
+        return pipelines is [var only] ? only : null;
     }
 
     /// <summary>Parses a part that may not run, or that runs in a subshell. Later commands cannot rely on its assignments.</summary>
-    private void ParseConditionally(Action parse)
+    private UnexpandedCommand? ParseConditionally(Func<UnexpandedCommand?> parse)
     {
         var assignedBefore = _assigned;
-        parse();
+        var last = parse();
         _assigned = assignedBefore;
+        return last;
     }
 
-    private void ParsePipeline()
+    /// <summary>Parses a pipeline and returns its last command if that is a simple one.</summary>
+    private UnexpandedCommand? ParsePipeline()
     {
         TryConsumeWord("!");
         var assignedBefore = _assigned;
@@ -83,10 +92,15 @@ internal sealed partial class StrictShellParser
             _assigned = assignedBefore;
             SkipNewlines();
             var (firstCommand, input) = (_script.Commands.Count, PrintsNoData(producer) ? StdinSource.Empty : StdinSource.Data);
-            producer = ParseCommand();
+            var consumer = ParseCommand();
+            // A substitution in the command's words could read a part of the input first.
+            consumer?.Producer = _script.Commands.Count == firstCommand + 1 ? producer : null;
+            producer = consumer;
             SetStdinSource(firstCommand, input);
             _assigned = assignedBefore;
         }
+
+        return producer;
     }
 
     /// <summary>

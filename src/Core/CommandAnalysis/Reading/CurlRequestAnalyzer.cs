@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>Analyzes curl commands that send HTTP or HTTPS requests and print the response.</summary>
-internal static class CurlRequestAnalyzer
+internal static partial class CurlRequestAnalyzer
 {
     /// <summary>The options for a request without a body, in the format of <see cref="ReadOnlyCommandSyntax"/>.</summary>
     public const string BodylessOptions = "sSfLiIvkG46 =mHAewXou --silent --show-error --fail --fail-with-body --location --include --head --verbose "
@@ -57,7 +59,7 @@ internal static class CurlRequestAnalyzer
                 .All(w => !w.Dynamic && !w.Text.Contains("%output", StringComparison.OrdinalIgnoreCase) && !w.Text.StartsWith('@'));
         foreach (var address in parsed.Operands)
         {
-            if (address.Dynamic || ParseHostAndPort(address.Text) is not { } host)
+            if (address.Splits || ParseHostAndPort(address) is not { } host)
                 return false;
             parsed.Hosts.Add(host);
         }
@@ -66,22 +68,21 @@ internal static class CurlRequestAnalyzer
     }
 
     /// <summary>Returns the <c>host:port</c> of a URL, or null if curl might parse a different host from it.</summary>
-    private static string? ParseHostAndPort(string url)
+    private static string? ParseHostAndPort(ShellWord url)
     {
-        // curl expands braces and brackets as URL lists. User info and backslashes are parsed differently by different programs.
-        if (url.AsSpan().IndexOfAny("{}\\@ ") >= 0)
+        var match = UrlRegex().Match(url.Dynamic ? url.KnownStart ?? "" : url.Text);
+        // Whatever is computed after the first slash of the path cannot change the server.
+        if (!match.Success || (url.Dynamic && !match.Groups["path"].Success))
             return null;
-        var schemeEnd = url.IndexOf("://", StringComparison.Ordinal);
-        var isSecure = schemeEnd == 5 && url.StartsWith("https", StringComparison.OrdinalIgnoreCase);
-        if (schemeEnd >= 0 && !isSecure && !(schemeEnd == 4 && url.StartsWith("http", StringComparison.OrdinalIgnoreCase)))
-            return null;
-        var rest = schemeEnd < 0 ? url : url[(schemeEnd + 3)..];
-        var end = rest.AsSpan().IndexOfAny("/?#");
-        var host = (end < 0 ? rest : rest[..end]).ToLowerInvariant();
-        var pathAndQuery = end < 0 ? "" : rest[end..];
-        if (host.Length == 0 || pathAndQuery.AsSpan().IndexOfAny("[]") >= 0 || (host[0] != '[' && host.AsSpan().IndexOfAny("[]") >= 0))
-            return null;
-        var hasPort = host.LastIndexOf(':') > host.LastIndexOf(']');
-        return hasPort ? host : host + (isSecure ? ":443" : ":80");
+        var port = match.Groups["port"].Success ? match.Groups["port"].Value : match.Groups["secure"].Success ? "443" : "80";
+        return $"{match.Groups["host"].Value.ToLowerInvariant()}:{port}";
     }
+
+    // curl expands braces and brackets as URL lists, and programs disagree about user info and backslashes, so only a path can have them.
+    // A port must be a number, because curl reads gopher:/host as a scheme.
+    [GeneratedRegex(
+        @"\A([Hh][Tt][Tt][Pp](?<secure>[Ss])?://)?(?<host>[A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:(?<port>[0-9]+))?"
+        + @"((?<path>/[^\p{Cc}]*)|[?#][^{}\[\]\\@ \p{Cc}]*)?\z",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex UrlRegex();
 }

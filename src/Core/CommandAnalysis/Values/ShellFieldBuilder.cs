@@ -6,7 +6,7 @@ internal sealed class ShellFieldBuilder(ShellWord word)
     private readonly List<ShellWord> _fields = [];
     private readonly StringBuilder _text = new();
     private bool _isStarted;
-    private bool _isDynamic;
+    private string? _knownStart;
     private bool _splits;
 
     public void AppendLiteral(string text)
@@ -64,15 +64,18 @@ internal sealed class ShellFieldBuilder(ShellWord word)
 
     private void MarkDynamic(bool splits)
     {
-        _isStarted = _isDynamic = true;
+        _isStarted = true;
+        _knownStart ??= _text.ToString();
         _splits |= splits;
     }
 
     private void EndField()
     {
+        var isDynamic = _knownStart is not null;
         if (_isStarted)
-            _fields.Add(new ShellWord(_text.ToString(), _isDynamic, _splits, _isDynamic ? word.Dependencies : null));
+            _fields.Add(new ShellWord(_text.ToString(), isDynamic, _splits, isDynamic ? word.Dependencies : null) { KnownStart = _knownStart });
         _text.Clear();
-        _isStarted = _isDynamic = _splits = false;
+        _knownStart = null;
+        _isStarted = _splits = false;
     }
 }

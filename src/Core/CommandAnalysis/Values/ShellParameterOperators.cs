@@ -16,9 +16,9 @@ internal static class ShellParameterOperators
         if (operation[^1] is '-' or '=' or '+' or '?')
         {
             // An empty default, as in `${name:-}`, only keeps `set -u` from stopping the script.
-            var hasDefault = operation[^1] == '+' || expansion.Operand is not { Text: "", Source.Expansions: [] };
+            var hasDefault = operation[^1] == '+' || (operation[^1] != '?' && expansion.Operand is not { Text: "", Source.Expansions: [] });
             var isMissing = value.Length == 0 || (operation[0] == ':' && value is [""])
-                || (value is [[UnknownPart]] && hasDefault && evaluation.Choose(2) == 1);
+                || (value is [[UnknownPart]] && hasDefault && evaluation.ChooseMissing(yieldsWordIfSet: operation[^1] == '+'));
             return operation[^1] switch
             {
                 '+' => isMissing ? [] : [getOperand()],

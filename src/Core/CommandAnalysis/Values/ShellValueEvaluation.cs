@@ -11,6 +11,7 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
 {
     private const int MaxDepth = 200;
     private const int WorkPerWord = 16;
+    private const int MaxIndependentDefaults = 3;
 
     private readonly Dictionary<ShellDefinition, string[]> _results = [];
     private readonly HashSet<ShellDefinition> _inProgress = [];
@@ -22,6 +23,8 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
     private readonly Dictionary<(string Name, string Value), HashSet<string>> _keys = [];
     private int _nextChoice;
     private int _depth;
+    private int _defaults;
+    private int? _sharedDefaultChoice;
 
     public int Choose(int count)
     {
@@ -31,6 +34,14 @@ internal sealed class ShellValueEvaluation(ShellValueResolver resolver, List<(in
             choices.Add((0, count));
         return choices[_nextChoice++].Taken;
     }
+
+    /// <summary>
+    /// Chooses whether an unknown variable in <c>${name:-word}</c> or <c>${name:+word}</c> is missing. After the first few, one choice covers
+    /// the rest: all are set, all are missing, or all yield their word. Other mixtures only replace known text with unknown text.
+    /// </summary>
+    public bool ChooseMissing(bool yieldsWordIfSet) => ++_defaults <= MaxIndependentDefaults
+        ? Choose(2) == 1
+        : (_sharedDefaultChoice ??= Choose(3)) switch { 0 => false, 1 => true, _ => !yieldsWordIfSet };
 
     /// <summary>Expands words into arguments. A word about which nothing more is known is returned unchanged.</summary>
     public List<ShellWord> ExpandWords(IEnumerable<ShellWord> words, ShellSite site)

@@ -25,7 +25,7 @@ internal static class CommandRuleMatcher
 
     public static bool IsAllowedByEntry(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         IsAllowedIgnoringHosts(data, entry, question, command)
-        && ((!entry.IsReadOnly && entry.Subcommands.IsEmpty && entry.Arguments.IsEmpty)
+        && (question.IsOnHosts || (!entry.IsReadOnly && entry.Subcommands.IsEmpty && entry.Arguments.IsEmpty)
             || command.Hosts.All(h => question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)));
 
     /// <summary>Returns whether the entry would allow the command if the step listed the hosts that the command connects to.</summary>

@@ -27,6 +27,8 @@ public static class OpaInputWriter
         json.WriteBoolean("destructive", question.Destructive);
         json.WriteBoolean("without_way_back", question.LacksMandatoryRollback);
         WriteStringArray(json, "network", question.Network);
+        if (question.IsOnHosts)
+            json.WriteBoolean("on_hosts", true);
         WriteStringArray(json, "targets", question.Targets);
         if (question.Cluster is { } cluster)
             WriteCluster(json, cluster);
@@ -88,6 +90,8 @@ public static class OpaInputWriter
                     && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
                 json.WriteBoolean("declared_tool", true);
             WriteStringArray(json, "hosts", command.Hosts);
+            if (command.Destinations.Count > 0)
+                WriteStringArray(json, "destinations", command.Destinations);
             WriteStringArray(json, "writes", command.Writes);
             json.WriteEndObject();
         }

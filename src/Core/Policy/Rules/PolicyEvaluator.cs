@@ -168,8 +168,7 @@ public static class PolicyEvaluator
         }
 
         CheckAllowList(question, facts, data, hits);
-        foreach (var target in question.Network.Where(t => data.DeniedHosts.Contains(t[..Math.Max(0, t.LastIndexOf(':'))].Trim('[', ']'))))
-            hits.Add((RuleEffect.Deny, new RuleHit("network.denied-host", $"Steps are not allowed to connect to {target}.")));
+        hits.AddRange([.. DeniedHostChecker.FindDenials(question, facts, data).Select(hit => (RuleEffect.Deny, hit)).Except(hits)]);
         if (!question.Network.IsEmpty
             && SandboxProfile.FindByName(EnvironmentProfileCatalog.GetRules(question.Profile).Name) is { AllowsNetwork: false } profile)
             hits.Add((RuleEffect.Deny, new RuleHit(NoNetworkRule,
@@ -236,9 +235,10 @@ public static class PolicyEvaluator
                 continue;
             }
 
+            var advice = ComputedArgumentExplainer.Explain(command, question, facts, data) ?? SuggestHowToAllow(data, question, command);
             var hit = (RuleEffect.Deny,
                 new RuleHit(AllowListRule,
-                    $"{FormatDeniedCommand(command)} is not on the allow-list of {profile.Name}. {SuggestHowToAllow(data, question, command)}"));
+                    $"{FormatDeniedCommand(command)} is not on the allow-list of {profile.Name}. {advice}"));
             if (!hits.Contains(hit))
                 hits.Add(hit);
         }

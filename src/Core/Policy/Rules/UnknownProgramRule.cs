@@ -30,7 +30,7 @@ internal static class UnknownProgramRule
         if (!settings.CanApproveUnknownPrograms || IsBoundToFail(question, command, data))
             return null;
         if (FindDeniedHost(command, data) is { } host)
-            return [(RuleEffect.Deny, new RuleHit("network.denied-host", $"Steps are not allowed to connect to {host}."))];
+            return [(RuleEffect.Deny, new RuleHit(DeniedHostChecker.RuleId, $"Steps are not allowed to connect to {host}."))];
         var unknown = (RuleEffect.Approval, new RuleHit(RuleId, $"Cavra does not know what this does, because it is not on the allow-list: {description}."));
         if (FindHiddenCode(question, command) is not { } cause)
             return [unknown];

@@ -89,7 +89,7 @@ internal static partial class ArgumentInjectionValidator
             if (actual.Arguments.Count == baseline.Arguments.Count && DescribeUnsafeArgument(actual, baseline) is { } argumentError)
                 return argumentError;
             var fit = ReadOnlyCommandCatalog.MatchArguments(actual.Program, actual.Arguments);
-            if (fit is null or ReadOnlyMatchResult.ReadOnly || (fit == ReadOnlyMatchResult.UnsafeCode && !HasNewOption(actual, baseline)))
+            if (fit is null || actual.AppearsReadOnly || (fit == ReadOnlyMatchResult.UnsafeCode && !HasNewOption(actual, baseline)))
                 continue;
             baselineVariants ??= [baselineCommands, .. from name in BaselineValues from one in (bool[])[true, false] select SubstituteAndAnalyze(
                 command, CreateBaselineValues(values, [], name, one))];
