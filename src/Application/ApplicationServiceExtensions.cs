@@ -27,6 +27,7 @@ public static class ApplicationServiceExtensions
         .AddSingleton<NotebookHistoryReader>()
         .AddSingleton<NotebookService>()
         .AddSingleton<PolicyProposalService>()
+        .AddSingleton<PolicyPresetService>()
         .AddSingleton<PolicyTrialRunner>()
         .AddSingleton<RetentionService>()
         .AddSingleton<RunbookDraftWriter>()

@@ -155,6 +155,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Runbooks);
         services.AddStore(s => s.RunbookProposals);
         services.AddStore(s => s.PolicyProposals);
+        services.AddStore(s => s.InitialPresets);
         services.AddStore(s => s.Comments);
         services.AddStore(s => s.Investigations);
         services.AddStore(s => s.FeatureFlags);

@@ -6,6 +6,7 @@ using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
@@ -85,7 +86,7 @@ internal sealed partial class BuiltInWorkerService(
         {
             Name = _name,
             DataFolder = Path.Combine(serverInfo.Data.GetWorkerDirectory(_name), "data"),
-            Capabilities = ["shell", "postgres", "openssl"],
+            Capabilities = ["shell", "postgres", "openssl", WorkerPresetRules.Capability],
             Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
             MaxConcurrency = MaxConcurrentSteps,
             Redaction = redaction,

@@ -91,7 +91,12 @@ public sealed partial class ClusterWorkerService(
             throw new WorkerStartupException(
                 "CAVRA_WORKER__HOST_ACCESS must be none on a server with the worker role; run a standalone worker on that machine instead"
             );
-        return options with { PrivatePaths = [.. options.PrivatePaths, .. serverInfo.SecretFiles], PolicyLabel = WorkerPolicyLabel.Server };
+        return options with
+        {
+            PrivatePaths = [.. options.PrivatePaths, .. serverInfo.SecretFiles],
+            PolicyLabel = WorkerPolicyLabel.Server,
+            Capabilities = [.. options.Capabilities, WorkerPresetRules.Capability],
+        };
     }
 
     [LoggerMessage(5315, LogLevel.Information, "Worker {WorkerId} is running as a cluster client; sandbox profiles: {Profiles}")]

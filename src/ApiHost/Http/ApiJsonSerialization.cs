@@ -83,6 +83,8 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(PolicyCheck))]
 [JsonSerializable(typeof(PolicySuggestionResponse))]
 [JsonSerializable(typeof(PolicyInForce))]
+[JsonSerializable(typeof(PresetChoice))]
+[JsonSerializable(typeof(PresetOverview))]
 [JsonSerializable(typeof(Page<PolicyProposal>))]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(Page<WorkerView>))]

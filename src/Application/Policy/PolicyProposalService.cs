@@ -21,6 +21,9 @@ public sealed class PolicyProposalService(
     IClusterFormat clusterFormat,
     TimeProvider time) : ProposalService<PolicyProposal>(store, time)
 {
+    internal static readonly Refusal PresetUnreadableRefusal = Refusal.Create(
+        ApiError.ClusterUpgrading, "Older servers and workers cannot read a policy with a preset. Upgrade them first; see GET /api/v1/cluster.");
+
     private static readonly Refusal PolicyChangedRefusal =
         Refusal.Create(ApiError.PolicyChanged, "The active policy has changed since this proposal was made. Propose the change again.");
 
@@ -48,7 +51,7 @@ public sealed class PolicyProposalService(
     protected override AuditEntry CreateDecisionEntry(ChangeAuthor author, PolicyProposal decided, DateTimeOffset now)
     {
         var action = decided.State == ProposalState.Accepted ? "policy.accept" : "policy.decline";
-        return author.CreateAuditEntry(now, action, decided.ProposalId, $"{decided.Replaces[..12]} -> {decided.Revision[..12]}");
+        return author.CreateAuditEntry(now, action, decided.ProposalId, PolicyProposer.DescribeChange(decided));
     }
 
     /// <inheritdoc/>
@@ -84,6 +87,8 @@ public sealed class PolicyProposalService(
         if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { LimitsArguments: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read `arguments` in an `allow` entry. Upgrade them first; see GET /api/v1/cluster.");
+        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { Preset: not null })
+            return PresetUnreadableRefusal;
         return RefuseIfPolicyIsInFile() ?? (proposal.Replaces == policy.GetForTenant(actor.Tenant).Revision ? null : PolicyChangedRefusal);
     }
 

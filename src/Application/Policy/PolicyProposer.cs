@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -28,22 +29,34 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
         if (existing.Items.FirstOrDefault(p => p.State != ProposalState.Accepted
             && (p.ProposedBy, p.Revision, p.Replaces) == (actor.Subject, proposed.Revision, current.Revision)) is { } duplicate)
             return duplicate;
-        var now = time.GetUtcNow();
-        var proposal = new PolicyProposal
+        var proposal = BuildProposal(actor, proposed, current, reason);
+        var entry = new AuditEntry(
+            proposal.ProposedAt, actor.Subject, actor.Tenant, "policy.propose", proposal.ProposalId, "ok", actor.Ip, traceId,
+            DescribeChange(proposal));
+        return await proposals.TryAddAsync(proposal, entry) ? proposal : null;
+    }
+
+    /// <summary>Describes a proposal for the audit log.</summary>
+    internal static string DescribeChange(PolicyProposal proposal) =>
+        $"{proposal.Replaces[..12]} -> {proposal.Revision[..12]}{(proposal.Preset is { } preset ? ", preset " + preset : "")}";
+
+    /// <summary>Builds an open proposal without saving it.</summary>
+    internal PolicyProposal BuildProposal(Actor actor, PolicyData proposed, PolicyData current, string reason)
+    {
+        var preset = proposed.Preset == current.Preset ? null : proposed.Preset;
+        return new()
         {
             ProposalId = "pol-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
             Reason = reason,
             ProposedBy = actor.Subject,
             ProposedFor = actor.Person,
-            ProposedAt = now,
+            ProposedAt = time.GetUtcNow(),
             Revision = proposed.Revision,
             Replaces = current.Revision,
+            Preset = preset,
+            Effects = preset is null ? null : [.. PresetDescriber.Describe(preset), .. PresetSwitcher.DescribeOtherEffects(current, proposed)],
             Data = proposed.Text,
             Former = current.Text,
         };
-        var entry = new AuditEntry(
-            now, actor.Subject, actor.Tenant, "policy.propose", proposal.ProposalId, "ok", actor.Ip, traceId,
-            $"{proposal.Replaces[..12]} -> {proposal.Revision[..12]}");
-        return await proposals.TryAddAsync(proposal, entry) ? proposal : null;
     }
 }

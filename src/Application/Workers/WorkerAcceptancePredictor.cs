@@ -39,11 +39,11 @@ public static class WorkerAcceptancePredictor
             return new(HasEligibleWorker: false);
         if (eligible.Exists(w => EnforcesPolicy(w, active)))
             return new(HasEligibleWorker: true);
-        var defaultDenial = WorkerPolicyChecker.FindPlanDenialReason(plan, PolicyData.Default);
+        var defaultDenial = WorkerPolicyChecker.FindPlanDenialReason(plan, WorkerPresetRules.GetShippedPolicy(plan.Requirements));
         var unknown = eligible.FindAll(w => GetLabel(w) != WorkerPolicyLabel.Default);
         if (defaultDenial is not null && unknown.Count == 0)
             return new(HasEligibleWorker: true, Refusal.Create(ApiError.WorkerPolicyDenied,
-                $"Every eligible worker ({FormatNames(eligible)}) enforces the default policy and would refuse {defaultDenial} {Remedy}"));
+                $"Every eligible worker ({FormatNames(eligible)}) enforces the default policy{(plan.PolicyPreset is null ? "" : " or preset")} and would refuse {defaultDenial} {Remedy}"));
         // A worker that reports no policy most likely has the default one.
         var isLikelyAccepted = defaultDenial is null && eligible.Exists(w => GetLabel(w) is not { } label || label == WorkerPolicyLabel.Default);
         return new(HasEligibleWorker: true, Warning: isLikelyAccepted ? null
@@ -52,6 +52,7 @@ public static class WorkerAcceptancePredictor
 
     private static bool EnforcesPolicy(WorkerView worker, PolicyData active) =>
         GetLabel(worker) is { } label && (label is WorkerPolicyLabel.Accepted or WorkerPolicyLabel.Server
+            || WorkerPresetRules.FollowsPreset(label, worker.Capabilities, active)
             || label == WorkerPolicyLabel.ForFile(active) || (label == WorkerPolicyLabel.Default && active.Revision == PolicyData.Default.Revision));
 
     private static string? GetLabel(WorkerView worker) => worker.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);

@@ -14,6 +14,7 @@ internal static class PolicyCommands
 {
     internal static Command Create(CliContext context) => new("policy", "Validate, test and update policies")
     {
+        PolicyPresetCommand.Create(context),
         CreateCheckCommand(context),
         CreateTestCommand(context),
         PolicyTryCommand.Create(context),

@@ -13,22 +13,32 @@ internal static class PolicyProposalCommands
 {
     private const string CollectionPath = "/api/v1/policy/proposals";
 
-    internal static Command CreateShowPolicyCommand(CliContext context) =>
-        new Command("show", "Show the active policy").WithApiHandler(context, "admin", async call =>
+    internal static Command CreateShowPolicyCommand(CliContext context)
+    {
+        var effective = new Option<bool>("--effective") { Description = "Include everything that the policy's preset supplies" };
+        return new Command("show", "Show the active policy") { effective }
+            .WithApiHandler(context, "admin", call => ShowPolicyAsync(call, call.GetValue(effective)));
+    }
+
+    private static async Task<int> ShowPolicyAsync(ApiCommandContext call, bool isEffective)
     {
         var policy = await call.Api.GetAsync("/api/v1/policy", call.CancellationToken);
         if (call.Printer.TryPrintJson(policy)) return ExitCodes.Ok;
         call.Printer.PrintStatus(policy.GetText("kept") switch
         {
             "file" => $"loaded from {policy.GetText("file")}",
+            "accepted" when policy.IsTrue("proposal.is_initial_choice") =>
+                $"chosen by {policy.GetText("proposal.decided_by")}: {policy.GetText("proposal.reason")}",
             "accepted" => $"proposed by {policy.GetText("proposal.proposed_by")}, accepted by {policy.GetText("proposal.decided_by")}: "
                 + policy.GetText("proposal.reason"),
             _ => "the default policy",
         });
         if (policy.GetText("problem") is { Length: > 0 } problem) call.Printer.PrintStatus(problem);
-        call.Printer.WriteLines(policy.GetText("data"));
+        var hasPreset = policy.GetText("effective").Length > 0;
+        if (hasPreset && !isEffective) call.Printer.PrintStatus($"to include the preset's rules, run: {CliExecutable.Name} policy show --effective");
+        call.Printer.WriteLines(policy.GetText(hasPreset && isEffective ? "effective" : "data"));
         return ExitCodes.Ok;
-    });
+    }
 
     internal static Command CreateProposeCommand(CliContext context)
     {
@@ -50,12 +60,22 @@ internal static class PolicyProposalCommands
             json.WriteString("data", text);
             json.WriteString("reason", reason);
         }, null, call.CancellationToken);
-        return call.Printer.PrintResponse(proposal, () =>
-        {
-            call.Printer.PrintLine($"{proposal.GetText("proposal_id")} is waiting for another admin to accept it");
-            call.Printer.PrintStatus(
-                $"to accept it, ask another admin to run: {CliExecutable.Name} policy proposal accept {proposal.GetText("proposal_id")}");
-        });
+        return call.Printer.PrintResponse(proposal, () => PrintWaitingProposal(call.Printer, proposal.GetText("proposal_id")));
+    }
+
+    internal static void PrintWaitingProposal(CliOutputPrinter printer, string id)
+    {
+        printer.PrintLine($"{id} is waiting for another admin to accept it");
+        printer.PrintStatus($"to accept it, ask another admin to run: {CliExecutable.Name} policy proposal accept {id}");
+    }
+
+    // The diff of a switch has one line, which does not show its effect.
+    private static async Task PrintPastRunsAsync(CliContext context, ApiCommandContext call, JsonElement proposal)
+    {
+        if (proposal.GetText("state") != "open" || proposal.GetText("preset").Length == 0) return;
+        var me = await call.Api.GetAsync("/api/v1/me", call.CancellationToken);
+        if (me.GetItems("roles").Any(role => role.GetString() == "admin"))
+            await PolicyTryCommand.SimulatePolicyAsync(call, proposal.GetText("data"), context.Time.GetUtcNow() - PolicyTryCommand.DefaultPeriod);
     }
 
     internal static Command CreateProposalCommand(CliContext context)
@@ -75,10 +95,15 @@ internal static class PolicyProposalCommands
             builder.CreateShowCommand(
                 "Show the changes in a policy proposal",
                 "state",
-                (call, proposal) => call.GetValue(text)
-                    ? proposal.GetText("data")
-                    : UnifiedDiffFormatter.FormatDiff(proposal.GetText("former"), proposal.GetText("data")),
-                text),
+                (call, proposal) =>
+                {
+                    PolicyPresetCommand.PrintPresetChange(call.Printer, proposal);
+                    return call.GetValue(text)
+                        ? proposal.GetText("data")
+                        : UnifiedDiffFormatter.FormatDiff(proposal.GetText("former"), proposal.GetText("data"));
+                },
+                text,
+                (call, proposal) => call.GetValue(text) ? Task.CompletedTask : PrintPastRunsAsync(context, call, proposal)),
             builder.CreateDecisionCommand("accept", "Accept a proposed policy and activate it on all Cavra servers", "state"),
             builder.CreateDecisionCommand("decline", "Decline a policy proposal, or withdraw one that you submitted", "state"),
         };

@@ -22,8 +22,10 @@ internal sealed class ProposalCommandBuilder(CliContext context, string basePath
 
     /// <param name="headingField">The field to print before the proposer and the reason.</param>
     /// <param name="formatBody">Returns the text to print to standard output.</param>
+    /// <param name="printFooter">Prints more details after the text.</param>
     internal Command CreateShowCommand(
-        string description, string headingField, Func<ApiCommandContext, JsonElement, string> formatBody, Option? option = null)
+        string description, string headingField, Func<ApiCommandContext, JsonElement, string> formatBody, Option? option = null,
+        Func<ApiCommandContext, JsonElement, Task>? printFooter = null)
     {
         var idArgument = CreateIdArgument();
         var command = new Command("show", description) { idArgument };
@@ -35,6 +37,7 @@ internal sealed class ProposalCommandBuilder(CliContext context, string basePath
             call.Printer.PrintStatus(
                 $"{proposal.GetText(headingField)}, proposed by {proposal.GetText("proposed_by")}: {proposal.GetText("reason")}");
             call.Printer.WriteLines(formatBody(call, proposal));
+            if (printFooter is not null) await printFooter(call, proposal);
             return ExitCodes.Ok;
         });
     }

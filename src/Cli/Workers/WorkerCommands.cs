@@ -46,7 +46,7 @@ internal static class WorkerCommands
             var query = "?limit=200" + FormatQueryParameter("state", call.GetValue(state))
                 + FormatQueryParameter("environment", call.GetValue(environment));
             var page = await call.Api.GetAsync("/api/v1/workers" + query, call.CancellationToken);
-            return call.Printer.PrintPage(
+            var exitCode = call.Printer.PrintPage(
                 page,
                 "no workers are registered",
                 new JsonTableColumn("WORKER", "worker_id"),
@@ -58,6 +58,9 @@ internal static class WorkerCommands
                 new JsonTableColumn("HEARTBEAT", worker => worker.GetLocalTimeText("last_heartbeat_at")),
                 new JsonTableColumn("VERSION", "version") { IsOptional = true },
                 new JsonTableColumn("REASON", "reason") { IsFreeText = true });
+            if (!call.Printer.IsJson)
+                foreach (var worker in page.GetItems("items")) PrintPresetProblem(call.Printer, worker);
+            return exitCode;
         });
     }
 
@@ -103,6 +106,11 @@ internal static class WorkerCommands
     private static long GetUsedSlotCount(JsonElement worker) =>
         (worker.GetInt64OrNull("current_load") ?? 0) - (worker.GetInt64OrNull("waiting") ?? 0);
 
+    private static void PrintPresetProblem(CliOutputPrinter printer, JsonElement worker)
+    {
+        if (worker.GetText("preset_problem") is { Length: > 0 } problem) printer.PrintStatus("warning: " + problem);
+    }
+
     private static void PrintWorker(CliOutputPrinter printer, JsonElement worker)
     {
         printer.PrintFields(
@@ -119,6 +127,7 @@ internal static class WorkerCommands
             ("version", worker.GetText("version")),
             ("registered", worker.GetLocalTimeText("registered_at")),
             ("heartbeat", worker.GetLocalTimeText("last_heartbeat_at")));
+        PrintPresetProblem(printer, worker);
         foreach (var assignment in worker.GetItems("assignments"))
             printer.PrintLine(
                 $"assignment {assignment.GetText("assignment_id")}: run {assignment.GetText("session_id")}{(assignment.IsTrue("running") ? ", running a step" : "")}"

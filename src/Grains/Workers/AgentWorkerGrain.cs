@@ -229,11 +229,16 @@ internal sealed partial class AgentWorkerGrain(
     }
 
     /// <summary>Adds the tenant's active policy to an assignment if the worker follows it and it is not the default policy.</summary>
-    private SessionFrame AttachPolicy(SessionFrame frame) =>
-        frame is AssignFrame assignment && _status.Registration?.Labels.GetValueOrDefault(WorkerPolicyLabel.Name) == WorkerPolicyLabel.Accepted
-        && policy?.GetForTenant(assignment.TenantId) is { } active && active.Revision != PolicyData.Default.Revision
+    private SessionFrame AttachPolicy(SessionFrame frame)
+    {
+        if (frame is not AssignFrame assignment || _status.Registration is not { } registration
+            || policy?.GetForTenant(assignment.TenantId) is not { } active || active.Revision == PolicyData.Default.Revision)
+            return frame;
+        var label = registration.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);
+        return label == WorkerPolicyLabel.Accepted || WorkerPresetRules.FollowsPreset(label, registration.Capabilities, active)
             ? assignment with { Policy = active.Text }
             : frame;
+    }
 
     public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) =>
         Task.FromResult(_lastHeartbeat.At > since && !_lastHeartbeat.Held.Contains(assignment));

@@ -165,6 +165,8 @@ public sealed class PostgresStorage : IAsyncDisposable
     /// <summary>Reads each tenant's accepted policy.</summary>
     public IRegistryReader<AcceptedPolicy> Policies => (PostgresPolicyProposalStore)PolicyProposals;
 
+    public IInitialPresetStore InitialPresets => (PostgresPolicyProposalStore)PolicyProposals;
+
     /// <summary>Stores users' comments on runs.</summary>
     public ISessionCommentStore Comments { get; }
 

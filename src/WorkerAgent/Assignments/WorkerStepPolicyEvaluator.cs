@@ -13,7 +13,8 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 /// </summary>
 /// <param name="data">The worker's own policy.</param>
 /// <param name="followsServer">Whether a policy that the server sends with an assignment replaces the worker's own.</param>
-public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool followsServer = false) : IStepPolicy
+/// <param name="acceptsTeamPreset">Whether a worker without a policy file checks runs under the <c>team</c> preset against that preset.</param>
+public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool followsServer = false, bool acceptsTeamPreset = false) : IStepPolicy
 {
     private const int MaxCachedPolicies = 64;
 
@@ -33,8 +34,18 @@ public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool foll
 
     private PolicyData GetPolicy(AssignFrame assignment)
     {
-        if (!followsServer || assignment.Policy is not { } text)
+        if (followsServer && assignment.Policy is { } text)
+            return GetReceivedPolicy(text);
+        if (followsServer || !acceptsTeamPreset || data.FilePath is not null)
             return data.GetForTenant(assignment.TenantId);
+        // This worker does not trust the server to allow more than the preset does.
+        return assignment.Policy is { } offered && GetReceivedPolicy(offered) is { OnlyTightensPreset: true } tightened
+            ? tightened
+            : WorkerPresetRules.GetShippedPolicy(assignment.WorkerRequirements);
+    }
+
+    private PolicyData GetReceivedPolicy(string text)
+    {
         if (_receivedPolicies.Count > MaxCachedPolicies)
             _receivedPolicies.Clear();
         return _receivedPolicies.GetOrAdd(text, ParseReceivedPolicy);

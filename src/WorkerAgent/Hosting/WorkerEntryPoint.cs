@@ -74,10 +74,12 @@ internal static partial class WorkerEntryPoint
         var policyLabel = ownPolicy.FilePath is not null ? WorkerPolicyLabel.ForFile(ownPolicy.Current)
             : settings.FollowsAcceptedPolicy ? WorkerPolicyLabel.Accepted
             : WorkerPolicyLabel.Default;
-        var policy = new WorkerStepPolicyEvaluator(ownPolicy, followsServer: policyLabel == WorkerPolicyLabel.Accepted);
+        var policy = new WorkerStepPolicyEvaluator(ownPolicy, policyLabel == WorkerPolicyLabel.Accepted, settings.AcceptsTeamPreset);
         // Handle signals before the first sandbox probe starts. Otherwise a signal could kill the process and orphan that sandbox.
         using var signals = new ShutdownSignalListener();
         var options = settings.Options with { PolicyLabel = policyLabel };
+        if (settings.AcceptsTeamPreset || WorkerPresetRules.IsConsentRequired(ownPolicy.Current))
+            options = options with { Capabilities = [.. options.Capabilities, WorkerPresetRules.Capability] };
         var startTask = WorkerRuntime.StartAsync(options, server, policy, TimeProvider.System, loggerFactory);
         if (await Task.WhenAny(startTask, signals.FirstSignal) != startTask)
             return await WorkerProcessTerminator.KillSandboxesAndExitAsync(settings.Options.DataFolder);

@@ -58,8 +58,8 @@ public static class WorkerOptionCatalog
             "none, read or services",
             "The level of access to the worker's machine for steps that use `connector: host`."
         ),
-        new("CAVRA_WORKER__POLICY", "--policy", "local", "local or accepted",
-            "The policy that the worker enforces: its own (`local`) or the server's active policy (`accepted`). `CAVRA_POLICY__DATA` overrides this setting."),
+        new("CAVRA_WORKER__POLICY", "--policy", "local", "local, team or accepted",
+            "The policy that the worker enforces: its own (`local`), also the `team` preset (`team`), or the server's active policy (`accepted`). A `CAVRA_POLICY__DATA` file takes precedence."),
         new("CAVRA_WORKER__FOLDER_CACHE", "", FormatNumber(Defaults.FolderCacheBytes), "bytes",
             "The disk space that the worker uses to cache the folders of steps. With 0, each step downloads its folder again."),
         new("CAVRA_WORKER__LOG", "--log", "", "a path", "The log file. Default: standard output."),

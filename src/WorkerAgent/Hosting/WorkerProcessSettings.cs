@@ -54,6 +54,9 @@ internal sealed record WorkerProcessSettings
     /// <summary>Whether the worker enforces the policy that the server sends. <see cref="PolicyDataPath"/> takes precedence.</summary>
     internal bool FollowsAcceptedPolicy { get; init; }
 
+    /// <summary>Whether the operator has agreed to runs under the <c>team</c> preset.</summary>
+    internal bool AcceptsTeamPreset { get; init; }
+
     internal string? LogPath { get; init; }
 
     /// <summary>The source of the logging settings.</summary>
@@ -75,8 +78,8 @@ internal sealed record WorkerProcessSettings
           --max-concurrency N     maximum concurrent runs, 1 to 256 (default: {{{GetDefaultValue("--max-concurrency")}}})
           --host-access LEVEL     what steps can access on this machine: none, read (disks, processes, logs),
                                   or services (also restart units) (default: {{{GetDefaultValue("--host-access")}}})
-          --policy SOURCE         policy that the worker enforces: local (its own), or accepted (the server's active policy)
-                                  (default: {{{GetDefaultValue("--policy")}}})
+          --policy SOURCE         policy that the worker enforces: local (its own), team (also accepts the team preset),
+                                  or accepted (the server's active policy) (default: {{{GetDefaultValue("--policy")}}})
           --config FILE           JSON settings file, e.g. {"Worker": {"Segment": "vpc-a"}, "Output": {"Limit": 1048576}}
           --log FILE              JSON log file (default: standard output)
           --bench-noop-executor   skip step execution, to benchmark a local development instance
@@ -128,10 +131,11 @@ internal sealed record WorkerProcessSettings
             PolicyDataPath = settings["Policy:Data"] is { Length: > 0 } policy ? ResolvePath(policy, currentFolder) : null,
             FollowsAcceptedPolicy = settings["Worker:Policy"] switch
             {
-                null or "local" => false,
+                null or "local" or "team" => false,
                 "accepted" => true,
-                var other => throw new WorkerStartupException($"--policy (CAVRA_WORKER__POLICY): '{other}' is not valid. Use local or accepted"),
+                var other => throw new WorkerStartupException($"--policy (CAVRA_WORKER__POLICY): '{other}' is not valid. Use local, team or accepted"),
             },
+            AcceptsTeamPreset = settings["Worker:Policy"] is "team" or "accepted",
             Options = gateways.IsEmpty ? options : GatewayAccessRestrictor.ApplyRestrictions(options, gateways.Select(gateway => gateway.Port), key),
         };
     }

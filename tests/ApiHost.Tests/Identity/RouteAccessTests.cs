@@ -140,6 +140,8 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/policy"] = null,
         ["POST /api/v1/policy/suggest"] = """{"runbook_id":"rb-none","environment_profile":"dev-flex"}""",
         ["POST /api/v1/policy/check"] = """{"data":"version: 1"}""",
+        ["GET /api/v1/policy/preset"] = null,
+        ["POST /api/v1/policy/preset"] = """{"preset":"strict"}""",
         ["GET /api/v1/policy/proposals"] = null,
         ["GET /api/v1/policy/proposals/{id}"] = null,
         ["POST /api/v1/policy/proposals"] = """{"data":"version: 1","reason":"r"}""",

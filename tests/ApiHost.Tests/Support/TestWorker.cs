@@ -126,7 +126,8 @@ internal sealed class TestWorker : IAsyncDisposable
 
     public static object CreateRegistration(int concurrency = 8, bool hasSsh = false, string[]? capabilities = null) => new
     {
-        capabilities = (string[])["shell", "input-files", "kept-files", .. hasSsh ? ["ssh-client"] : Array.Empty<string>(), .. capabilities ?? []],
+        capabilities = (string[])
+            ["shell", "input-files", "kept-files", "preset-team", .. hasSsh ? ["ssh-client"] : Array.Empty<string>(), .. capabilities ?? []],
         network_segment = "local",
         environments = new[] { "dev", "staging", "prod" },
         max_concurrency = concurrency,

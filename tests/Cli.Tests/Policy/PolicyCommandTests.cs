@@ -39,6 +39,23 @@ public sealed class PolicyCommandTests
         cli.Error.ShouldContain("also allows: Any pool.");
     }
 
+    [Theory]
+    [InlineData("active", "the team preset is now active")]
+    [InlineData("proposed", "pol-1 is waiting for another admin")]
+    public async Task PolicyPreset_Chosen_PrintsOutcomeAndWorkerWarnings(string state, string expected)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
+            "POST /api/v1/policy/preset", $$"""{"state":"{{state}}","proposal":{"proposal_id":"pol-1"},"warnings":["Worker w does not accept it."]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("policy", "preset", "team")).ShouldBe(0);
+
+        cli.Out.ShouldContain(expected);
+        cli.Error.ShouldContain("warning: Worker w does not accept it.");
+        (await cli.RunAsync("policy", "preset", "loose")).ShouldBe(2);
+        (await cli.RunAsync("policy", "simulate")).ShouldBe(2);
+    }
+
     [Fact]
     public async Task PolicyTest_UnexpectedVerdict_PrintsCaseAndReason()
     {

@@ -8,6 +8,23 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class PolicyPageTests(ConsoleFixture fixture)
 {
     [Fact]
+    public async Task PolicyPage_AdminChoosesPreset_SeesWhatItMeans()
+    {
+        await using var admin = await fixture.SignInAsync("admin");
+        var page = admin.Page;
+        await page.GotoAsync("/policy");
+        await page.GetByRole(AriaRole.Region, new() { Name = "prod-critical" }).GetByText("Denied: one command per step").WaitForAsync();
+        await page.GetByRole(AriaRole.Region, new() { Name = "prod-standard" }).GetByText("Allowed", new() { Exact = true }).WaitForAsync();
+        var team = page.GetByRole(AriaRole.Region, new() { Name = "team preset" });
+        await team.GetByText("One approval covers a whole run.").WaitForAsync();
+
+        // Stop at the confirmation, so that the rules stay the same for other tests.
+        await team.GetByRole(AriaRole.Button).ClickAsync();
+
+        await page.GetByRole(AriaRole.Dialog).GetByText("the team preset?").WaitForAsync();
+    }
+
+    [Fact]
     public async Task PolicyPage_AdminProposesChange_SecondAdminCanAccept()
     {
         await using var admin = await fixture.SignInAsync("admin");

@@ -163,6 +163,22 @@ public sealed class AuditControlTests : IDisposable
         (await EvaluateControlAsync("policy-changes", null, null, change, CreateCompletedSession(7))).Findings.ShouldHaveSingleItem().Result.ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("preset: team\\n", ControlResult.Held)]
+    [InlineData("preset: team\\nallow: [{programs: [zfs]}]", ControlResult.Exception)]
+    public async Task PolicyChanges_InitialChoice_CoversOnlyThePreset(string data, ControlResult expected)
+    {
+        var change = $$"""
+            [{"proposal_id":"pol-1","reason":"r","proposed_by":"ada","proposed_for":"ada","proposed_at":"2026-02-20T09:00:00Z","state":"accepted",
+              "revision":"0123456789abcdef","replaces":"fedcba9876543210","preset":"team","is_initial_choice":true,"data":"{{data}}",
+              "decided_by":"ada","decided_at":"{{EvidenceFixture.T0.AddDays(-1):O}}"}]
+            """;
+
+        var report = await EvaluateControlAsync("policy-changes", null, null, change, CreateCompletedSession(7));
+
+        report.Findings.ShouldHaveSingleItem().Result.ShouldBe(expected);
+    }
+
     [Fact]
     public async Task PolicyChanges_SingleBundle_IsNotSatisfied()
     {

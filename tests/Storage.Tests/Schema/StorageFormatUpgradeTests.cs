@@ -73,6 +73,19 @@ public sealed class StorageFormatUpgradeTests
         }
     }
 
+    [Fact]
+    public async Task InitialPreset_TenantFromEarlierReleaseWithoutProdRuns_IsNotNew()
+    {
+        await using var database = await RestoreDatabaseAsync("7");
+        await using (var source = Npgsql.NpgsqlDataSource.Create(database.OwnerConnectionString))
+        await using (var command = source.CreateCommand("UPDATE directory_subjects SET tenant_id = 'quiet'"))
+            (await command.ExecuteNonQueryAsync()).ShouldBePositive();
+        await using var storage = await OpenStorageAsync(database);
+
+        (await storage.InitialPresets.IsTenantNewAsync(new("quiet"), default)).ShouldBeFalse();
+        (await storage.InitialPresets.IsTenantNewAsync(new("created-later"), default)).ShouldBeTrue();
+    }
+
     private static Task<TestDatabase> RestoreDatabaseAsync(string format) =>
         StoredFormats.RestoreDatabaseAsync(StoredFormats.AllFolders.Single(f => Path.GetFileName(f) == format));
 

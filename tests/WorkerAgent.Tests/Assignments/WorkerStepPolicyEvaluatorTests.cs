@@ -125,6 +125,28 @@ public sealed class WorkerStepPolicyEvaluatorTests : IDisposable
         policy.GetDenialReason(assignment with { TenantId = new("other") }, step, isRollback: false).ShouldBeNull();
     }
 
+    [Theory]
+    [InlineData(false, null, Verdict.RequireApproval, true)]
+    [InlineData(true, "preset: team\nrules: [{id: own, effect: deny, reason: No., programs: [zfs]}]", Verdict.RequireApproval, true)]
+    [InlineData(true, "preset: team\nallow: [{programs: [zfs]}]", Verdict.Allow, true)]
+    public void GetDenialReason_UnknownProgramUnderTeamPreset_AllowsNoMoreThanAccepted(bool accepts, string? sent, Verdict planned, bool isRefused)
+    {
+        var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(null, TimeProvider.System), acceptsTeamPreset: accepts);
+        var step = OrchestratorStandIn.CreateStep(1, "zfs destroy tank") with
+        {
+            Decision = new PolicyDecision { Verdict = planned, Reason = "planned", Revision = "r1" },
+        };
+        var assignment = OrchestratorStandIn.CreateAssignment(1, step) with
+        {
+            EnvironmentProfile = EnvironmentProfile.StagingStandard,
+            ValidationMode = ValidationMode.PerStep,
+            WorkerRequirements = new() { Capabilities = ["preset-team"] },
+            Policy = sent,
+        };
+
+        (policy.GetDenialReason(assignment, step, isRollback: false) is not null).ShouldBe(isRefused);
+    }
+
     [Fact]
     public void GetDenialReason_ApprovalRuleInFinalOnlyMode_DeniesStep()
     {

@@ -10,6 +10,7 @@ internal static class PolicyEndpointExtensions
     {
         routes.GetOrCreateEndpoints<PolicyEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<PolicyProposalEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<PolicyPresetEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<PolicyTrialEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<PolicySuggestionEndpoints>().Map(routes);
     }

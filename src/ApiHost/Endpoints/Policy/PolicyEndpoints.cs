@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
@@ -47,6 +48,8 @@ internal sealed class PolicyEndpoints(
             File = policySource.FilePath,
             Revision = data.Revision,
             Data = data.Text,
+            Preset = PresetDescriber.GetPreset(data),
+            Effective = data.Preset is null ? null : EffectivePolicyFormatter.Format(data),
             Problem = policySource.Problem is not null && proposal?.Revision != data.Revision ? policySource.Problem : null,
             Proposal = proposal,
             Summary = PolicySummary.FromPolicy(data),
@@ -92,6 +95,12 @@ internal sealed record PolicyInForce
 
     /// <summary>The policy text, in YAML.</summary>
     public required string Data { get; init; }
+
+    /// <summary>The preset, or null if the policy stands alone. The default policy is <c>strict</c>.</summary>
+    public string? Preset { get; init; }
+
+    /// <summary>If the policy text names a preset, the policy together with everything that the preset supplies, in YAML.</summary>
+    public string? Effective { get; init; }
 
     /// <summary>The error that prevents a newer version of the policy from becoming active, or null if there is none.</summary>
     public string? Problem { get; init; }

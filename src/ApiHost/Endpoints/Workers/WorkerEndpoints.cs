@@ -5,6 +5,8 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -16,7 +18,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// The endpoints that list, get, drain, undrain and unregister workers. Workers that serve only other tenants are hidden from the caller.
 /// </summary>
 internal sealed class WorkerEndpoints(
-    IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions)
+    IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions,
+    PolicyDataProvider policy)
 {
     private const int MaxReasonLength = 2000;
     private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
@@ -110,7 +113,7 @@ internal sealed class WorkerEndpoints(
                 && (environment is null || w.Environments.Contains(environment.Value))
             );
             var page = PaginationHelper.CreatePage(visible, w => w.WorkerId.Value, limit, cursor);
-            return page with { Items = await HideOtherTenantsSessionsAsync(context, page.Items) };
+            return page with { Items = await HideOtherTenantsSessionsAsync(context, [.. page.Items.Select(w => AddPresetProblem(w, tenant))]) };
         });
     }
 
@@ -172,6 +175,9 @@ internal sealed class WorkerEndpoints(
         ];
     }
 
+    private WorkerView AddPresetProblem(WorkerView worker, TenantId tenant) =>
+        worker with { PresetProblem = WorkerPresetRules.FindProblem(worker, policy.GetForTenant(tenant)) };
+
     private static string ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength) ?? "";
 
     private async ValueTask<WorkerView?> FindWorkerOrWriteNotFoundAsync(HttpContext context)
@@ -179,7 +185,7 @@ internal sealed class WorkerEndpoints(
         var id = context.Request.RouteValues["id"] as string ?? "";
         if (WorkerNameValidator.IsValid(id) && await grains.GetGrain<IAgentWorker>(id).GetWorkerViewAsync() is { } worker
             && worker.IsAvailableToTenant(AuthenticatedCaller.FromContext(context).Actor.Tenant))
-            return worker;
+            return AddPresetProblem(worker, AuthenticatedCaller.FromContext(context).Actor.Tenant);
         await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The worker was not found.");
         return null;
     }

@@ -6,7 +6,7 @@ import { sessionAt } from './past'
 import { hostsOf, runbooks, runbookText, stepsOf, summaries } from './runbooks'
 import { ago, digestOf } from './seed'
 import { eventsOf, sessions } from './history'
-import { policy } from './policy'
+import { policy, presets } from './policy'
 import { accounts, approvals, audit, breakGlass, flags, hooks, hosts, schedules, statisticsOf, workerHistory, workers } from './world'
 
 type Query = URLSearchParams
@@ -207,6 +207,7 @@ function read(parts: string[], query: Query): Answer {
   if (kind === 'executions') return ofSession(id, rest, query)
   if (kind === 'runbooks') return rest[0] === 'statistics' ? { json: statisticsOf(id) } : one(runbookText(id, query.has('version') ? Number(query.get('version')) : undefined))
   if (kind === 'policy' && id === 'proposals') return page([], query)
+  if (kind === 'policy' && id === 'preset') return { json: presets }
   if (kind === 'credentials') return page(rest[0] === 'usage' ? listCredentialUses(id) : [], query)
   if (kind === 'retention') return page([], query)
   if (kind === 'evidence') return { ...refused, detail: 'This demo has no signed evidence to check.' }

@@ -1,4 +1,4 @@
-import type { PolicyInForce } from '../api/wire'
+import type { PolicyInForce, PresetOverview } from '../api/wire'
 import { ago, day, digestOf } from './seed'
 
 const data = `version: 1
@@ -25,11 +25,13 @@ export const policy: PolicyInForce = {
   file: null,
   revision: digestOf(data),
   data,
+  preset: null,
+  effective: null,
   problem: null,
   summary: {
     profiles: (['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'] as const).map((profile) => {
       const environment = profile.split('-')[0] as 'dev' | 'staging' | 'prod'
-      return { profile, environment, allow_list_only: environment !== 'dev', rollback_required: environment === 'prod', reads_need_approval: environment === 'prod', counts_hosts: false }
+      return { profile, environment, allow_list_only: environment !== 'dev', rollback_required: environment === 'prod', reads_need_approval: environment === 'prod', counts_hosts: false, scripts_allowed: profile !== 'prod-critical', approves_once: false, irreversible_needs_two: environment === 'prod' }
     }),
     rules: [{ id: 'destructive.files', effect: 'two_keys', reason: 'Deleting files needs two approvals.', programs: ['rm', 'shred'], profiles: [], line: 10 }],
     requirements: [
@@ -52,4 +54,14 @@ export const policy: PolicyInForce = {
     decided_at: ago(11 * day),
     notes: null,
   },
+}
+
+/** The presets that the made-up company could choose. */
+export const presets: PresetOverview = {
+  current: null,
+  can_choose_alone: false,
+  presets: [
+    { name: 'team', description: ['Proven reads and previews need no approval.', 'One approval covers a whole run.'], data: null, problem: null, warnings: [] },
+    { name: 'strict', description: ['Every step in prod needs approval, including reads.', 'By default, each step in prod is approved separately.'], data: null, problem: null, warnings: [] },
+  ],
 }

@@ -9,6 +9,7 @@ import { Source } from '../runbooks/Source'
 import { PageProblem } from '../shell/PageProblem'
 import { UserText } from '../workspace/UserText'
 import { Editor } from './Editor'
+import { Presets } from './Presets'
 import { Proposals } from './Proposals'
 import { Summary } from './Summary'
 import { usePolicy } from './usePolicy'
@@ -55,13 +56,24 @@ function Policy() {
       <Tabs tabs={tabs} value={shown} onChange={(next) => void navigate({ search: next === 'source' ? { tab: next } : {} })} label="Policy views" panel="policy-panel" />
       <div id="policy-panel" role="tabpanel" aria-labelledby={`tab-${shown}`} className="stack">
         {shown === 'summary' ? (
-          <Summary summary={policy.summary} />
+          <>
+            <Presets isInFile={policy.kept === 'file'} />
+            <Summary summary={policy.summary} />
+          </>
         ) : me.can('admin') ? (
           <Editor key={policy.revision} policy={policy} line={line} />
         ) : (
           <section className="panel source" aria-label="Policy" tabIndex={0}>
             <Source text={policy.data} />
           </section>
+        )}
+        {shown === 'source' && policy.effective && (
+          <details className="panel policy-rules">
+            <summary>Effective policy, with everything that the preset supplies</summary>
+            <section className="source" aria-label="Effective policy" tabIndex={0}>
+              <Source text={policy.effective} />
+            </section>
+          </details>
         )}
       </div>
     </>
@@ -77,6 +89,12 @@ function Origin({ policy: { kept, file, proposal } }: { policy: PolicyInForce })
       </>
     )
   if (!proposal) return <>The default policy is active. Changes must be proposed by one admin and accepted by another.</>
+  if (proposal.is_initial_choice)
+    return (
+      <>
+        <UserText>{proposal.proposed_by}</UserText> chose the {proposal.preset} preset <Ago at={proposal.proposed_at} />. Further changes need a second admin.
+      </>
+    )
   return (
     <>
       Activated <Ago at={proposal.decided_at ?? proposal.proposed_at} />: “<UserText>{proposal.reason}</UserText>”, proposed by{' '}

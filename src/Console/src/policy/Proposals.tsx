@@ -9,6 +9,7 @@ import { confirm } from '../shell/confirm'
 import { UserText } from '../workspace/UserText'
 import { Changes } from './Changes'
 import { PastRuns } from './PastRuns'
+import { Sentences } from './Presets'
 import { useOpenProposals, useProposal } from './usePolicy'
 
 /** Changes that wait for a second admin. */
@@ -71,6 +72,14 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
           </button>
         )}
       </div>
+      {proposal.preset && (
+        <>
+          <p>
+            Switches to the <strong>{proposal.preset}</strong> preset:
+          </p>
+          <Sentences sentences={proposal.effects ?? []} />
+        </>
+      )}
       {isFromMySource && <p className="muted">Another admin must accept this proposal because it came from a repository that you added or edited.</p>}
       {isOutdated && (
         <Note tone="wait" icon="waiting">

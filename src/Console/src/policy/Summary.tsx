@@ -13,6 +13,18 @@ const effects = [
   { effect: 'approval', title: 'Commands that need one approver' },
 ]
 
+const purposes: Record<ProfileSummary['profile'], string> = {
+  'dev-flex': 'Development',
+  'staging-standard': 'Staging',
+  'prod-standard': 'Everyday production work',
+  'prod-critical': 'The most sensitive systems',
+}
+
+function describePrograms({ allow_list_only, environment, profile }: ProfileSummary): string {
+  if (allow_list_only) return profile === 'prod-critical' ? 'Its own allow-list only' : 'Allow-list only'
+  return environment === 'dev' ? 'Any that is not denied' : 'Allow-list, others with approval'
+}
+
 const SourceLink = ({ line }: { line: number }) => (
   <Link to="/policy" search={{ tab: 'source', line }} className="small nowrap">
     line {line}
@@ -72,27 +84,32 @@ export function Summary({ summary }: { summary: PolicySummary }) {
 }
 
 function Profile({ profile, hostLimit }: { profile: ProfileSummary; hostLimit: number | null }) {
-  const risky = ['high blast radius', 'destructive', profile.rollback_required && 'irreversible', hostLimit !== null && `${count(hostLimit, 'host')} or more`].filter(Boolean).join(', ')
+  const risky = ['high blast radius', 'destructive', profile.irreversible_needs_two && 'irreversible', hostLimit !== null && `${count(hostLimit, 'host')} or more`].filter(Boolean).join(', ')
   return (
     <section className="panel" aria-label={profile.profile}>
       <header>
         <Environment name={profile.environment} profile={profile.profile} />
       </header>
       <dl className="facts inside">
+        <dt>Use</dt>
+        <dd>{purposes[profile.profile]}</dd>
         <dt>Read-only</dt>
         <dd>{profile.reads_need_approval ? '1 approver' : 'No approval'}</dd>
         <dt>Changes</dt>
         <dd>
-          1 approver{profile.environment !== 'prod' && <div className="small muted">No approval is required if the step’s confidence_score is high enough</div>}
+          1 approver{profile.approves_once ? ', once per run' : profile.environment === 'prod' && ', at each step'}
+          {profile.environment !== 'prod' && <div className="small muted">No approval is required if the step’s confidence_score is high enough</div>}
         </dd>
         <dt>High risk</dt>
         <dd>
           2 approvers<div className="small muted">{risky}</div>
         </dd>
         <dt>Programs</dt>
-        <dd>{profile.allow_list_only ? 'Allow-list only' : 'Any that is not denied'}</dd>
+        <dd>{describePrograms(profile)}</dd>
+        <dt>Scripts</dt>
+        <dd>{profile.scripts_allowed ? 'Allowed' : 'Denied: one command per step, no pipes'}</dd>
         <dt>Rollback</dt>
-        <dd>{profile.rollback_required ? 'Required' : 'Optional'}</dd>
+        <dd>{profile.rollback_required ? 'Required, or a reason' : 'Optional'}</dd>
       </dl>
     </section>
   )

@@ -6,6 +6,9 @@ import type { PolicyProposal } from '../api/wire'
 /** The policy in force. */
 export const usePolicy = () => useQuery({ queryKey: ['policy'], queryFn: () => get('/api/v1/policy') })
 
+/** The presets, and what choosing each would do. */
+export const usePresets = () => useQuery({ queryKey: ['policy', 'preset'], queryFn: () => get('/api/v1/policy/preset') })
+
 /** Changes that wait for a second admin. */
 export const useOpenProposals = (enabled = true) =>
   useQuery({ enabled, queryKey: ['policy', 'open'], queryFn: async () => (await get('/api/v1/policy/proposals', { params: { query: { state: 'open', limit: 50 } } })).items })

@@ -11,12 +11,16 @@ export function effectOf({ effect, people }: Pick<PolicyTrialChange, 'effect' | 
       return 'would be allowed'
     case 'nobody':
       return 'would no longer require approval'
+    case 'one_approval':
+      return 'would ask for approval only once'
+    case 'more_approvals':
+      return 'would ask for approval at each step'
     default:
       return `would require ${people === 1 ? '1 approver' : `${people} approvers`}`
   }
 }
 
-export const tones: Record<PolicyTrialChange['effect'], Tone> = { denied: 'bad', more_people: 'wait', fewer_people: 'hold', nobody: 'hold', allowed: 'ok' }
+export const tones: Record<PolicyTrialChange['effect'], Tone> = { denied: 'bad', more_people: 'wait', fewer_people: 'hold', nobody: 'hold', allowed: 'ok', one_approval: 'hold', more_approvals: 'wait' }
 
 /** A requirement that tells no run from another. */
 export const doubtOf = ({ requirement, held, runs }: PolicyTrialCondition): string =>

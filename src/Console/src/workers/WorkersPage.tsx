@@ -5,7 +5,7 @@ import { post } from '../api/request'
 import { useMe } from '../api/session'
 import type { Session, Worker } from '../api/shapes'
 import type { AssignmentFailure } from '../api/wire'
-import { Empty, Mark } from '../design/Mark'
+import { Empty, Mark, Note } from '../design/Mark'
 import { lookOf, plain, sentence, workerLooks } from '../design/states'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
@@ -69,6 +69,7 @@ function Card({ worker, running, failure }: CardProps) {
       </header>
       <div className="inside stack">
         {worker.reason && <p className="muted">{plain(worker.reason)}</p>}
+        {worker.preset_problem && <Note tone="wait">{worker.preset_problem}</Note>}
         <Load worker={worker} />
         <Running worker={worker} running={running} />
         <dl className="facts">

@@ -29,6 +29,18 @@ public sealed record PolicyProposal : Proposal
     /// </summary>
     [JsonPropertyOrder(6)] public required string Replaces { get; init; }
 
+    /// <summary>The preset that the proposal switches to; absent if the preset stays the same.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonPropertyOrder(6)] public string? Preset { get; init; }
+
+    /// <summary>What switching to the preset means; absent if the preset stays the same.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonPropertyOrder(6)] public ImmutableArray<string>? Effects { get; init; }
+
+    /// <summary>Whether this is the first preset of a new tenant, which one admin can choose alone; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonPropertyOrder(6)] public bool IsInitialChoice { get; init; }
+
     /// <summary>The proposed policy text; absent in lists.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(8)] public string? Data { get; init; }

@@ -85,4 +85,10 @@ public enum PolicyTrialEffect
 
     /// <summary>The run would be allowed, although the active policy denies it.</summary>
     Allowed,
+
+    /// <summary>The run would ask for approval once instead of several times.</summary>
+    OneApproval,
+
+    /// <summary>The run would ask for approval several times instead of once.</summary>
+    MoreApprovals,
 }

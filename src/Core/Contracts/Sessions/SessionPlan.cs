@@ -76,6 +76,9 @@ public sealed record SessionPlan
     /// <summary>The repository that the runbook version was synced from; null if a user saved it.</summary>
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunbookOrigin? Origin { get; init; }
 
+    /// <summary>The preset of the policy that was evaluated; absent if the policy names none.</summary>
+    [Id(16), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PolicyPreset { get; init; }
+
     /// <summary>Returns whether a plan has so many steps and hosts that its JSON is likely to exceed 100 KB.</summary>
     public static bool IsLarge(ImmutableArray<PlannedStep> steps)
     {

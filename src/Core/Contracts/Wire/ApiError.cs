@@ -82,6 +82,7 @@ public sealed record ApiError
     public static readonly ApiError NothingToRollBack = Declare("nothing_to_roll_back", 409, "There is no step to roll back");
     public static readonly ApiError OutOfOrder = Declare("out_of_order", 409, "Step output arrived out of order");
     public static readonly ApiError PolicyChanged = Declare("policy_changed", 409, "The active policy has changed");
+    public static readonly ApiError PolicyCustomized = Declare("policy_customized", 409, "The policy cannot be switched to a preset automatically");
     public static readonly ApiError PolicyInFile = Declare("policy_in_file", 409, "The policy is managed in a file");
     public static readonly ApiError ProposalDecided = Declare("proposal_decided", 409, "The proposal was already accepted or declined");
     public static readonly ApiError QuestionOpen = Declare("question_open", 409, "The run is waiting for an answer");

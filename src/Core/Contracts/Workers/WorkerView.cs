@@ -80,6 +80,9 @@ public sealed record WorkerView
     /// responses.
     /// </summary>
     [Id(24), JsonIgnore] public DateTimeOffset? LostAt { get; init; }
+
+    /// <summary>Why the active preset excludes the worker from the tenant's staging and prod runs, with the fix; absent if it does not.</summary>
+    [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PresetProblem { get; init; }
 }
 
 /// <summary>A run that is assigned to a worker.</summary>

@@ -1,4 +1,5 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
@@ -53,7 +54,8 @@ internal static class WorkerMatcher
         var requirements = request.Requirements;
         foreach (var capability in requirements.Capabilities)
         {
-            if (!HasCapability(worker, capability)) return new("capabilities", $"lacks the capability {capability}");
+            if (!HasCapability(worker, capability))
+                return new("capabilities", capability is WorkerPresetRules.Capability ? WorkerPresetRules.Problem : $"lacks the capability {capability}");
         }
 
         if (requirements.NetworkSegment != "any" && worker.NetworkSegment != "any" && requirements.NetworkSegment != worker.NetworkSegment)

@@ -1,5 +1,6 @@
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Inputs;
@@ -112,6 +113,7 @@ public static class PlanCompiler
             Steps = [.. steps.Select(s => interner.InternStep(ApplyGatesToDecision(s.Planned, gates, gatePlanner.ListedReads)))],
             Gates = gates,
             PolicyRevision = request.PolicyRevision,
+            PolicyPreset = request.Policy.Preset,
             Origin = request.Origin,
             Rounds = BuildHostRounds(steps),
             PointOfNoReturn = steps.Find(s => s.Planned is { Irreversible: true, Omitted: null }).Planned?.Number,
@@ -159,6 +161,7 @@ public static class PlanCompiler
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
                     .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders)
+                    .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile))
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ],
         };

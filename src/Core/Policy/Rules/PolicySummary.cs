@@ -29,7 +29,11 @@ public sealed record PolicySummary(
         rules.Profile, rules.Environment,
         rules.AllowListOnly && !policy.GetApprovalSettings(rules.Profile).CanApproveUnknownPrograms, rules.RollbackMandatory,
         rules.Environment == TargetEnvironment.Prod && !policy.ShouldAutoApproveReads(rules.Profile),
-        policy.BlastThresholds is { } thresholds && (thresholds.Profiles.IsEmpty || thresholds.Profiles.Contains(rules.Profile)));
+        policy.BlastThresholds is { } thresholds && (thresholds.Profiles.IsEmpty || thresholds.Profiles.Contains(rules.Profile)),
+        !rules.AllowListOnly || policy.GetApprovalSettings(rules.Profile).CanApproveUnknownPrograms
+            || policy.AllowList.Any(entry => entry.StepShell && (entry.Profiles.IsEmpty || entry.Profiles.Contains(rules.Profile))),
+        policy.GetApprovalSettings(rules.Profile).ShouldApproveOnce,
+        rules.RollbackMandatory && !policy.GetApprovalSettings(rules.Profile).CanApproveIrreversibleAlone);
 }
 
 /// <summary>The settings of an environment profile.</summary>
@@ -39,8 +43,12 @@ public sealed record PolicySummary(
 /// <param name="RollbackRequired">Whether a step that makes a change must have a rollback.</param>
 /// <param name="ReadsNeedApproval">Whether read-only steps need approval.</param>
 /// <param name="CountsHosts">Whether the number of changed hosts raises the blast radius.</param>
+/// <param name="ScriptsAllowed">Whether a step can be a shell script.</param>
+/// <param name="ApprovesOnce">Whether one approval covers a whole run by default.</param>
+/// <param name="IrreversibleNeedsTwo">Whether every change without a rollback needs two approvals.</param>
 public sealed record ProfileSummary(
-    EnvironmentProfile Profile, TargetEnvironment Environment, bool AllowListOnly, bool RollbackRequired, bool ReadsNeedApproval, bool CountsHosts);
+    EnvironmentProfile Profile, TargetEnvironment Environment, bool AllowListOnly, bool RollbackRequired, bool ReadsNeedApproval, bool CountsHosts,
+    bool ScriptsAllowed, bool ApprovesOnce, bool IrreversibleNeedsTwo);
 
 /// <summary>A command rule.</summary>
 /// <param name="Id">The rule's ID.</param>

@@ -45,7 +45,12 @@ public sealed class PolicyTrialComparer(PolicyData activePolicy, PolicyData cand
 
         RecordMatchedRequirements(plan, after);
         if (before.ApproverCount == after.ApproverCount)
+        {
+            if (before.AsksRepeatedly != after.AsksRepeatedly && after.ApproverCount != TrialVerdict.Denied)
+                RecordChange(run, after.AsksRepeatedly ? PolicyTrialEffect.MoreApprovals : PolicyTrialEffect.OneApproval, after.ApproverCount, "");
             return;
+        }
+
         var effect = after.ApproverCount == TrialVerdict.Denied ? PolicyTrialEffect.Denied
             : before.ApproverCount == TrialVerdict.Denied ? PolicyTrialEffect.Allowed
             : after.ApproverCount > before.ApproverCount ? PolicyTrialEffect.MorePeople
@@ -54,7 +59,12 @@ public sealed class PolicyTrialComparer(PolicyData activePolicy, PolicyData cand
         // Attribute the difference to a rule that only the stricter side matched, or else to its deciding rule.
         var (stricterRules, weakerRules) = after.ApproverCount > before.ApproverCount ? (after.Rules, before.Rules) : (before.Rules, after.Rules);
         var rule = stricterRules.Except(weakerRules, StringComparer.Ordinal).Concat(stricterRules).FirstOrDefault("");
-        var key = (effect, after.ApproverCount == TrialVerdict.Denied ? 0 : after.ApproverCount, rule);
+        RecordChange(run, effect, after.ApproverCount == TrialVerdict.Denied ? 0 : after.ApproverCount, rule);
+    }
+
+    private void RecordChange(PastSession run, PolicyTrialEffect effect, int people, string rule)
+    {
+        var key = (effect, people, rule);
         var (count, examples) = _changes.GetValueOrDefault(key, (0, []));
         examples.Add(new(run.SessionId, run.TicketId));
         if (examples.Count > MaxExamples) examples.RemoveAt(0);

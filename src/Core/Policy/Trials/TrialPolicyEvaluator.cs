@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
@@ -56,15 +57,20 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
                 return null;
         }
 
-        var approvals = plan.Steps.Where(IsSubjectToPolicy).Select(step => CountRequiredApprovers(step, evaluatedPlan, findings)).ToList();
+        var steps = plan.Steps.Where(IsSubjectToPolicy).ToList();
+        var isProd = plan.Environment == TargetEnvironment.Prod;
+        var approvals = steps.ConvertAll(step => CountRequiredApprovers(step, evaluatedPlan, findings, isProd));
         var (people, rules) = approvals.Count == 0 ? (0, []) : approvals.MaxBy(n => n.People);
-        return new(people, rules, [.. findings?.RuleIds ?? []]);
+        // A rolling update is approved as a whole.
+        var units = steps.Where((_, i) => approvals[i].People > 0).Select(s => (object?)plan.FindRoundForStep(s.Number)?.Group ?? s.Number);
+        var asksRepeatedly = isProd && !data.GetApprovalSettings(plan.EnvironmentProfile).ShouldApproveOnce && units.Distinct().Skip(1).Any();
+        return new(people, rules, [.. findings?.RuleIds ?? []], asksRepeatedly);
     }
 
     private static bool IsSubjectToPolicy(PlannedStep step) => step is { Omitted: null, Ask: null };
 
     private static (int People, ImmutableArray<string> Rules) CountRequiredApprovers(
-        PlannedStep step, EvaluatedPlan evaluatedPlan, RequirementFindings? findings)
+        PlannedStep step, EvaluatedPlan evaluatedPlan, RequirementFindings? findings, bool isProd)
     {
         var command = evaluatedPlan.Decisions[step.Number - 1];
         var decision = findings?.ApplyToDecision(command, step.Number) ?? command;
@@ -73,7 +79,8 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
             return (TrialVerdict.Denied, rules);
         var byRules = decision.TwoKey ? 2 : decision.Verdict == Verdict.RequireApproval ? 1 : 0;
         var byQuorums = (findings?.GetRequiredQuorums(step.Number) ?? []).Select(q => q.MinApprovers).DefaultIfEmpty().Max();
-        return (Math.Max(Math.Max(byRules, byQuorums), evaluatedPlan.BuiltInGateByStep[step.Number - 1] ? 1 : 0), rules);
+        var people = Math.Max(byRules, byQuorums);
+        return people == 0 && evaluatedPlan.BuiltInGateByStep[step.Number - 1] ? (1, isProd ? ["gate.prod"] : rules) : (people, rules);
     }
 
     private EvaluatedPlan GetEvaluatedPlan(SessionPlan plan)
@@ -91,9 +98,15 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
 
     /// <summary>Returns whether the step needs approval for a reason other than a rule in the policy file.</summary>
     private bool HasBuiltInGate(SessionPlan plan, PlannedStep step, bool isReadOnly) =>
-        !(isReadOnly && data.ShouldAutoApproveReads(plan.EnvironmentProfile))
-        && plan.Gates.Any(g => !g.Automatic && g.StepNumbers.Contains(step.Number)
-            && (g.Rules.Any(r => BuiltInGateRules.Contains(r.Id)) || g.Rules.All(r => r.Id.StartsWith("gate.", StringComparison.Ordinal))));
+        !IsApprovedAsRead(step, plan.EnvironmentProfile, isReadOnly)
+        && ((plan.Environment == TargetEnvironment.Prod && ReviewedPreviewRule.FindRuleHit(step.Decision) is null)
+            || plan.Gates.Any(g => !g.Automatic && g.StepNumbers.Contains(step.Number)
+                && (g.Rules.Any(r => BuiltInGateRules.Contains(r.Id)) || g.Rules.All(r => r.Id.StartsWith("gate.", StringComparison.Ordinal)))));
+
+    private bool IsApprovedAsRead(PlannedStep step, EnvironmentProfile profile, bool isReadOnly) =>
+        data.GetApprovalSettings(profile).ShouldAutoApproveReads
+            ? step.Keep.IsDefaultOrEmpty && ReadOnlyStepAnalyzer.HasNoSideEffects(step, profile, data)
+            : isReadOnly && data.ShouldAutoApproveReads(profile);
 
     /// <summary>The per-step results that are the same for every run of a plan.</summary>
     private sealed record EvaluatedPlan(
@@ -101,7 +114,8 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
 }
 
 /// <summary>The verdict that a run would get: the approver count and rules of its strictest step, and the requirements that applied.</summary>
-internal sealed record TrialVerdict(int ApproverCount, ImmutableArray<string> Rules, ImmutableArray<string> MatchedRequirements)
+/// <param name="AsksRepeatedly">Whether a prod run would ask for approval more than once in its default approval mode.</param>
+internal sealed record TrialVerdict(int ApproverCount, ImmutableArray<string> Rules, ImmutableArray<string> MatchedRequirements, bool AsksRepeatedly)
 {
     /// <summary>The approver count that represents a denial.</summary>
     public const int Denied = int.MaxValue;

@@ -24,7 +24,8 @@ public static class WorkerCapabilityResolver
 
     /// <summary>Returns instructions for adding a capability to a worker.</summary>
     public static string GetSetupHint(string capability) =>
-        BuiltInCapabilities.FirstOrDefault(c => c.Name == capability)?.Advice ?? $"start a worker with --capabilities {capability}";
+        capability == WorkerPresetRules.Capability ? "to let a worker accept the team preset, restart it with `--policy team`"
+        : BuiltInCapabilities.FirstOrDefault(c => c.Name == capability)?.Advice ?? $"start a worker with --capabilities {capability}";
 
     /// <summary>Returns the capabilities that a runbook and its steps require. The runbook does not have to be stored.</summary>
     public static ImmutableSortedSet<string> GetRequiredCapabilities(Runbook runbook)

@@ -63,6 +63,8 @@ internal sealed class PolicyChangeReviewControl : AuditControl
     private static (ControlResult Result, string Why) EvaluateChange(PolicyProposal change)
     {
         var decidedBy = change.DecidedBy ?? "";
+        if (change is { IsInitialChoice: true, Preset: { } preset } && change.Data == $"preset: {preset}\n")
+            return (ControlResult.Held, $"{decidedBy} chose the {preset} preset alone, which is allowed once in a new tenant, before any prod run");
         if (decidedBy == change.ProposedFor) return (ControlResult.Exception, $"{decidedBy} both proposed and accepted the change");
         if (change.GetSourceName() is { } source)
         {
@@ -73,7 +75,7 @@ internal sealed class PolicyChangeReviewControl : AuditControl
                 $"{decidedBy} accepted the change and also created or edited the settings of the source repository {source}");
         }
 
-        return (ControlResult.Held, $"accepted by {decidedBy}: {change.Reason}");
+        return (ControlResult.Held, $"accepted by {decidedBy}: {change.Reason}{(change.Preset is { } name ? $" (preset {name})" : "")}");
     }
 
     private protected override void EvaluateSession(SessionAuditTrail session)

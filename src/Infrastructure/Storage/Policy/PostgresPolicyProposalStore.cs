@@ -13,7 +13,8 @@ namespace Cavra.Actors.Storage.Policy;
 
 /// <summary>Stores policy proposals and each tenant's accepted policy.</summary>
 internal sealed class PostgresPolicyProposalStore(DatabaseExecutor database)
-    : ProposalStore<PolicyProposal>(database, "policy_proposals", PolicyProposal.MaxOpenPerTenant), IRegistryReader<AcceptedPolicy>
+    : ProposalStore<PolicyProposal>(database, "policy_proposals", PolicyProposal.MaxOpenPerTenant), IRegistryReader<AcceptedPolicy>,
+        IInitialPresetStore
 {
     // Locks the proposal first, so only one of a concurrent accept and decline succeeds. If two proposals replace the same policy text,
     // only one is stored.
@@ -30,6 +31,25 @@ internal sealed class PostgresPolicyProposalStore(DatabaseExecutor database)
     private const string MarkAcceptedSql = """
         , decided AS (
             UPDATE policy_proposals SET state = $3, proposal = $4::jsonb WHERE tenant_id = $1 AND proposal_id = $2 AND EXISTS (SELECT FROM won)
+        )
+        """;
+
+    private const string IsTenantNewSql = """
+        NOT EXISTS (SELECT FROM policies WHERE tenant_id = $1)
+        AND NOT EXISTS (SELECT FROM established_tenants WHERE tenant_id = $1)
+        AND NOT EXISTS (SELECT FROM execution_sessions WHERE tenant_id = $1 AND environment = 'prod')
+        """;
+
+    // The primary key lets only one of several concurrent choices succeed.
+    private const string InsertFirstPolicySql = $"""
+        INSERT INTO policies (tenant_id, revision, proposal_id, digest) SELECT $1, 1, $2, $5 WHERE {IsTenantNewSql}
+        ON CONFLICT (tenant_id) DO NOTHING
+        RETURNING 1
+        """;
+
+    private const string InsertAcceptedProposalSql = """
+        , recorded AS (
+            INSERT INTO policy_proposals (tenant_id, proposal_id, state, proposal, data, former) SELECT $1, $2, $3, $4::jsonb, $6, $7 FROM won
         )
         """;
 
@@ -59,6 +79,15 @@ internal sealed class PostgresPolicyProposalStore(DatabaseExecutor database)
         ? Writer.TrySaveAsync(
             audit.Tenant.Value, UpsertPolicySql, [.. CreateParameters(decided, audit), decided.Revision, decided.Replaces], [audit], MarkAcceptedSql)
         : base.TrySaveDecisionAsync(decided, audit);
+
+    public Task<bool> IsTenantNewAsync(TenantId tenant, CancellationToken cancellationToken) => Database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand($"SELECT {IsTenantNewSql}", tenant.Value),
+        async (rows, token) => await rows.ReadAsync(token) && rows.GetBoolean(0),
+        cancellationToken);
+
+    public Task<bool> TryActivateAsync(PolicyProposal accepted, AuditEntry audit) => Writer.TrySaveAsync(
+        audit.Tenant.Value, InsertFirstPolicySql, [.. CreateParameters(accepted, audit), accepted.Revision, .. GetTexts(accepted)], [audit],
+        InsertAcceptedProposalSql);
 
     public Task<IReadOnlyDictionary<TenantId, long>> GetRevisionsAsync(CancellationToken cancellationToken) =>
         Database.QueryRevisionsAsync("SELECT tenant_id, revision FROM policies", cancellationToken);
