@@ -82,7 +82,7 @@ public sealed class SharedLoginAuthorizerTests
             Task.FromResult<IReadOnlyList<SessionId>>(ids);
 
         public Task<Page<Investigation>> ListInvestigationsAsync(
-            TenantId tenant, string? ticket, bool? isOpen, int limit, string? cursor, CancellationToken cancellationToken) =>
+            TenantId tenant, string? ticket, bool? isOpen, bool includesImplicit, int limit, string? cursor, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
         public Task<StoredInvestigation?> FindByIdAsync(TenantId tenant, SessionId id, CancellationToken cancellationToken) =>

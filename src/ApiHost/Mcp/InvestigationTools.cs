@@ -14,7 +14,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
 {
     private const string InvestigationsPath = "/api/v1/investigations";
 
-    [McpServerTool(Name = "run_commands", Title = "Run commands for a ticket", Destructive = true, Idempotent = true, OpenWorld = true)]
+    [McpServerTool(Name = "run_commands", Title = "Run commands", Destructive = true, Idempotent = true, OpenWorld = true)]
     [Description(
         "Runs ad hoc commands in order and returns their output. Use it when no runbook matches the ticket. "
             + "Read-only commands run immediately if policy allows. One human approval covers all commands in the call, "
@@ -22,26 +22,33 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
     )]
     public async Task<CallToolResult> RunCommandsAsync(
         RequestContext<CallToolRequestParams> call,
-        [Description("The ticket ID, e.g. INC-1234.")] string ticket_id,
         [Description("One or two sentences for the approvers: what you observed and what you expect to happen.")] string reason,
         [Description("Up to 20 commands. The run stops at the first failure.")] CommandToRun[] commands,
-        [Description("The environment profile, e.g. dev-flex, staging-standard or prod-standard. Required on the first call for a ticket.")]
-            string? environment_profile = null,
+        [Description("The ticket ID, e.g. INC-1234. Reads need none.")] string? ticket_id = null,
+        [Description(RunTools.EnvironmentDescription)] string? environment = null,
+        [Description("Opens the ticket's investigation with this profile, e.g. prod-critical.")] string? environment_profile = null,
         [Description("An idempotency key that you choose. Retrying with the same key does not run the commands again.")]
             string? request_id = null,
         [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications. Call get_run to keep waiting.")]
             long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
     {
         if (commands.Length == 0) return ToolResultFactory.ForInvalidArgument("commands", "must have at least one command");
-        var request = new JsonObject { ["ticket_id"] = ticket_id, ["reason"] = reason };
-        if (!string.IsNullOrEmpty(environment_profile)) request["environment_profile"] = environment_profile;
-        var opened = await api.PostAsync(InvestigationsPath, request);
-        if (!opened.IsSuccess) return ToolResultFactory.FromErrorResponse(opened);
         var body = commands[0].ToJson();
         body["reason"] = reason;
+        if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
+        if (!string.IsNullOrEmpty(environment)) body["environment"] = environment;
         if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;
         if (commands.Length > 1) body["then"] = new JsonArray([.. commands.Skip(1).Select(c => c.ToJson())]);
-        var started = await api.PostAsync(InvestigationsPath + "/{id}/commands", body, ("id", opened.Json["investigation_id"]!.ToString()));
+        if (!string.IsNullOrEmpty(environment_profile))
+        {
+            if (string.IsNullOrEmpty(ticket_id))
+                return ToolResultFactory.ForInvalidArgument("environment_profile", "needs a ticket_id. Without a ticket, use environment");
+            var opened = await api.PostAsync(
+                InvestigationsPath, new JsonObject { ["ticket_id"] = ticket_id, ["reason"] = reason, ["environment_profile"] = environment_profile });
+            if (!opened.IsSuccess) return ToolResultFactory.FromErrorResponse(opened);
+        }
+
+        var started = await api.PostAsync("/api/v1/commands", body);
         return started.IsSuccess
             ? await waiter.WaitForStatusAsync(started.Json["session_id"]!.GetValue<long>(), wait_seconds, waitThroughApprovals: true, call)
             : ToolResultFactory.FromErrorResponse(started);

@@ -14,19 +14,22 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
     private const int MaxOutputBytes = 32 * 1024;
     private const int MaxListedSteps = 200;
     private const string InputsDescription = "Runbook input values, keyed by the names that read_runbook lists.";
-    private const string ProfileDescription =
-        "The environment profile, e.g. dev-flex, staging-standard or prod-critical. Optional if the runbook has only one environment.";
+    private const string ProfileDescription = "Overrides the environment's profile, e.g. prod-critical.";
+
+    internal const string EnvironmentDescription = "dev, staging or prod. Optional if only one is possible.";
 
     [McpServerTool(Name = "preview_run", Title = "Preview a run", ReadOnly = true, OpenWorld = false)]
     [Description("Shows a run's steps, target hosts, policy rules and required approvals without starting it.")]
     public async Task<CallToolResult> PreviewSessionAsync(
         [Description("The runbook ID.")] string runbook_id,
-        [Description("The ticket ID, e.g. INC-1234.")] string ticket_id,
+        [Description("The ticket ID, e.g. INC-1234.")] string? ticket_id = null,
         [Description(InputsDescription)] JsonObject? inputs = null,
+        [Description(EnvironmentDescription)] string? environment = null,
         [Description(ProfileDescription)] string? environment_profile = null,
         [Description(ToolResultFactory.FullArgumentDescription)] bool full = true)
     {
-        var response = await api.PostAsync(SessionsPath + "/preview", BuildStartRequest(runbook_id, ticket_id, inputs, environment_profile));
+        var request = BuildStartRequest(runbook_id, ticket_id, inputs, environment, environment_profile);
+        var response = await api.PostAsync(SessionsPath + "/preview", request);
         if (!response.IsSuccess)
             return ToolResultFactory.FromErrorResponse(response);
         var preview = full ? response.Json : McpSessionSummarizer.SummarizePreview(response.Json);
@@ -37,13 +40,14 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
 
     [McpServerTool(Name = "start_run", Title = "Start a run", Destructive = true, Idempotent = true, OpenWorld = true)]
     [Description(
-        "Starts a runbook for a ticket. Policy determines which steps run immediately and which need human approval. Approvers see your reason.")]
+        "Starts a runbook. Policy determines which steps run immediately and which need human approval. Approvers see your reason.")]
     public async Task<CallToolResult> StartSessionAsync(
         [Description("The runbook ID.")] string runbook_id,
-        [Description("The ticket ID, e.g. INC-1234. A ticket can have only one active run.")] string ticket_id,
         [Description("One or two sentences for the approvers: what you observed and what you expect to change.")]
             string reason,
+        [Description("The ticket ID, e.g. INC-1234. Reads need none. A ticket can have only one active run.")] string? ticket_id = null,
         [Description(InputsDescription)] JsonObject? inputs = null,
+        [Description(EnvironmentDescription)] string? environment = null,
         [Description(ProfileDescription)] string? environment_profile = null,
         [Description("An idempotency key that you choose. Retrying with the same key does not start a second run.")]
             string? request_id = null,
@@ -52,7 +56,7 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
         [Description(ToolResultFactory.FullArgumentDescription)] bool full = true
     )
     {
-        var request = BuildStartRequest(runbook_id, ticket_id, inputs, environment_profile);
+        var request = BuildStartRequest(runbook_id, ticket_id, inputs, environment, environment_profile);
         request["reason"] = reason;
         if (!string.IsNullOrEmpty(expected_outcome)) request["expected_outcome"] = expected_outcome;
         if (!string.IsNullOrEmpty(security_effect)) request["security_effect"] = security_effect;
@@ -155,9 +159,11 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
             : ToolResultFactory.FromErrorResponse(response);
     }
 
-    private static JsonObject BuildStartRequest(string runbookId, string ticketId, JsonObject? inputs, string? profile)
+    private static JsonObject BuildStartRequest(string runbookId, string? ticketId, JsonObject? inputs, string? environment, string? profile)
     {
-        var request = new JsonObject { ["runbook_id"] = runbookId, ["ticket_id"] = ticketId };
+        var request = new JsonObject { ["runbook_id"] = runbookId, ["infer_environment"] = true };
+        if (!string.IsNullOrEmpty(ticketId)) request["ticket_id"] = ticketId;
+        if (!string.IsNullOrEmpty(environment)) request["environment"] = environment;
         if (inputs is not null) request["inputs"] = inputs.DeepClone();
         if (!string.IsNullOrEmpty(profile)) request["environment_profile"] = profile;
         return request;

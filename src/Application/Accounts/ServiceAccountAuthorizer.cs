@@ -64,7 +64,14 @@ public sealed class ServiceAccountAuthorizer(IAccountDirectory directory, IAccou
         plan?.RunbookId ?? request.RunbookId,
         // Check the requested environment even without a plan, because the planning error would reveal that environment's hosts,
         // credentials and policy.
-        plan?.Environment ?? (request.DerivesProfile ? null : EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment));
+        plan?.Environment
+            ?? (request.DerivesProfile ? request.Environment : EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment));
+
+    /// <summary>Limits the environments that a request can infer to those of its service account.</summary>
+    public PlanRequest LimitInference(PlanRequest request) =>
+        !request.InferAmong.IsDefault && GetRequesterLimits(request.Actor) is { Environments.IsEmpty: false } limits
+            ? request with { InferAmong = [.. request.InferAmong.Intersect(limits.Environments)] }
+            : request;
 
     /// <summary>
     /// Returns whether a person created a token for the requesting service account that was valid at the time of the request. If so, the

@@ -27,6 +27,9 @@ public sealed class InvestigationService(
 {
     private const int MaxUpdateAttempts = 5;
 
+    /// <summary>An implicit investigation is replaced after this time, or once it has as many commands as a draft can include.</summary>
+    private static readonly TimeSpan ImplicitLifetime = TimeSpan.FromDays(1);
+
     /// <summary>Returns the environment in which an investigation's commands run.</summary>
     public static TargetEnvironment GetEnvironment(Investigation investigation) =>
         EnvironmentProfileCatalog.GetRules(investigation.EnvironmentProfile).Environment;
@@ -34,7 +37,16 @@ public sealed class InvestigationService(
     /// <summary>Returns a refusal if the investigation is closed, or null.</summary>
     public static Refusal? RefuseIfClosed(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Create(
         ApiError.InvestigationClosed,
-        $"{investigation.ClosedBy} closed this investigation. To continue, open a new one for {investigation.TicketId}.");
+        $"{investigation.ClosedBy} closed this investigation. To continue, "
+            + (GeneratedTicket.IsGenerated(investigation.TicketId) ? "run a command without a ticket." : $"open a new one for {investigation.TicketId}."));
+
+    /// <summary>Returns a refusal if the investigation is another user's implicit one, or null.</summary>
+    public static Refusal? RefuseIfPersonal(Investigation investigation, Actor actor) =>
+        GeneratedTicket.IsGenerated(investigation.TicketId) && investigation.OpenedBy != actor.Subject
+            ? Refusal.Create(
+                ApiError.Forbidden,
+                $"Only {investigation.OpenedBy} can run commands in {investigation.TicketId}. To work together, open an investigation for a ticket.")
+            : null;
 
     /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
     public Refusal? CheckScope(Actor actor, EnvironmentProfile profile) =>
@@ -50,6 +62,8 @@ public sealed class InvestigationService(
                 ApiError.ClusterUpgrading, "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
         }
 
+        if (GeneratedTicket.IsGenerated(request.Ticket))
+            return EditResult<Investigation>.ForInvalidField("ticket_id", GeneratedTicket.ReservedMessage);
         if (request.Cluster is { } name)
         {
             await clusters.RefreshAsync(cancellationToken);
@@ -68,6 +82,36 @@ public sealed class InvestigationService(
 
         return EditResult<Investigation>.FromRefusal(
             ApiError.Unavailable, "Another request opened or closed the investigation at the same time. Try again.");
+    }
+
+    /// <summary>Returns the investigation that records the author's commands without a ticket in an environment. Opens it if necessary.</summary>
+    public async Task<EditResult<Investigation>> OpenImplicitAsync(
+        ChangeAuthor author, TargetEnvironment environment, CancellationToken cancellationToken)
+    {
+        var request = new InvestigationRequest(
+            GeneratedTicket.ForInvestigation(author.Actor.Subject, environment), EnvironmentProfileCatalog.GetAdHocProfile(environment),
+            "Commands without a ticket", null, null);
+        if (CheckScope(author.Actor, request.Profile!.Value) is { } outOfScope) return new(null, outOfScope);
+        for (var attempt = 0; attempt < MaxUpdateAttempts; attempt++)
+        {
+            if (await investigations.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, cancellationToken) is { } open)
+            {
+                if (RefuseIfPersonal(open.Investigation, author.Actor) is { } refusal) return new(null, refusal);
+                if (!await TryRetireAsync(author, open, cancellationToken)) return new(open.Investigation);
+            }
+
+            if (await TryCreateAsync(author, request, cancellationToken) is { } created) return created;
+        }
+
+        return EditResult<Investigation>.FromRefusal(ApiError.Unavailable, "Other requests keep closing your investigation. Try again.");
+    }
+
+    /// <summary>Closes an implicit investigation that is old or full. It stays in use for as long as one of its commands is active.</summary>
+    private async Task<bool> TryRetireAsync(ChangeAuthor author, StoredInvestigation open, CancellationToken cancellationToken)
+    {
+        if (time.GetUtcNow() - open.Investigation.OpenedAt < ImplicitLifetime && open.CommandCount < RunbookDraftWriter.MaxCommands) return false;
+        var closed = await CloseInvestigationAsync(author, open, "Continued in a new investigation", cancellationToken);
+        return closed.Refusal?.Code != ApiError.CommandsRunning;
     }
 
     /// <summary>Adds the actor to the participants.</summary>

@@ -84,6 +84,9 @@ public sealed class PolicyProposalService(
         if (clusterFormat.Level < FormatLevel.Seventh && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { DeclaresTools: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `tools` section. Upgrade them first; see GET /api/v1/cluster.");
+        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _)?.CriticalRunbooks is [_, ..])
+            return Refusal.Create(ApiError.ClusterUpgrading,
+                "Older servers and workers cannot read `critical_runbooks`. Upgrade them first; see GET /api/v1/cluster.");
         if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { LimitsArguments: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read `arguments` in an `allow` entry. Upgrade them first; see GET /api/v1/cluster.");

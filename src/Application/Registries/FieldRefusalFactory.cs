@@ -3,7 +3,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Registries;
 
 /// <summary>Creates refusals for invalid request fields.</summary>
-internal static class FieldRefusalFactory
+public static class FieldRefusalFactory
 {
     public static Refusal Create(string field, string message) => Refusal.Create(ApiError.ValidationFailed, $"{field}: {message}") with
     {

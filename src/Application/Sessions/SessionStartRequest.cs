@@ -1,4 +1,6 @@
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -14,6 +16,9 @@ public sealed record SessionStartRequest(PlanRequest Request)
 
     /// <summary>The investigation or paused session that this session belongs to.</summary>
     public SessionId? ParentId { get; init; }
+
+    /// <summary>Opens the parent investigation once the plan, and with it the environment, is known and can start.</summary>
+    public Func<SessionPlan, Task<EditResult<Investigation>>>? OpenInvestigation { get; init; }
 
     /// <summary>Whether the session must be read-only because its parent holds the target locks.</summary>
     public bool IsReadOnly { get; init; }

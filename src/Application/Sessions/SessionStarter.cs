@@ -22,8 +22,9 @@ public sealed class SessionStarter(
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
     {
-        var (request, tenant) = (startRequest.Request with { Origin = startRequest.Origin }, startRequest.Request.Actor.Tenant);
+        var request = accounts.LimitInference(startRequest.Request with { Origin = startRequest.Origin });
         var planned = await grains.PlanSessionAsync(request, format);
+        if (planned.Plan is not null) request = request.WithTicketFor(planned.Plan.Environment);
         var scopeRefusal = accounts.CheckScope(request, planned.Plan);
         if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };
         var breakGlassId = await FindBreakGlassOverrideAsync(grains, request, planned);
@@ -31,8 +32,18 @@ public sealed class SessionStarter(
             return new() { Refusal = planned.Problems[0], IsPlanned = false };
         if (startRequest.IsReadOnly && RefuseIfMutating(planned.Plan) is { } lockRefusal)
             return new() { Refusal = lockRefusal, IsPlanned = false };
+        var parent = startRequest.OpenInvestigation is { } open ? await open(planned.Plan) : null;
+        if (parent?.Refusal is { } parentRefusal) return new() { Refusal = parentRefusal };
+        startRequest = startRequest with { Request = request, ParentId = parent?.Item!.InvestigationId ?? startRequest.ParentId };
+        return await CreateSessionAsync(startRequest, planned, breakGlassId, cancellationToken);
+    }
 
-        var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan);
+    private async Task<SessionStartResult> CreateSessionAsync(
+        SessionStartRequest startRequest, PlanReply planned, string? breakGlassId, CancellationToken cancellationToken)
+    {
+        var request = startRequest.Request;
+        var tenant = request.Actor.Tenant;
+        var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan!);
         if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
         var useWorkers = await IsOrchestrationEnabledAsync(tenant);
         var id = await ids.GetNextIdAsync(cancellationToken);
@@ -43,7 +54,7 @@ public sealed class SessionStarter(
         {
             Actor = request.Actor,
             TicketId = request.TicketId,
-            Plan = planned.Plan,
+            Plan = planned.Plan!,
             UseWorkers = useWorkers,
             BreakGlass = emergency?.Item?.BreakGlassId ?? breakGlassId,
             Origin = startRequest.Origin,

@@ -19,13 +19,14 @@ internal sealed class DoCommand
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = $"Ticket ID of the investigation. You can omit this option if {InvestigationResolver.TicketVariableName} is set or if you "
-            + "have only one open investigation.",
+        Description = $"Ticket whose investigation records the command (default: {InvestigationResolver.TicketVariableName}, the investigation that "
+            + "you have joined, or none)",
         HelpName = "ID",
     };
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("that of the investigation, hosts or cluster");
     private readonly RunIdOption _run = new("--run")
     {
-        Description = "ID of a paused run whose hosts you want to inspect. With this option, you do not need to open an investigation first.",
+        Description = "ID of a paused run whose hosts you want to inspect.",
         HelpName = "ID",
     };
     private readonly Option<string[]> _hosts = new("--hosts")
@@ -71,12 +72,12 @@ internal sealed class DoCommand
         var instance = new DoCommand();
         var command = new Command(
             "do",
-            "Run a command in an investigation\n"
-                + "An investigation is a record of the ad hoc commands that you run to troubleshoot a ticket. To open one, use `cavra investigate`. "
+            "Run a command on hosts or a cluster\n"
+                + "The command is recorded in an investigation, which Cavra opens if you have none. "
                 + "`cavra do` returns the exit code of the command that it runs.")
         {
-            instance._command, instance._ticket, instance._run, instance._hosts, instance._become, instance._timeout, instance._rollback,
-            instance._noRollback, instance._reason, instance._use,
+            instance._command, instance._ticket, instance._environment, instance._run, instance._hosts, instance._become, instance._timeout,
+            instance._rollback, instance._noRollback, instance._reason, instance._use,
             instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin,
         };
         command.Validators.Add(result =>
@@ -84,17 +85,20 @@ internal sealed class DoCommand
             var isCommand = result.GetValue(instance._command) is { Length: > 0 };
             bool[] modesSpecified = [isCommand, result.GetValue(instance._use) is not null, result.GetValue(instance._comment) is not null];
             if (modesSpecified.Count(g => g) != 1) result.AddError("Specify exactly one of: a command after --, --use RUNBOOK or --comment TEXT.");
+            if (result.GetResult(instance._run) is not null && result.GetResult(instance._environment) is not null)
+                result.AddError("--env cannot be combined with --run, because the command runs in the environment of the paused run.");
         });
         return command.WithApiHandler(context, "operator", instance.ExecuteAsync);
     }
 
     private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
-        var parentPath = call.GetValue(_run) is { } sessionId
-            ? RunCommands.GetSessionPath(sessionId)
-            : InvestigationResolver.GetApiPath(await InvestigationResolver.ResolveOpenInvestigationAsync(call, call.GetValue(_ticket)));
+        var parentPath = await FindParentPathAsync(call);
         if (call.GetValue(_comment) is { } commentText)
         {
+            parentPath ??= InvestigationResolver.GetApiPath(GetTicket(call) is { } ticket
+                ? throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true)
+                : await InvestigationResolver.GetLatestOwnAsync(call, call.GetValue(_environment)));
             var comment = await call.Api.PostAsync(parentPath + "/comments", json => json.WriteString("text", commentText),
                 RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
             return call.Printer.PrintResponse(comment, () => { });
@@ -129,13 +133,48 @@ internal sealed class DoCommand
         return await WatchCommandAsync(call, session, piped is null ? stdin : null);
     }
 
+    private string? GetTicket(ApiCommandContext call) =>
+        call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
+
+    /// <summary>Returns the path of the paused run or open investigation, or null if the server has to open an investigation.</summary>
+    private async Task<string?> FindParentPathAsync(ApiCommandContext call) =>
+        call.GetValue(_run) is { } sessionId ? RunCommands.GetSessionPath(sessionId)
+        : await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment)) is { } investigation
+            ? InvestigationResolver.GetApiPath(investigation)
+            : null;
+
     private async Task<JsonElement> StartCommandAsync(
-        ApiCommandContext call, string parentPath, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
+        ApiCommandContext call, string? parentPath, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
     {
         try
         {
-            return await call.Api.PostAsync(parentPath + "/commands", json => WriteRequestBody(json, call, command, inputs),
-                RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            return await call.Api.PostAsync((parentPath ?? "/api/v1") + "/commands", json =>
+            {
+                if (parentPath is null && GetTicket(call) is { } ticket) json.WriteString("ticket_id", ticket);
+                if (parentPath is null && call.GetValue(_environment) is { } environment) json.WriteString("environment", environment);
+                WriteRequestBody(json, call, command, inputs);
+            }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+        }
+        catch (CliFailureException error) when (parentPath is null && error.Code == ApiError.NotFound)
+        {
+            // A server of an earlier release does not open investigations.
+            throw InvestigationResolver.CreateNotFoundError(GetTicket(call), openOnly: true);
+        }
+        catch (CliFailureException error) when (parentPath is null && error.Code == ApiError.TicketRequired)
+        {
+            var message = CommandLineFormatter.FormatTicketRequired(call, CommandLineFormatter.GetTicketReason(error));
+            throw new CliFailureException(message, ExitCodes.Usage) { Code = error.Code };
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.EnvironmentProfileNotDerivable)
+        {
+            throw EnvironmentProfileSelector.AskForEnvironment(call, error);
+        }
+        catch (CliFailureException error) when (parentPath is not null && call.GetValue(_run) is null
+            && (GetTicket(call) ?? call.GetValue(_environment)) is null && error.Message.Contains(", but this run is in ", StringComparison.Ordinal))
+        {
+            throw new CliFailureException(
+                $"{error.Message}\n  The command uses the investigation that you have joined. To run it outside, add --env with the target's environment.")
+            { Code = error.Code };
         }
         catch (CliFailureException error) when (command is not null && error.Code == ApiError.RollbackRequired)
         {

@@ -1,22 +1,16 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations.Guided;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Investigations;
 
 /// <summary>Implements <c>cavra investigate</c>, which opens, joins, shows and closes the investigation for a ticket.</summary>
 internal static class InvestigateCommand
 {
-    private static readonly Dictionary<string, string> ProfilesByEnvironment = new(StringComparer.Ordinal)
-    {
-        ["dev"] = "dev-flex",
-        ["staging"] = "staging-standard",
-        // Not `prod-critical`: that profile forbids shell pipes, which most diagnostic commands need.
-        ["prod"] = "prod-standard",
-    };
-
     internal static Command Create(CliContext context)
     {
         var ticket = new Argument<string?>("TICKET")
@@ -54,7 +48,7 @@ internal static class InvestigateCommand
             var outcome = call.GetValue(close);
             if (outcome is not null) return await CloseInvestigationAsync(call, ticketId, outcome);
             var profileName = call.GetValue(profile)
-                ?? (call.GetValue(environment) is { } environmentName ? ProfilesByEnvironment[environmentName] : null);
+                ?? (call.GetValue(environment) is { } environmentName ? EnvironmentProfileSelector.GetStandardProfile(environmentName) : null);
             var investigation = await OpenOrJoinInvestigationAsync(
                 call, ticketId, profileName, call.GetValue(cluster), call.GetValue(reason), call.GetValue(page));
             return call.GetValue(guided.Guided)
@@ -92,7 +86,7 @@ internal static class InvestigateCommand
             Description = "Environment to run commands in",
             HelpName = "dev|staging|prod",
         };
-        environment.AcceptOnlyFromAmong([.. ProfilesByEnvironment.Keys]);
+        environment.AcceptOnlyFromAmong("dev", "staging", "prod");
         return environment;
     }
 
@@ -109,10 +103,10 @@ internal static class InvestigateCommand
     }
 
     private static async Task<int> ListOpenInvestigationsAsync(ApiCommandContext call) => call.Printer.PrintPage(
-        await PagedListReader.ReadAllPagesAsync(call, InvestigationResolver.CollectionPath + "?state=open&limit=200"),
+        await InvestigationResolver.ListOpenWithImplicitAsync(call),
         "no open investigations",
         new JsonTableColumn("TICKET", "ticket_id"),
-        new JsonTableColumn("PROFILE", "environment_profile"),
+        new JsonTableColumn("ENVIRONMENT", EnvironmentProfileSelector.FormatEnvironment),
         new JsonTableColumn("SINCE", i => i.GetLocalTimeText("opened_at")),
         new JsonTableColumn("PEOPLE", "people"),
         new JsonTableColumn("REASON", "reason"));
@@ -120,6 +114,9 @@ internal static class InvestigateCommand
     private static async Task<JsonElement> OpenOrJoinInvestigationAsync(
         ApiCommandContext call, string ticket, string? profile, string? cluster, string? reason, string? file)
     {
+        // An implicit investigation can be viewed, but not joined.
+        if (GeneratedTicket.IsGenerated(ticket) && (profile ?? cluster ?? reason ?? file) is null)
+            return await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
         var page = file is null ? null : Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, await UserTextFileReader.ReadBytesAsync(
             call.Context, file, Investigation.MaxPageLength, $"{Investigation.MaxPageLength / 1024} KiB", call.CancellationToken)));
         try

@@ -1,5 +1,7 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -11,40 +13,87 @@ internal static class InvestigationResolver
     /// <summary>The environment variable that sets the default ticket for a terminal.</summary>
     internal const string TicketVariableName = "CAVRA_TICKET";
 
+    private const string OpenListPath = CollectionPath + "?state=open&limit=200";
+
     internal static string GetApiPath(JsonElement investigation, string suffix = "") =>
         $"{CollectionPath}/{investigation.GetText("investigation_id")}{suffix}";
 
     /// <summary>Returns the most recent investigation for a ticket.</summary>
     /// <exception cref="CliFailureException">The ticket has no matching investigation.</exception>
-    internal static async Task<JsonElement> GetLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly = false)
-    {
-        var page = await call.Api.GetAsync(
-            $"{CollectionPath}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}{(openOnly ? "&state=open" : "")}", call.CancellationToken);
-        return page.GetItems("items").FirstOrDefault() is { ValueKind: JsonValueKind.Object } found ? found
-            : throw new CliFailureException(
-                $"no {(openOnly ? "open " : "")}investigation found for {ticket}. To open one: {CliExecutable.Name} investigate {ticket} "
-                    + "--environment ENV --reason TEXT");
-    }
+    internal static async Task<JsonElement> GetLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly = false) =>
+        await FindLatestForTicketAsync(call, ticket, openOnly) ?? throw CreateNotFoundError(ticket, openOnly);
 
     /// <summary>
     /// Returns the open investigation for the specified ticket or, if no ticket is specified, the only one that the user has joined.
+    /// Returns null if there is none. Implicit investigations are left to the server.
     /// </summary>
-    /// <exception cref="CliFailureException">No investigation matches, or more than one does.</exception>
-    internal static async Task<JsonElement> ResolveOpenInvestigationAsync(ApiCommandContext call, string? ticket)
+    /// <exception cref="CliFailureException">More than one investigation matches, or the ticket's is in another environment.</exception>
+    internal static async Task<JsonElement?> FindOpenInvestigationAsync(ApiCommandContext call, string? ticket, string? environment)
     {
-        if ((ticket ?? call.Context.GetVariable(TicketVariableName)) is { } ticketId)
-            return await GetLatestForTicketAsync(call, ticketId, openOnly: true);
-        var subject = (await call.Api.GetAsync("/api/v1/me", call.CancellationToken)).GetText("subject");
-        var open = await PagedListReader.ReadAllPagesAsync(call, CollectionPath + "?state=open&limit=200");
-        var joined = open.GetItems("items").Where(i => i.GetItems("people").Any(p => p.GetString() == subject)).ToList();
-        return joined switch
+        if (ticket is not null)
+        {
+            var found = await FindLatestForTicketAsync(call, ticket, openOnly: true);
+            return found is { } other && !IsInEnvironment(other, environment)
+                ? throw new CliFailureException(
+                    $"the open investigation for {ticket} is in {GetEnvironment(other)}, not in {environment}. Omit --env, or use another ticket.",
+                    ExitCodes.Usage)
+                : found;
+        }
+
+        var joined = await SelectJoinedAsync(call, await PagedListReader.ReadAllPagesAsync(call, OpenListPath), environment);
+        return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.GetText("ticket_id"))) switch
         {
             [var only] => only,
-            [] => throw new CliFailureException(
-                $"you are not part of an open investigation. To open or join one: {CliExecutable.Name} investigate TICKET", ExitCodes.Usage),
-            _ => throw new CliFailureException(
-                $"you are part of several investigations. Select one with --ticket {string.Join(" or ", joined.Select(i => i.GetText("ticket_id")))}, or "
+            [] => null,
+            var several => throw new CliFailureException(
+                $"you are part of several investigations. Select one with --ticket {string.Join(" or ", several.Select(i => i.GetText("ticket_id")))}, or "
                     + $"set {TicketVariableName}.", ExitCodes.Usage),
         };
     }
+
+    /// <summary>Returns the user's most recent open investigation, including the implicit ones.</summary>
+    /// <exception cref="CliFailureException">The user has none.</exception>
+    internal static async Task<JsonElement> GetLatestOwnAsync(ApiCommandContext call, string? environment) =>
+        await SelectJoinedAsync(call, await ListOpenWithImplicitAsync(call), environment) is [var latest, ..]
+            ? latest
+            : throw CreateNotFoundError(null, openOnly: true);
+
+    /// <summary>Lists the open investigations, including the implicit ones if the server has any.</summary>
+    internal static async Task<JsonElement> ListOpenWithImplicitAsync(ApiCommandContext call)
+    {
+        try
+        {
+            return await PagedListReader.ReadAllPagesAsync(call, OpenListPath + "&implicit=true");
+        }
+        catch (CliFailureException error) when (EnvironmentProfileSelector.IsFieldRejected(error, "implicit"))
+        {
+            return await PagedListReader.ReadAllPagesAsync(call, OpenListPath);
+        }
+    }
+
+    internal static CliFailureException CreateNotFoundError(string? ticket, bool openOnly) => ticket is null
+        ? new($"you are not part of an open investigation. To open or join one: {CliExecutable.Name} investigate TICKET", ExitCodes.Usage)
+        : new($"no {(openOnly ? "open " : "")}investigation found for {ticket}."
+            + (GeneratedTicket.IsGenerated(ticket) ? "" : $" To open one: {CliExecutable.Name} investigate {ticket} --environment ENV --reason TEXT"));
+
+    private static async Task<JsonElement?> FindLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly)
+    {
+        var page = await call.Api.GetAsync(
+            $"{CollectionPath}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}{(openOnly ? "&state=open" : "")}", call.CancellationToken);
+        return page.GetItems("items").FirstOrDefault() is { ValueKind: JsonValueKind.Object } found ? found : null;
+    }
+
+    private static async Task<List<JsonElement>> SelectJoinedAsync(ApiCommandContext call, JsonElement open, string? environment)
+    {
+        var candidates = open.GetItems("items").Where(i => IsInEnvironment(i, environment)).ToList();
+        if (candidates.Count == 0) return candidates;
+        var subject = (await call.Api.GetAsync("/api/v1/me", call.CancellationToken)).GetText("subject");
+        return candidates.FindAll(i => i.GetItems("people").Any(p => p.GetString() == subject));
+    }
+
+    private static bool IsInEnvironment(JsonElement investigation, string? environment) =>
+        environment is null || GetEnvironment(investigation) == environment;
+
+    private static string GetEnvironment(JsonElement investigation) =>
+        EnvironmentProfileSelector.GetEnvironment(investigation.GetText("environment_profile"));
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Wire;
 
@@ -11,42 +12,63 @@ namespace Cavra.Actors.Cli.Runbooks;
 /// </summary>
 internal static class RunbookPolicySummaryPrinter
 {
-    private static readonly (string Environment, string Profile)[] Environments =
-        [("dev", "dev-flex"), ("staging", "staging-standard"), ("prod", "prod-standard")];
+    private static readonly string[] Environments = ["dev", "staging", "prod"];
 
     internal static async Task PrintPolicySummaryAsync(ApiCommandContext call, RunbookFile file)
     {
         if (call.Printer.IsJson || file.GetDeclaredId() is not { } id)
             return;
-        foreach (var (environment, profile) in Environments)
+        foreach (var environment in Environments)
         {
-            void WritePreviewRequest(Utf8JsonWriter json)
-            {
-                json.WriteString("ticket_id", $"PLAN-{id}");
-                json.WriteString("environment_profile", profile);
-                json.WriteString("draft", file.Bytes);
-            }
-
-            if (await TryPreviewPlanAsync(call, WritePreviewRequest) is not { } plan)
+            if (await TryPreviewPlanAsync(call, file, id, environment) is not { } plan)
                 return;
+            var label = plan.GetText("environment_profile") == "prod-critical" ? "prod-critical" : environment;
             foreach (var (line, i) in SummarizePlan(plan).Concat(ListReplacedActions(plan)).Select((line, i) => (line, i)))
-                call.Printer.PrintStatus($"  {(i == 0 ? environment : ""),-8} {line}");
+                call.Printer.PrintStatus($"  {(i == 0 ? label : "").PadRight(Math.Max(8, label.Length))} {line}");
         }
     }
 
     /// <summary>
     /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.
     /// </summary>
-    private static async Task<JsonElement?> TryPreviewPlanAsync(ApiCommandContext call, Action<Utf8JsonWriter> writeBody)
+    private static async Task<JsonElement?> TryPreviewPlanAsync(ApiCommandContext call, RunbookFile file, string id, string environment)
     {
         try
         {
-            return await call.Api.PostAsync("/api/v1/executions/preview", writeBody, null, call.CancellationToken);
+            try
+            {
+                return await PreviewAsync("environment", environment);
+            }
+            catch (CliFailureException error) when (EnvironmentProfileSelector.IsFieldRejected(error, "environment"))
+            {
+                // A server of an earlier release gives prod-critical to a prod-only runbook, if the request names no profile.
+                return (environment == "prod" ? await TryPreviewProdOnlyAsync() : null)
+                    ?? await PreviewAsync("environment_profile", EnvironmentProfileSelector.GetStandardProfile(environment));
+            }
         }
         catch (CliFailureException)
         {
             return null;
         }
+
+        async Task<JsonElement?> TryPreviewProdOnlyAsync()
+        {
+            try
+            {
+                return await PreviewAsync("environment_profile", null) is var plan && plan.GetText("environment") == "prod" ? plan : null;
+            }
+            catch (CliFailureException error) when (error.Code == ApiError.EnvironmentProfileNotDerivable)
+            {
+                return null;
+            }
+        }
+
+        Task<JsonElement> PreviewAsync(string field, string? value) => call.Api.PostAsync("/api/v1/executions/preview", json =>
+        {
+            json.WriteString("ticket_id", $"PLAN-{id}");
+            json.WriteString(field, value);
+            json.WriteString("draft", file.Bytes);
+        }, null, call.CancellationToken);
     }
 
     /// <summary>Returns the warnings about <c>on_failure</c>, which depend on the environment. The command has printed the file's own.</summary>
@@ -72,6 +94,7 @@ internal static class RunbookPolicySummaryPrinter
         return
         [
             $"requires approval ({quorum}): {ApprovalReasonFormatter.FormatReasons(rules)}",
+            .. problems.Select(p => $"cannot start yet: {p.GetText("detail")}"),
             .. ApprovalReasonFormatter.GetRemedies(rules).Select(r => $"To change this: {r}."),
         ];
     }

@@ -1,37 +1,59 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>Implements <c>--environment</c> for commands that start runs, by converting the environment to a profile.</summary>
+/// <summary>Implements <c>--environment</c>. The server selects the profile, unless it is too old to accept an environment.</summary>
 internal static class EnvironmentProfileSelector
 {
-    internal static Option<string?> CreateOption()
+    private const string CriticalProfile = "prod-critical";
+
+    internal static Option<string?> CreateOption(string defaultText)
     {
         var option = new Option<string?>("--environment", "-e")
         {
-            Description = "Environment to run in: dev, staging or prod. In prod, prod-only runbooks use the prod-critical profile, "
-                + "and all others use prod-standard.",
+            Description = $"Environment to run in: dev, staging or prod (default: {defaultText})",
             HelpName = "ENV",
         };
         option.AcceptOnlyFromAmong("dev", "staging", "prod");
         return option;
     }
 
-    /// <summary>Returns the profile for the options, or null if neither was specified. Throws if they contradict each other.</summary>
-    internal static async Task<string?> SelectAsync(ApiCommandContext call, string? profile, string? environment, string? runbook, string ticket)
+    /// <summary>Throws if the options contradict each other.</summary>
+    internal static void Validate(string? profile, string? environment)
     {
-        if (profile is not null && environment is not null && !profile.StartsWith(environment + "-", StringComparison.Ordinal))
+        if (profile is not null && environment is not null && GetEnvironment(profile) != environment)
             throw new CliFailureException($"the profile {profile} is not for the {environment} environment. Specify either --profile or --env.", ExitCodes.Usage);
-        return profile ?? environment switch
-        {
-            "dev" => "dev-flex",
-            "staging" => "staging-standard",
-            "prod" => await SupportsSeveralEnvironmentsAsync(call, runbook, ticket) ? "prod-standard" : "prod-critical",
-            _ => null,
-        };
     }
+
+    internal static string GetEnvironment(string profile) => profile.Split('-')[0];
+
+    /// <summary>Formats the environment of a run, plan or investigation. Only <c>prod-critical</c> is worth naming.</summary>
+    internal static string FormatEnvironment(JsonElement item) =>
+        item.GetText("environment_profile") is var profile && profile == CriticalProfile ? profile : GetEnvironment(profile);
+
+    /// <summary>Returns whether the server rejected a field for its presence or absence, as a server of an earlier release does.</summary>
+    internal static bool IsFieldRejected(CliFailureException error, string field) =>
+        error.Code == ApiError.ValidationFailed && error.Problem.GetItems("errors." + field).Any();
+
+    /// <summary>Restates the server's request to select an environment in terms of options.</summary>
+    internal static CliFailureException AskForEnvironment(ApiCommandContext call, CliFailureException error)
+    {
+        var choices = error.Problem.GetText("environments").Split(", ", StringSplitOptions.RemoveEmptyEntries);
+        if (choices.Length == 0) return error;
+        var commands = choices.Select(choice => "\n  " + CommandLineFormatter.FormatWith(call, "--env " + choice));
+        return new($"{error.Code}: Several environments are possible. Select one:{string.Concat(commands)}") { Code = error.Code };
+    }
+
+    /// <summary>Returns the profile that an environment stands for on a server of an earlier release.</summary>
+    internal static async Task<string> SelectForOldServerAsync(ApiCommandContext call, string environment, string? runbook, string ticket) =>
+        environment != "prod" ? GetStandardProfile(environment)
+        : await SupportsSeveralEnvironmentsAsync(call, runbook, ticket) ? GetStandardProfile(environment)
+        : CriticalProfile;
+
+    internal static string GetStandardProfile(string environment) => environment == "dev" ? "dev-flex" : environment + "-standard";
 
     // The server gives a prod-only runbook the prod-critical profile. Ask it with a preview, which also finds the runbook for a ticket.
     private static async Task<bool> SupportsSeveralEnvironmentsAsync(ApiCommandContext call, string? runbook, string ticket)

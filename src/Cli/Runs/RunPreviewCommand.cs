@@ -33,7 +33,7 @@ internal static class RunPreviewCommand
         printer.PrintLine("");
         printer.PrintWrappedFields(
             ("runbook", $"{plan.GetText("runbook_id")} version {plan.GetText("runbook_version")}"),
-            ("profile", $"{plan.GetText("environment_profile")}, approval mode {mode}"),
+            ("env", $"{(verbose ? plan.GetText("environment_profile") : EnvironmentProfileSelector.FormatEnvironment(plan))}, approval mode {mode}"),
             ("hosts", PlanSummaryPrinter.FormatHosts(plan)),
             ("sandbox", verbose ? FormatSandbox([.. plan.GetItems("steps").Where(s => !StepDetailsPrinter.IsManualStep(s))]) : ""),
             ("rollback", plan.GetText("point_of_no_return") is { Length: > 0 } lastStep ? $"not possible after step {lastStep}" : ""));

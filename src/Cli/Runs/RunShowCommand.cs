@@ -80,7 +80,8 @@ internal static class RunShowCommand
             ("runbook", $"{session.GetText("runbook_id")} version {session.GetText("runbook_version")}"),
             ("state", FormatSessionState(session)),
             ("waiting for", verbose && IsWaitingForPerson(session) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
-            ("profile", $"{session.GetText("environment_profile")}, approval mode {session.GetText("validation_mode")}"),
+            ("env", $"{(verbose ? session.GetText("environment_profile") : EnvironmentProfileSelector.FormatEnvironment(session))}, "
+                + $"approval mode {session.GetText("validation_mode")}"),
             ("worker", verbose ? session.GetText("worker_id") : ""),
             ("by", session.GetText("requested_by")),
             ("groups", verbose ? session.GetText("facts.groups") : ""),

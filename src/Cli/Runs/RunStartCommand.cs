@@ -47,7 +47,7 @@ internal static class RunStartCommand
                 if (!call.Printer.IsJson)
                 {
                     call.Printer.PrintLine(
-                        $"run {id}: {session.GetText("runbook_id")} for {session.GetText("ticket_id")} ({session.GetText("environment_profile")}, {session.GetText("validation_mode")})"
+                        $"run {id}: {session.GetText("runbook_id")} for {session.GetText("ticket_id")} ({EnvironmentProfileSelector.FormatEnvironment(session)}, {session.GetText("validation_mode")})"
                     );
                     call.Printer.PrintStatus("console: " + url);
                 }

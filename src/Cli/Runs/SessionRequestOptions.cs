@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -20,18 +21,17 @@ internal sealed class SessionRequestOptions
 
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = "ID of the ticket that the run is for, such as INC-1. With the dev-flex profile, you can omit this option, and Cavra generates "
-            + "an ID that starts with ADHOC-.",
+        Description = "ID of the ticket that the run is for, such as INC-1. Reads and runs in dev need none, and neither do changes under the "
+            + "team preset.",
         HelpName = "ID",
     };
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Profile that determines the environment and policy strictness: dev-flex, staging-standard, prod-standard or prod-critical. "
-            + "The default is dev-flex. If you omit RUNBOOK, the profile is inferred from the runbook that Cavra selects.",
+        Description = "Profile to use instead of the environment's own: dev-flex, staging-standard, prod-standard or prod-critical",
         HelpName = "PROFILE",
     };
-    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption();
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("dev, or else the only one that is possible");
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
         Description = "Approval mode: per_step (before each step), per_phase (before the pre-checks, the main steps and the "
@@ -93,21 +93,75 @@ internal sealed class SessionRequestOptions
     internal bool IsSingleApproval(ApiCommandContext call) => call.GetValue(_mode) is ApproveOnceMode;
 
     /// <summary>
-    /// Sends the request. If only a ticket is specified, the server selects the runbook and infers the profile from it. If the runbook
-    /// allows several environments, <c>dev-flex</c> is used. On a terminal, the user is prompted for missing inputs.
+    /// Sends the request. If only a ticket is specified, the server selects the runbook. Without an environment, the run uses dev, and
+    /// only if that is impossible, the one environment that is left. On a terminal, the user is prompted for a missing ticket or inputs.
     /// </summary>
     /// <exception cref="CliFailureException">An input is not in <c>NAME=VALUE</c> format, or the server rejected the request.</exception>
     internal async Task<JsonElement> SendRequestAsync(ApiCommandContext call, string path, string? idempotencyKey)
     {
-        var request = EarlierRun is null ? await ReadRequestAsync(call) : await CopyRequestAsync(call, call.GetValue(EarlierRun));
+        var request = EarlierRun is null ? ReadRequest(call) : await CopyRequestAsync(call, call.GetValue(EarlierRun));
         await SetInputsAsync(call, request, call.GetValue(_input) ?? []);
+        if (EarlierRun is not null || (call.GetValue(_profile) ?? call.GetValue(_environment)) is not null)
+            return await SendAndCompleteAsync(call, path, idempotencyKey, request);
+        try
+        {
+            var response = await SendAndCompleteAsync(call, path, idempotencyKey, request);
+            // A preview reports its problems in a successful response.
+            var isMisplaced = response.GetItems("problems").Any(p => p.ValueKind == JsonValueKind.Object && DependsOnEnvironment(p.GetText("code")));
+            return (isMisplaced ? await TryInferEnvironmentAsync(call, path, idempotencyKey, request) : null) ?? response;
+        }
+        // The key may belong to an earlier call of this command, which had to infer the environment.
+        catch (CliFailureException e) when (DependsOnEnvironment(e.Code) || e.Code == ApiError.IdempotencyKeyReused)
+        {
+            if (await TryInferEnvironmentAsync(call, path, idempotencyKey, request) is { } response) return response;
+            if (!DependsOnEnvironment(e.Code)) throw;
+            throw new CliFailureException(
+                $"{e.Message}\n  Runs use dev by default. To run elsewhere, add --env staging, --env prod or --profile PROFILE.")
+            { Code = e.Code, Problem = e.Problem };
+        }
+    }
+
+    /// <summary>Returns null if the server finds no single environment, or is too old to look for one.</summary>
+    private async Task<JsonElement?> TryInferEnvironmentAsync(ApiCommandContext call, string path, string? idempotencyKey, Request request)
+    {
+        try
+        {
+            return await SendAndCompleteAsync(
+                call, path, idempotencyKey, request with { Ticket = call.GetValue(_ticket), Profile = null, InfersEnvironment = true });
+        }
+        catch (CliFailureException e)
+            when (e.Code == ApiError.EnvironmentProfileNotDerivable || EnvironmentProfileSelector.IsFieldRejected(e, "infer_environment"))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Sends a request, and repeats it with whatever the server says is missing. Each value is added at most once.</summary>
+    private async Task<JsonElement> SendAndCompleteAsync(ApiCommandContext call, string path, string? idempotencyKey, Request request)
+    {
         for (var hasPrompted = false; ;)
         {
             try
             {
                 return await call.Api.PostAsync(path, json => WriteBody(call, request, json), idempotencyKey, call.CancellationToken);
             }
-            catch (CliFailureException e) when (request.Profile is null && e.Code == ApiError.EnvironmentProfileNotDerivable)
+            catch (CliFailureException e) when (request is { Ticket: null, InfersEnvironment: false }
+                && EnvironmentProfileSelector.IsFieldRejected(e, "ticket_id"))
+            {
+                request = request with { Ticket = await AskForTicketAsync(call, "This server needs a ticket for every run outside dev.") };
+            }
+            catch (CliFailureException e) when (request.Ticket is null && e.Code == ApiError.TicketRequired)
+            {
+                request = request with { Ticket = await AskForTicketAsync(call, CommandLineFormatter.GetTicketReason(e)) };
+            }
+            catch (CliFailureException e) when (request is { Profile: null, Environment: { } environment, Ticket: { } ticket }
+                && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
+            {
+                var profile = await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, request.Runbook, ticket);
+                request = request with { Profile = profile };
+            }
+            catch (CliFailureException e)
+                when (request is { Profile: null, InfersEnvironment: false } && e.Code == ApiError.EnvironmentProfileNotDerivable)
             {
                 request = request with { Profile = DevFlex };
             }
@@ -116,27 +170,28 @@ internal sealed class SessionRequestOptions
                 hasPrompted = true;
                 await SetInputsAsync(call, request, await MissingInputPrompter.AskAsync(call, request.Runbook, names));
             }
-            catch (CliFailureException e) when (request.Profile is DevFlex && IsEnvironmentOmitted(call) && DependsOnEnvironment(e))
-            {
-                throw new CliFailureException(
-                    $"{e.Message}\n  Runs use dev by default. To run elsewhere, add --env staging, --env prod or --profile PROFILE.")
-                { Code = e.Code, Problem = e.Problem };
-            }
         }
     }
 
-    private bool IsEnvironmentOmitted(ApiCommandContext call) =>
-        EarlierRun is null && (call.GetValue(_profile) ?? call.GetValue(_environment)) is null;
+    private static Task<string> AskForTicketAsync(ApiCommandContext call, string reason) =>
+        call.AskOrFailAsync("Ticket", CommandLineFormatter.FormatTicketRequired(call, reason));
 
-    private static bool DependsOnEnvironment(CliFailureException error) => ApiError.IsAnyOf(
-        error.Code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.CredentialScope);
+    private static bool DependsOnEnvironment(string? code) => ApiError.IsAnyOf(
+        code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.CredentialScope);
 
-    private async Task<Request> ReadRequestAsync(ApiCommandContext call)
+    private Request ReadRequest(ApiCommandContext call)
     {
         var runbook = call.GetValue(_runbook) is { Length: > 0 } id ? id : null;
-        var ticket = call.GetValue(_ticket) ?? await GenerateOrAskTicketAsync(call, runbook);
-        var profile = await EnvironmentProfileSelector.SelectAsync(call, call.GetValue(_profile), call.GetValue(_environment), runbook, ticket);
-        return new(ticket, runbook, profile ?? (runbook is null ? null : DevFlex), call.GetValue(_mode), []);
+        var ticket = call.GetValue(_ticket);
+        var profile = call.GetValue(_profile);
+        var environment = call.GetValue(_environment);
+        EnvironmentProfileSelector.Validate(profile, environment);
+        if (runbook is null && ticket is null)
+            throw new CliFailureException("specify a runbook, or use --ticket with a ticket ID that matches a runbook.", ExitCodes.Usage);
+        if (runbook is not null && environment is null) profile ??= DevFlex;
+        // Servers of earlier releases generate no tickets, and policies may already test for this prefix.
+        if ((profile ?? environment) is DevFlex or "dev") ticket ??= "ADHOC-" + Guid.NewGuid().ToString("N")[..8];
+        return new(ticket, runbook, profile, call.GetValue(_mode), []) { Environment = environment };
     }
 
     private async Task<Request> CopyRequestAsync(ApiCommandContext call, long id)
@@ -146,9 +201,10 @@ internal sealed class SessionRequestOptions
         if (earlier.GetText("origin.source") == "schedule")
             throw new CliFailureException(
                 $"run {id} was started by a schedule. To repeat it: {CliExecutable.Name} schedule run {earlier.GetText("origin.name")}", ExitCodes.Usage);
+        var ticket = earlier.GetText("ticket_id");
         var request = new Request(
-            call.GetValue(_ticket) ?? earlier.GetText("ticket_id"), earlier.GetText("runbook_id"), earlier.GetText("environment_profile"),
-            call.GetValue(_mode) ?? earlier.GetText("validation_mode"), []);
+            call.GetValue(_ticket) ?? (GeneratedTicket.IsGenerated(ticket) ? null : ticket), earlier.GetText("runbook_id"),
+            earlier.GetText("environment_profile"), call.GetValue(_mode) ?? earlier.GetText("validation_mode"), []);
         if (earlier.GetByPath("inputs") is { ValueKind: JsonValueKind.Object } inputs)
         {
             foreach (var input in inputs.EnumerateObject()) request.Inputs[input.Name] = input.Value;
@@ -167,9 +223,11 @@ internal sealed class SessionRequestOptions
 
     private void WriteBody(ApiCommandContext call, Request request, Utf8JsonWriter json)
     {
-        json.WriteString("ticket_id", request.Ticket);
+        if (request.Ticket is not null) json.WriteString("ticket_id", request.Ticket);
         if (request.Runbook is not null) json.WriteString("runbook_id", request.Runbook);
         if (request.Profile is not null) json.WriteString("environment_profile", request.Profile);
+        else if (request.Environment is not null) json.WriteString("environment", request.Environment);
+        else if (request.InfersEnvironment) json.WriteBoolean("infer_environment", true);
         if (request.Mode is ApproveOnceMode) json.WriteBoolean("approve_once", true);
         else if (request.Mode is not null) json.WriteString("validation_mode", request.Mode);
         if (call.GetValue(_emergency) is { } emergency) json.WriteString("emergency", emergency);
@@ -188,15 +246,10 @@ internal sealed class SessionRequestOptions
         json.WriteEndObject();
     }
 
-    // Generates a ticket ID for a development run. Runs in staging or production require a real ticket.
-    private async Task<string> GenerateOrAskTicketAsync(ApiCommandContext call, string? runbook)
+    private sealed record Request(string? Ticket, string? Runbook, string? Profile, string? Mode, OrderedDictionary<string, JsonElement> Inputs)
     {
-        if ((call.GetValue(_profile) ?? call.GetValue(_environment)) is not (null or DevFlex or "dev") and var target)
-            return await call.AskOrFailAsync("Ticket", $"--ticket is required for {target}; it is optional only in dev.");
-        if (runbook is null)
-            throw new CliFailureException("specify a runbook, or use --ticket with a ticket ID that matches a runbook.", ExitCodes.Usage);
-        return "ADHOC-" + Guid.NewGuid().ToString("N")[..8];
-    }
+        public string? Environment { get; init; }
 
-    private sealed record Request(string Ticket, string? Runbook, string? Profile, string? Mode, OrderedDictionary<string, JsonElement> Inputs);
+        public bool InfersEnvironment { get; init; }
+    }
 }

@@ -7,6 +7,8 @@ namespace Cavra.Actors.Cli.Schedules;
 /// <summary>Implements <c>cavra schedule add</c>, which creates or replaces a schedule.</summary>
 internal sealed class ScheduleAddCommand
 {
+    private const string SelectEnvironmentAdvice = "Select one with 'environment'.";
+
     private readonly Argument<string> _name = ScheduleCommands.Resource.CreateNameArgument();
     private readonly ScheduleTimingOptions _timing = new();
     private readonly Option<string> _runbook = new("--runbook") { Description = "Runbook to start", Required = true, HelpName = "ID" };
@@ -19,12 +21,11 @@ internal sealed class ScheduleAddCommand
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Profile that determines the environment and policy strictness: dev-flex, staging-standard, prod-standard or prod-critical. "
-            + "If the runbook supports only one environment, the default is the strictest profile for that environment.",
+        Description = "Profile to use instead of the environment's own: dev-flex, staging-standard, prod-standard or prod-critical",
         HelpName = "PROFILE",
     };
 
-    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption();
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("the only one that is possible");
 
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
@@ -75,13 +76,36 @@ internal sealed class ScheduleAddCommand
     {
         var writeTiming = _timing.CreateBodyWriter(call);
         var values = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []);
-        var profile = await EnvironmentProfileSelector.SelectAsync(
-            call, call.GetValue(_profile), call.GetValue(_environment), call.GetValue(_runbook), call.GetValue(_ticket) ?? "SCHEDULE-1");
-        var stored = await call.Api.PutAsync(ScheduleCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
+        var environment = call.GetValue(_environment);
+        EnvironmentProfileSelector.Validate(call.GetValue(_profile), environment);
+        JsonElement stored;
+        try
+        {
+            stored = await SaveAsync(call.GetValue(_profile));
+        }
+        catch (CliFailureException e) when (environment is not null && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
+        {
+            stored = await SaveAsync(await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, call.GetValue(_runbook), "SCHEDULE-1"));
+        }
+        catch (CliFailureException e) when (e.Message.Contains(SelectEnvironmentAdvice, StringComparison.Ordinal))
+        {
+            throw new CliFailureException(e.Message.Replace(SelectEnvironmentAdvice, "Select one with --env.", StringComparison.Ordinal)) { Code = e.Code };
+        }
+
+        return ScheduleCommands.PrintSchedule(call, stored);
+
+        Task<JsonElement> SaveAsync(string? profile) => PutScheduleAsync(call, profile, values, writeTiming);
+    }
+
+    private Task<JsonElement> PutScheduleAsync(
+        ApiCommandContext call, string? profile, IReadOnlyList<(string Name, JsonElement Value)> values, Action<Utf8JsonWriter> writeTiming)
+    {
+        return call.Api.PutAsync(ScheduleCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
         {
             json.WriteString("runbook_id", call.GetValue(_runbook));
             json.WriteString("ticket_id", call.GetValue(_ticket));
             json.WriteString("environment_profile", profile);
+            if (profile is null && call.GetValue(_environment) is { } environment) json.WriteString("environment", environment);
             json.WriteString("validation_mode", call.GetValue(_mode));
             json.WriteString("reason", call.GetValue(_reason));
             json.WriteString("catch_up", call.GetValue(_catchUp));
@@ -98,6 +122,5 @@ internal sealed class ScheduleAddCommand
             writeTiming(json);
             if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
         }, call.CancellationToken);
-        return ScheduleCommands.PrintSchedule(call, stored);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
     protected override async Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored)
     {
         var runbook = call.Parsed.GetValue<string>("--runbook") ?? stored.GetText("runbook_id");
-        if (option.Name == "--environment") return SetField(call, option, await SelectProfileAsync(call, runbook, stored));
+        if (option.Name == "--environment") return SetEnvironment(call, option, stored);
         if (option.Name == "--input")
         {
             var inputs = await InputArgumentParser.ResolveInputsAsync(call, runbook, call.Parsed.GetRequiredValue<string[]>(option.Name));
@@ -52,12 +52,34 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
     protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
         Task.FromResult(ScheduleCommands.PrintSchedule(call, saved));
 
+    protected override async Task<(JsonElement Saved, JsonElement Former)> SaveAsync(
+        ApiCommandContext call, string path, JsonElement stored, Action<JsonObject> change)
+    {
+        try
+        {
+            return await base.SaveAsync(call, path, stored, change);
+        }
+        catch (CliFailureException e) when (EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
+        {
+            var profile = await EnvironmentProfileSelector.SelectForOldServerAsync(
+                call, call.Parsed.GetRequiredValue<string>("--environment"), call.Parsed.GetValue<string>("--runbook") ?? stored.GetText("runbook_id"),
+                stored.GetText("ticket_id"));
+            return await base.SaveAsync(call, path, stored, change + (settings =>
+            {
+                settings.Remove("environment");
+                settings["environment_profile"] = profile;
+            }));
+        }
+    }
+
     // Naming the environment that the schedule already has must not switch between the prod profiles.
-    private static Task<string?> SelectProfileAsync(ApiCommandContext call, string runbook, JsonElement stored)
+    private Action<JsonObject> SetEnvironment(ApiCommandContext call, Option option, JsonElement stored)
     {
         var environment = call.Parsed.GetRequiredValue<string>("--environment");
         var current = stored.GetText("environment_profile");
-        var profile = call.Parsed.GetValue<string>("--profile") ?? (current.StartsWith(environment + "-", StringComparison.Ordinal) ? current : null);
-        return EnvironmentProfileSelector.SelectAsync(call, profile, environment, runbook, stored.GetText("ticket_id"));
+        var profile = call.Parsed.GetValue<string>("--profile") ?? (EnvironmentProfileSelector.GetEnvironment(current) == environment ? current : null);
+        EnvironmentProfileSelector.Validate(profile, environment);
+        var change = SetField(call, option, profile);
+        return profile is null ? change + (settings => settings["environment"] = environment) : change;
     }
 }

@@ -1,4 +1,6 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
@@ -18,7 +20,31 @@ public static class SessionPlannerExtensions
     /// Plans a run on any silo. The catalog plans drafts, which can use all of its runbooks. It also plans every request during a rolling
     /// upgrade, because silos of the previous release have no planner.
     /// </summary>
-    public static Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat? format) =>
+    public static async Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat? format)
+    {
+        // A silo of the previous release would let a change start with a generated ticket.
+        if (request.IsTicketGenerated && format is { Level: < FormatLevel.Eighth })
+        {
+            const string Detail = "Every run needs a ticket until all servers and workers are upgraded. Specify one with 'ticket_id'.";
+            return new() { Problems = [Refusal.Create(ApiError.TicketRequired, Detail)] };
+        }
+
+        var reply = await SendAsync(grains, request, format);
+        if (request is not { DerivesProfile: true, Environment: { } environment }
+            || (reply.Plan is { } plan ? plan.Environment == environment : reply.Problems[0].Code != ApiError.EnvironmentProfileNotDerivable))
+            return reply;
+
+        // A silo of the previous release ignored the environment. The runbook is not limited to it, so its standard profile applies.
+        var profile = environment switch
+        {
+            TargetEnvironment.Prod => EnvironmentProfile.ProdStandard,
+            TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
+            _ => EnvironmentProfile.DevFlex,
+        };
+        return await SendAsync(grains, request with { DerivesProfile = false, EnvironmentProfile = profile }, format);
+    }
+
+    private static Task<PlanReply> SendAsync(IGrainFactory grains, PlanRequest request, IClusterFormat? format) =>
         request.Draft is null && format is { Level: >= FormatLevel.Seventh }
             ? grains.GetGrain<ISessionPlanner>(request.Actor.Tenant.Value).PlanSessionAsync(request)
             : grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request);

@@ -24,16 +24,14 @@ internal static class DraftRunbookLoader
         }
 
         refusal = null;
-        return CatalogEntry.FromUnsavedRunbook(runbook, text, now)! with
-        {
-            Runbook = runbook with
-            {
-                Inputs = [.. runbook.Inputs.Select(WithPlaceholderDefault)],
-                Arguments =
-                [.. RelaxPlaceholderArguments(runbook)]
-            },
-        };
+        return CatalogEntry.FromUnsavedRunbook(runbook, text, now);
     }
+
+    internal static Runbook AddPlaceholders(Runbook runbook) => runbook with
+    {
+        Inputs = [.. runbook.Inputs.Select(WithPlaceholderDefault)],
+        Arguments = [.. RelaxPlaceholderArguments(runbook)],
+    };
 
     /// <summary>
     /// Relaxes validation of the arguments that pass a placeholder input to a used runbook, because the placeholder may not be a valid

@@ -47,7 +47,15 @@ internal sealed partial class RunbookCatalogGrain
         var (entry, invalid) = await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, usable, now, out var refusal), refusal));
         if (entry is null) return (null, invalid);
         var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
-        return (folderRefusal is null ? entry with { Runbook = resolved } : null, folderRefusal);
+        if (folderRefusal is not null) return (null, folderRefusal);
+        // Plan the draft as it would be once it is saved. Saving unchanged content keeps the stored version and its signature.
+        var current = FindLatestDocument(resolved.RunbookId);
+        var document = entry.Document with
+        {
+            Origin = current?.Origin is { } origin && current.Digest == CanonicalRunbookSerializer.ComputeDigest(resolved) ? origin : null,
+            AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(resolved, current, RegistryStamp),
+        };
+        return (new(document, DraftRunbookLoader.AddPlaceholders(resolved)), null);
     }
 
     private CatalogEntry? FindStoredEntry(string? runbookId, string ticketId, out Refusal? refusal)

@@ -96,6 +96,7 @@ internal sealed partial class RunbookCatalogGrain
                 SourceSyncUpdate.GetSourceSubject(command.Source))
             {
                 Origin = new(command.Source, command.Commit, file.Path) { Signed = command.Signed, SignersDigest = command.SignersDigest },
+                AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(runbook, current, RegistryStamp),
             },
             runbook));
         return [];

@@ -116,8 +116,10 @@ internal sealed partial class RunbookCatalogGrain(
             command.ContentType,
             CanonicalRunbookSerializer.ToJson(runbook),
             now,
-            command.Actor.Subject
-        );
+            command.Actor.Subject)
+        {
+            AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(runbook, current, RegistryStamp),
+        };
         var audit = new AuditEntry(
             now,
             command.Actor.Subject,

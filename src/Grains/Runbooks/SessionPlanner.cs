@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Credentials;
@@ -72,17 +73,12 @@ internal sealed class SessionPlanner(
     /// <param name="registryStamp">The catalog's stamp, read after the request arrived (<see cref="IPlanSource"/>).</param>
     public async Task<PlanReply> PlanRunbookAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
     {
-        if (request.DerivesProfile)
-        {
-            if (DeriveEnvironmentProfile(entry.Runbook) is not { } profile)
-                return new PlanReply { Problems = [CreateAmbiguousProfileRefusal(entry.Runbook)] };
-            request = request with { EnvironmentProfile = profile };
-        }
-
+        if (GeneratedTicket.IsGenerated(request.TicketId) && !request.IsTicketGenerated)
+            return new() { Problems = [FieldRefusalFactory.Create("ticket_id", GeneratedTicket.ReservedMessage)] };
         await EnsureRegistriesCurrentAsync(registryStamp);
-        var reply = await GetOrCompilePlanAsync(request, entry);
+        var reply = await SelectProfileAndPlanAsync(request, entry);
         if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await TryFindRegistryChangesAsync())
-            reply = await GetOrCompilePlanAsync(request, entry);
+            reply = await SelectProfileAndPlanAsync(request, entry);
         // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
         // Eligibility is checked when an approver votes.
         return subjects.IsComplete
@@ -91,6 +87,41 @@ internal sealed class SessionPlanner(
             {
                 Problems = reply.Problems.RemoveAll(p => p.Code == ApiError.QuorumUnsatisfiable && p.Extra.ContainsKey("quorum")),
             };
+    }
+
+    /// <summary>Returns <see cref="RunbookDocument.AllowsStandardProfile"/> for a runbook that is saved now.</summary>
+    /// <param name="current">The stored version. Saving the same content again does not change its profile.</param>
+    public async Task<bool> AllowsStandardProfileAsync(Runbook runbook, RunbookDocument? current, string registryStamp)
+    {
+        if (!ProfileSelector.IsProdOnly(runbook)) return false;
+        if (current?.Digest == CanonicalRunbookSerializer.ComputeDigest(runbook)) return current.AllowsStandardProfile;
+        await EnsureRegistriesCurrentAsync(registryStamp);
+        return policy.GetForTenant(tenant).Settings.IsCriticalProfileExplicit;
+    }
+
+    private async Task<PlanReply> SelectProfileAndPlanAsync(PlanRequest request, CatalogEntry entry)
+    {
+        var (environment, refusal) = await SelectEnvironmentAsync(request, entry.Runbook);
+        if (environment is not { } selected) return new() { Problems = [refusal!] };
+        var policyData = policy.GetForTenant(tenant);
+        var profile = request.DerivesProfile
+            ? ProfileSelector.Select(entry.Runbook, selected, policyData, entry.Document.AllowsStandardProfile && !request.KeepsCriticalDefault)
+            : ProfileSelector.RaiseIfNamed(request.EnvironmentProfile, entry.Runbook, policyData);
+        var reply = await GetOrCompilePlanAsync(request.WithTicketFor(selected) with { EnvironmentProfile = profile }, entry, policyData);
+        if (!request.DerivesProfile && profile != request.EnvironmentProfile && reply.Plan is not null)
+            reply = reply with { Warnings = reply.Warnings.Add("The run uses prod-critical, because the runbook or the policy names that profile.") };
+        return request.IsTicketGenerated ? await threads.RunAsync(tenant, () => MissingTicketRule.Apply(reply, policyData)) : reply;
+    }
+
+    private async Task<(TargetEnvironment? Environment, Refusal? Refusal)> SelectEnvironmentAsync(PlanRequest request, Runbook runbook)
+    {
+        if (!request.DerivesProfile) return (EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment, null);
+        if (request.Environment is not null) return (request.Environment, null);
+        if (runbook.Environments is [var only]) return (only, null);
+        var fileSizes = await GetInputFileSizesAsync(runbook, request);
+        ReloadInventoryIfChanged();
+        var inferrer = new EnvironmentInferrer(_hosts, _kubeClusters, fileSizes);
+        return await threads.RunAsync(tenant, () => inferrer.Infer(runbook, request));
     }
 
     /// <summary>
@@ -129,11 +160,11 @@ internal sealed class SessionPlanner(
         return before != (credentials.Version, hosts?.Version, kubeClusters?.Version);
     }
 
-    private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry)
+    private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry, PolicyData policyData)
     {
         ReloadCredentialsIfChanged();
         ReloadInventoryIfChanged();
-        var (policyData, plans) = (policy.GetForTenant(tenant), _plans);
+        var plans = _plans;
         var key = new PlanReplyCacheKey(
             entry.Document.Digest,
             entry.Document.Version,
@@ -256,17 +287,4 @@ internal sealed class SessionPlanner(
         (_hosts, _kubeClusters) = (hosts?.GetItems(tenant) ?? _hosts, kubeClusters?.GetItems(tenant) ?? _kubeClusters);
         _plans = new();
     }
-
-    // Derive a profile only if the runbook has exactly one environment. A guess could run it in the wrong environment.
-    private static EnvironmentProfile? DeriveEnvironmentProfile(Runbook runbook) => runbook.Environments is not [var only] ? null : only switch
-    {
-        TargetEnvironment.Prod => EnvironmentProfile.ProdCritical,
-        TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
-        _ => EnvironmentProfile.DevFlex,
-    };
-
-    private static Refusal CreateAmbiguousProfileRefusal(Runbook runbook) => Refusal.Create(
-        ApiError.EnvironmentProfileNotDerivable,
-        $"{runbook.RunbookId} supports several environments "
-            + $"({string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}). Select one with 'environment_profile'.");
 }

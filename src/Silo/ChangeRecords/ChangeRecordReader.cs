@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Clock;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -30,6 +31,7 @@ internal sealed class ChangeRecordReader(
     /// <inheritdoc/>
     public async Task<ChangeRecordLookupResult> FindFreshAsync(string ticket)
     {
+        if (GeneratedTicket.IsGenerated(ticket)) return new(ChangeRecord.None, null);
         if (_systems.IsEmpty) return new(null, "no connector is configured to read change records (`changes: true`)");
         var now = clock.Time.GetUtcNow();
         var results = await Task.WhenAll(_systems.Select(s => client.GetChangeRecordAsync(s, ticket, CancellationToken.None)));

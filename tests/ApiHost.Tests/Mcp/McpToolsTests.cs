@@ -30,6 +30,25 @@ public sealed class McpToolsTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task Tools_NoTicketOrEnvironment_TakeTheEnvironmentFromTheHosts()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.AddHostAsync("web-1", "prod");
+        await tenant.Approver.GetAsync("/api/v1/executions");
+        var runbook = await tenant.SaveRunbookAsync("rb-load", "  - {name: Load, hosts: [web-1], command: [uptime]}\n");
+        var account = await tenant.CreateAccountClientAsync("triage", "agent");
+        await using var agent = await ConnectMcpClientAsync(account.Token);
+
+        var plan = await CallToolForJsonAsync(agent, "preview_run", ("runbook_id", runbook));
+        await CallToolForTextAsync(
+            agent, "run_commands", ("reason", "r"), ("commands", new[] { new { command = "uptime", hosts = (string[])["web-1"] } }), ("wait_seconds", 0));
+
+        plan["environment_profile"]!.ToString().ShouldBe("prod-standard");
+        var run = (await tenant.Viewer.GetAsync("/api/v1/executions"))["items"].EnumerateArray().ShouldHaveSingleItem();
+        run.GetProperty("ticket_id").GetString()!.ShouldStartWith("auto:prod-");
+    }
+
+    [Fact]
     public async Task StartRun_GatedRunbook_CompletesOnlyAfterUserApproves()
     {
         var tenant = fixture.CreateTenant();
@@ -83,7 +102,7 @@ public sealed class McpToolsTests(ApiFixture fixture)
         (string, object)[] preview = [("runbook_id", "rb-harmless"), ("ticket_id", "INC-1")];
 
         (await CallToolForRefusalReasonAsync(agent, "preview_run", [.. preview, ("where", "web-1")])).ShouldStartWith(
-            "where is not an argument of preview_run, which takes runbook_id, ticket_id, inputs, environment_profile, full.");
+            "where is not an argument of preview_run, which takes runbook_id, ticket_id, inputs, environment, environment_profile, full.");
         (await CallToolForRefusalReasonAsync(agent, "preview_run", ("runbook", "rb-harmless"), ("ticket_id", "INC-1"))).ShouldContain("Did you mean runbook_id?");
         (await CallToolForRefusalReasonAsync(agent, "start_run", preview)).ShouldStartWith("reason is required: text");
         (await CallToolForRefusalReasonAsync(agent, "preview_run", [.. preview, ("inputs", "a=1")])).ShouldStartWith("inputs must be an object");

@@ -34,6 +34,11 @@ public sealed class ChangeRecordTests(ChangeRecordTests.ChangeRecordFixture fixt
     }
 
     [Fact]
+    public async Task StartSession_GeneratedTicket_HasNoChangeRecord() =>
+        (await fixture.Tenant.Operator.PostAsync("/api/v1/executions", new { runbook_id = "rb-change", environment = "dev" }))
+            .ShouldBeProblem(422, "policy_denied")["detail"].GetString()!.ShouldContain("was not found");
+
+    [Fact]
     public async Task CompletedSession_PostsResultToChangeRecord()
     {
         await using var worker = await fixture.Tenant.ConnectWorkerAsync();

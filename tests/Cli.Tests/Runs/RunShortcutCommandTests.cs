@@ -107,16 +107,17 @@ public sealed class RunShortcutCommandTests
     [InlineData(422, "inputs_invalid", "prod-critical")]
     [InlineData(422, "environment_profile_not_derivable", "prod-standard")]
     [InlineData(500, "internal", null)]
-    public async Task EnvProd_NeverSelectsWeakerProfileThanServerDerives(int status, string code, string? profile)
+    public async Task EnvProd_OldServer_NeverSelectsWeakerProfileThanServerDerives(int status, string code, string? profile)
     {
         await using var api = (await StandInApi.StartAsync())
             .AddResponse("POST /api/v1/executions/preview", $$"""{"code":"{{code}}"}""", status)
+            .AddResponse("POST /api/v1/executions", """{"code":"validation_failed","errors":{"environment":["is not a known field"]}}""", 400)
             .AddResponse("POST /api/v1/executions", BuildSession());
         using var cli = new CliTestHarness(api);
 
         await cli.RunAsync("run", "start", "rb-x", "-t", "T-1", "--env", "prod");
 
-        GetStartRequests(api).Select(body => body.GetText("environment_profile")).SingleOrDefault().ShouldBe(profile);
+        GetStartRequests(api).Skip(1).Select(body => body.GetText("environment_profile")).SingleOrDefault().ShouldBe(profile);
     }
 
     [Fact]
@@ -166,6 +167,7 @@ public sealed class RunShortcutCommandTests
     public async Task RunStart_OnTerminal_PromptsForTicketAndMissingInputs()
     {
         await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST /api/v1/executions", """{"code":"ticket_required"}""", 422)
             .AddResponse("POST /api/v1/executions", MissingInputs, 422)
             .AddResponse("POST /api/v1/executions", BuildSession())
             .AddResponse("GET /api/v1/runbooks/rb-x",
@@ -176,7 +178,7 @@ public sealed class RunShortcutCommandTests
 
         cli.Error.ShouldStartWith("Ticket: zip (Postal code): mode [a, b]: Enter one of: a, b.");
         GetStartRequests(api).Last().GetRawText().ShouldBe(
-            """{"ticket_id":"CHG-1","runbook_id":"rb-x","environment_profile":"staging-standard","inputs":{"zip":"1.10","mode":"b"}}""");
+            """{"ticket_id":"CHG-1","runbook_id":"rb-x","environment":"staging","inputs":{"zip":"1.10","mode":"b"}}""");
     }
 
     [Theory]

@@ -72,17 +72,15 @@ public sealed class RunStartCommandTests
         api.GetSingleRequest("POST", "/api/v1/executions").Body.ShouldMatch("""^\{"ticket_id":"ADHOC-[0-9a-f]{8}","runbook_id":"rb-host-health",""");
     }
 
-    [Theory]
-    [InlineData("--ticket is required for prod-critical", "rb-host-health", "--profile", "prod-critical")]
-    [InlineData("specify a runbook")]
-    public async Task RunStart_RequiredTicketOrRunbookMissing_SendsNoRequest(string reason, params string[] arguments)
+    [Fact]
+    public async Task RunStart_NeitherTicketNorRunbook_SendsNoRequest()
     {
         await using var api = await StandInApi.StartAsync();
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync(["run", "start", .. arguments])).ShouldBe(2);
+        (await cli.RunAsync("run", "start")).ShouldBe(2);
 
-        cli.Error.ShouldContain(reason);
+        cli.Error.ShouldContain("specify a runbook");
         api.Requests.ShouldBeEmpty();
     }
 
@@ -114,7 +112,7 @@ public sealed class RunStartCommandTests
     }
 
     [Theory]
-    [InlineData("run", "start", "rb-x", "--profile", "staging-standard")]
+    [InlineData("run", "start", "rb-x", "--profile", "staging-standard", "--env", "prod")]
     [InlineData("run", "start", "rb-x", "--ticket", "T", "--profile", "production")]
     [InlineData("run", "start", "rb-x", "--ticket", "T", "--input", "novalue")]
     [InlineData("run", "start", "--ticket", "T", "--input", "a=1", "--input", "a=2")]

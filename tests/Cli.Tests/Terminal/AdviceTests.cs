@@ -25,7 +25,8 @@ public sealed class AdviceTests
     public async Task RunStart_ClusterInOtherEnvironment_SuggestsProfileUnlessOneWasChosen(string[] options, bool isSuggested)
     {
         await using var api = (await StandInApi.StartAsync())
-            .AddResponse("POST /api/v1/executions", """{"code":"kube_cluster_invalid","detail":"Step 1: shop is in prod."}""", 422);
+            .AddResponse("POST /api/v1/executions", """{"code":"kube_cluster_invalid","detail":"Step 1: shop is in prod."}""", 422)
+            .AddResponse("POST /api/v1/executions", """{"code":"environment_profile_not_derivable"}""", 422);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(["run", "start", "rb-a", .. options])).ShouldBe(1);

@@ -62,6 +62,8 @@ public sealed class TicketReplyDeliveryTests : IAsyncLifetime
     [InlineData("jira", "../../admin", null)]
     [InlineData("jira", "INC0010001", "pagerduty:Q1PAGER")]
     [InlineData("jira", "nightly", "jira:../../user")]
+    [InlineData("jira", "auto:prod-123456789012", null)]
+    [InlineData("servicenow", "auto:123456789012", null)]
     [InlineData("servicenow", "OPS-7", null)]
     [InlineData("pagerduty", "OPS-7", null)]
     [InlineData("pagerduty", "OPS-7", "pagerduty:Q1/../Q2")]

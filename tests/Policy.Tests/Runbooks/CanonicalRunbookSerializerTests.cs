@@ -114,6 +114,7 @@ public sealed class CanonicalRunbookSerializerTests
         TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "CHG-1").ShouldBe([rules[2]]);
         TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "CHG-1", "web").ShouldBeEmpty();
         TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "X-1").ShouldBeEmpty();
+        TicketRunbookMatcher.FindMatchingRunbooks([new RunbookMatch("a", null)], r => r, "auto:0123456789ab").ShouldBeEmpty();
         TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "X-1", "net").ShouldBe([rules[4]]);
     }
 

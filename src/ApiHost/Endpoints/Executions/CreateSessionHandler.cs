@@ -43,6 +43,7 @@ internal sealed class CreateSessionHandler(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var (request, bodyKey) = ReadRequest(body, actor);
+        PlanRequestReader.RequireRunbookOrTicket(body, request);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
         if (!await body.ValidateOrWriteProblemAsync(context) || !await ViewParameter.ValidateOrWriteProblemAsync(context)) return;
         var startRequest = new SessionStartRequest(request) { Origin = request.Origin, WantsBriefReply = ViewParameter.IsBrief(context) };

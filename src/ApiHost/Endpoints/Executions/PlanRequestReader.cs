@@ -1,8 +1,10 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -15,19 +17,28 @@ internal static class PlanRequestReader
     private const int MaxIdLength = 200;
     private const int MaxInputs = 64;
 
+    public static readonly ImmutableArray<TargetEnvironment> AllEnvironments = [.. Enum.GetValues<TargetEnvironment>()];
+
     private static readonly DictionaryShape InputShape = new("Runbook input values, keyed by name", new AnyValueShape(""), MaxInputs);
 
     /// <summary>Reads a plan request. Validation errors are recorded on <paramref name="body"/>.</summary>
     public static PlanRequest Read(JsonBody body, Actor actor)
     {
         var profile = ReadEnvironmentProfile(body);
+        var ticket = ReadTicket(body, "The ticket ID. If you omit it, Cavra generates one for a read, in dev, or if the policy allows it");
+        var runbookId = body.ReadName("runbook_id", "The runbook ID (default: the runbook that matches the ticket)", MaxIdLength);
+        var infersEnvironment = body.Flag("infer_environment", "Without an environment, use the only one that has the runbook's hosts and clusters");
         return new()
         {
             Actor = actor,
-            TicketId = body.ReadName("ticket_id", "The ticket ID", MaxIdLength, required: true) ?? "",
-            RunbookId = body.ReadName("runbook_id", "The runbook ID (default: the runbook that matches the ticket)", MaxIdLength),
+            TicketId = ticket ?? GeneratedTicket.ForRun(Guid.NewGuid()),
+            IsTicketGenerated = ticket is null,
+            RunbookId = runbookId,
             EnvironmentProfile = profile ?? default,
             DerivesProfile = profile is null,
+            Environment = ReadEnvironment(body, profile),
+            // Inference is opt-in, because the previous release's CLI selects a profile by whether a preview without one is refused.
+            InferAmong = infersEnvironment == true ? AllEnvironments : default,
             ValidationMode = ReadValidationMode(body),
             ApproveOnce = body.Flag("approve_once",
                 "Request a single approval for all steps whose commands are known before the run starts") ?? false,
@@ -38,9 +49,31 @@ internal static class PlanRequestReader
         };
     }
 
-    public static EnvironmentProfile? ReadEnvironmentProfile(JsonBody body) => body.OneOf<EnvironmentProfile>(
-        "environment_profile",
-        "The environment profile. If the runbook supports only one environment, defaults to the strictest profile for that environment");
+    /// <summary>Records an error if the request has neither a ticket nor anything else that names a runbook.</summary>
+    public static void RequireRunbookOrTicket(JsonBody body, PlanRequest request)
+    {
+        if (request is { IsTicketGenerated: true, RunbookId: null, Draft: null }) body.Fail("ticket_id", "is required unless 'runbook_id' is set");
+    }
+
+    /// <summary>Reads the optional <c>ticket_id</c>, which must not look like a generated ticket.</summary>
+    public static string? ReadTicket(JsonBody body, string description)
+    {
+        var ticket = body.ReadName("ticket_id", description, MaxIdLength);
+        if (GeneratedTicket.IsGenerated(ticket)) body.Fail("ticket_id", GeneratedTicket.ReservedMessage);
+        return ticket;
+    }
+
+    public static EnvironmentProfile? ReadEnvironmentProfile(JsonBody body) =>
+        body.OneOf<EnvironmentProfile>("environment_profile", "The environment profile (default: selected from the environment)");
+
+    /// <summary>Reads the optional <c>environment</c>, which must agree with the profile.</summary>
+    public static TargetEnvironment? ReadEnvironment(JsonBody body, EnvironmentProfile? profile)
+    {
+        var environment = body.OneOf<TargetEnvironment>("environment", "The environment. Optional if only one is possible");
+        if (environment is { } given && profile is { } named && EnvironmentProfileCatalog.GetRules(named) is var rules && rules.Environment != given)
+            body.Fail("environment", $"is {given.ToWireName()}, but the profile {rules.Name} is for {rules.Environment.ToWireName()}; specify only one");
+        return environment;
+    }
 
     public static ValidationMode? ReadValidationMode(JsonBody body) =>
         body.OneOf<ValidationMode>("validation_mode", "The approval mode, which determines the steps that require approval (default: set by policy)");

@@ -37,6 +37,7 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var request = ReadRequest(body, actor);
+        PlanRequestReader.RequireRunbookOrTicket(body, request);
         if (await body.ValidateOrWriteProblemAsync(context)) await WritePreviewAsync(context, request, requireReadOnly: false);
     }
 
@@ -44,7 +45,8 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
     public async Task WritePreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {
         var actor = request.Actor;
-        var reply = await grains.PlanSessionAsync(request, format);
+        var reply = await grains.PlanSessionAsync(accountLimits.LimitInference(request), format);
+        if (reply.Plan is not null) request = request.WithTicketFor(reply.Plan.Environment);
         if (accountLimits.CheckScope(request, reply.Plan) is { } refusal)
         {
             await ProblemResponseWriter.WriteAsync(context, refusal);

@@ -42,6 +42,7 @@ internal sealed class SessionEndpoints(
     private static readonly ApiError[] CreateErrorCodes =
     [
         ApiError.RunbookNotFound, ApiError.TicketBusy, ApiError.ValidationModeNotAllowed, ApiError.InputsInvalid, ApiError.QuorumUnsatisfiable,
+        ApiError.TicketRequired,
         ApiError.RunbookNotDerivable,
         ApiError.ConditionTooCostly, ApiError.EmergencyRefused, ApiError.EnvironmentProfileNotDerivable, ApiError.PolicyDenied,
         ApiError.RollbackRequired,

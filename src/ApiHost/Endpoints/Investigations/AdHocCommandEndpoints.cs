@@ -17,12 +17,12 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>
 /// The endpoints for ad hoc commands. Each command runs as its own session, whose parent is an investigation or a paused session. On a
-/// paused session, commands let an operator inspect the hosts before deciding how to continue.
+/// paused session, commands let an operator inspect the hosts before deciding how to continue. A command that names no parent opens one.
 /// </summary>
-internal sealed class AdHocCommandEndpoints(
+internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions,
-    InvestigationService service, NotebookService notebooks, RedactionRules redaction)
+    InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -33,7 +33,7 @@ internal sealed class AdHocCommandEndpoints(
         ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.ChangesHeldTargets, ApiError.RunbookNotFound, ApiError.InputsInvalid,
         ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied,
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
-        ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading,
+        ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading, ApiError.TicketRequired,
     ];
 
     /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
@@ -57,6 +57,7 @@ internal sealed class AdHocCommandEndpoints(
     {
         MapCommandGroup(routes.MapGroup("/api/v1/investigations/{id}/commands"), FindInvestigationParentAsync, "in an investigation");
         MapCommandGroup(routes.MapGroup("/api/v1/executions/{id}/commands"), FindPausedSessionParentAsync, "on the hosts of a paused run");
+        MapStandaloneRoutes(routes);
     }
 
     private void MapCommandGroup(IEndpointRouteBuilder group, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent, string summarySuffix)
@@ -202,6 +203,7 @@ internal sealed class AdHocCommandEndpoints(
         {
             Actor = actor,
             TicketId = parent.TicketId,
+            IsTicketGenerated = GeneratedTicket.IsGenerated(parent.TicketId),
             EnvironmentProfile = parent.Profile,
             RunbookId = request.RunbookId,
             InputsJson = request.Inputs,
@@ -216,7 +218,18 @@ internal sealed class AdHocCommandEndpoints(
         var stored = await investigations.FindOpenOrWriteProblemAsync(context);
         if (stored is null) return null;
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        if (InvestigationService.RefuseIfPersonal(stored.Investigation, actor) is { } refusal)
+        {
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+            return null;
+        }
+
         if (isStarting) await service.AddParticipantAsync(actor, stored, context.RequestAborted);
+        return ToParent(stored);
+    }
+
+    private static CommandParent ToParent(StoredInvestigation stored)
+    {
         var investigation = stored.Investigation;
         return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default)
         {

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Evidence;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
@@ -8,6 +9,7 @@ using Cavra.Actors.Comments;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
@@ -39,7 +41,9 @@ internal sealed class InvestigationEndpoints(
         {
             ResponseType = typeof(Page<Investigation>),
             QueryParameters = [new("ticket_id", "Filter by ticket ID"),
-                new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema("open, closed")), .. QueryParameterDoc.PagingParameters],
+                new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema("open, closed")),
+                new("implicit", "Also list the investigations of commands without a ticket", Schema: QueryParameterDoc.BooleanSchema),
+                .. QueryParameterDoc.PagingParameters],
         });
         group.MapPost("", OpenInvestigationAsync, new RouteDoc("Open an investigation for a ticket, or join the one that is already open")
         {
@@ -72,7 +76,7 @@ internal sealed class InvestigationEndpoints(
 
     private static InvestigationRequest ReadOpenRequest(JsonBody body) => new(
         body.ReadName("ticket_id", "The ticket ID", MaxTicketIdLength, required: true) ?? "",
-        body.OneOf<EnvironmentProfile>("environment_profile", "The environment profile for commands. Required to open an investigation"),
+        ReadProfile(body),
         body.ReadMaskedString("reason", "A description of the problem", Investigation.MaxReasonLength),
         body.MaskSecrets(
             body.ReadName("page_name", "The name of the Markdown runbook", Investigation.MaxPageNameLength), Investigation.MaxPageNameLength),
@@ -87,6 +91,14 @@ internal sealed class InvestigationEndpoints(
             KubernetesCluster.MaxNameLength),
     };
 
+    private static EnvironmentProfile? ReadProfile(JsonBody body)
+    {
+        var profile = PlanRequestReader.ReadEnvironmentProfile(body);
+        return PlanRequestReader.ReadEnvironment(body, profile) is { } environment
+            ? profile ?? EnvironmentProfileCatalog.GetAdHocProfile(environment)
+            : profile;
+    }
+
     private static string ReadOutcome(JsonBody body) => body.ReadMaskedString("outcome",
         "The outcome of the investigation", Investigation.MaxReasonLength, required: true) ?? "";
 
@@ -94,13 +106,14 @@ internal sealed class InvestigationEndpoints(
     {
         var query = new QueryParameterReader(context);
         var (ticketId, state, limit, cursor) = (query.ReadText("ticket_id"), query.ReadText("state"), query.Limit, query.Cursor);
+        var includesImplicit = query.GetBoolean("implicit") || ticketId is not null;
         if (state is not (null or "open" or "closed")) query.Fail<string>("state", "must be open or closed");
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         await PaginationHelper.WritePageAsync(context, async () =>
         {
             var page = await investigations.ListInvestigationsAsync(
-                actor.Tenant, ticketId, state is null ? null : state == "open", limit, cursor, context.RequestAborted);
+                actor.Tenant, ticketId, state is null ? null : state == "open", includesImplicit, limit, cursor, context.RequestAborted);
             return page with { Items = [.. page.Items.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)))] };
         });
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
@@ -43,13 +44,13 @@ internal sealed class ScheduleEndpoints(
         group.MapPost("/preview", PreviewScheduleAsync, new RouteDoc("Preview the next ten run times of a schedule without saving it")
         {
             ResponseType = typeof(SchedulePreview),
-            Body = new("SchedulePreviewRequest", static body => ReadPreviewRequest(body)),
+            Body = new("SchedulePreviewRequest", static body => ReadEnvironment(body, ReadPreviewRequest(body))),
             BodyExample = """{"cron":"0 3 * * *","time_zone":"Europe/Berlin","quiet":["sat-sun"]}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         group.MapPut("/{id}", PutScheduleAsync, new RouteDoc("Create or replace a schedule")
         {
             ResponseType = typeof(Schedule),
-            Body = new("ScheduleRequest", static body => ReadPutRequest("", body)),
+            Body = new("ScheduleRequest", static body => ReadEnvironment(body, ReadPutRequest("", body).Schedule)),
             BodyExample = ScheduleRequestReader.ExampleBody,
             ErrorCodes = [ApiError.VersionConflict, ApiError.SchedulesFull],
         }).RequireAuthorization(AccessPolicies.HumanOperator);
@@ -133,6 +134,7 @@ internal sealed class ScheduleEndpoints(
         if (body is null) return;
         var now = clock.Time.GetUtcNow();
         var schedule = ReadPreviewRequest(body);
+        schedule = await ScheduleProfileSelector.SelectAsync(grains, actor, schedule, ReadEnvironment(body, schedule));
         if (schedule.RunbookId.Length > 0 && await RejectIfOutOfScopeAsync(context, schedule)) return;
         // Reuse the saved anchor if the interval is unchanged, so that the run times stay the same.
         var stored = await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted);
@@ -164,6 +166,9 @@ internal sealed class ScheduleEndpoints(
     private static (Schedule Schedule, long? Version) ReadPutRequest(string name, JsonBody body) =>
         (ScheduleRequestReader.Read(name, body), body.ReadExpectedVersion());
 
+    private static TargetEnvironment? ReadEnvironment(JsonBody body, Schedule schedule) =>
+        PlanRequestReader.ReadEnvironment(body, schedule.EnvironmentProfile);
+
     private static string? ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength, required: true);
 
     private async Task PutScheduleAsync(HttpContext context)
@@ -172,6 +177,7 @@ internal sealed class ScheduleEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var (schedule, version) = ReadPutRequest(GetScheduleName(context), body);
+        schedule = await ScheduleProfileSelector.SelectAsync(grains, actor, schedule, ReadEnvironment(body, schedule));
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted));
         ScheduleRules.ValidateSchedule(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);

@@ -28,7 +28,7 @@ internal static class ScheduleRequestReader
         {
             Name = name,
             RunbookId = body.ReadName("runbook_id", "The runbook ID", MaxTextLength, required: !isPreview) ?? "",
-            TicketId = body.ReadName("ticket_id", "The ticket ID for scheduled runs (default: SCHEDULE-NAME)", MaxTextLength) ?? $"SCHEDULE-{name}",
+            TicketId = PlanRequestReader.ReadTicket(body, "The ticket ID for scheduled runs (default: SCHEDULE-NAME)") ?? $"SCHEDULE-{name}",
             EnvironmentProfile = PlanRequestReader.ReadEnvironmentProfile(body),
             ValidationMode = PlanRequestReader.ReadValidationMode(body),
             Inputs = ReadInputs(body),

@@ -7,6 +7,7 @@ import { Command } from '../design/Command'
 import { Environment, Mark } from '../design/Mark'
 import { approvalLooks, hostResultLook, lookOf, notRun, plain, sessionLooks, stepLook } from '../design/states'
 import { duration, short } from '../design/text'
+import { formatProfile } from '../executions/profiles'
 import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
 import { stamp } from './entries'
@@ -22,7 +23,7 @@ export function ReportRun({ run: { session, chain } }: { run: Run }) {
         <h3 className="grow" dir="auto">
           #{session.session_id} <UserText>{session.ticket_id}</UserText>: <UserText>{session.title ?? session.runbook_id}</UserText>
         </h3>
-        <Environment name={session.environment} profile={session.environment_profile} />
+        <Environment name={session.environment} profile={formatProfile(session.environment_profile)} />
         <Mark look={lookOf(sessionLooks, session.state)} chip />
       </div>
       <dl className="facts">

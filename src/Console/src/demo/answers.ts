@@ -91,7 +91,8 @@ function preview(body: Record<string, unknown>): Answer {
   const id = body['runbook_id'] ?? /^runbook_id: (\S+)/m.exec(String(body['draft']))?.[1]
   const runbook = runbooks.find((r) => r.runbook_id === id)
   if (!runbook) return { ...refused, detail: 'In this demo, you can preview plans only for the sample runbooks.' }
-  const profile = String(body['environment_profile'] ?? 'dev-flex')
+  const asked = String(body['environment'] ?? 'dev')
+  const profile = String(body['environment_profile'] ?? (asked === 'dev' ? 'dev-flex' : `${asked}-standard`))
   const environment = profile.split('-')[0]!
   const isAllowed = runbook.environments?.includes(environment) ?? true
   const plan: Preview = {

@@ -9,6 +9,7 @@ import { Icon } from '../design/Icon'
 import { Chip, Environment, Note } from '../design/Mark'
 import { count } from '../design/text'
 import { fileTexts, otherTargets } from '../design/Where'
+import { formatProfile } from './profiles'
 import { Verdict } from '../workspace/Plan'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
@@ -43,7 +44,7 @@ export function Sheet({ preview, at, onGo, summarized }: Props) {
         <span className="muted">
           <span className="mono">{preview.runbook_id}</span>, {count(preview.steps.length, 'step')}, {human === 0 ? 'no approval required' : `${human} ${human === 1 ? 'requires' : 'require'} approval`}
         </span>
-        <Environment name={preview.environment} profile={preview.environment_profile} />
+        <Environment name={preview.environment} profile={formatProfile(preview.environment_profile)} />
         {canCollapse && (
           <button type="button" className="button small" aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
             Show all details

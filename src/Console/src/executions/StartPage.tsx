@@ -13,7 +13,7 @@ import { EmergencyField } from '../oncall/EmergencyField'
 import { fileOf, inputsOf } from '../workspace/GivenInputs'
 import { Again, useFormer } from './Again'
 import { Inputs } from './Inputs'
-import { listProfiles } from './profiles'
+import { isGeneratedTicket, listChoices, toChoice, toRequestFields } from './profiles'
 import { RunbookChoice } from './RunbookChoice'
 import { Sheet } from './Sheet'
 import { givenOf, valuesOf, withHosts } from './values'
@@ -41,7 +41,7 @@ export function StartPage() {
 function StartForm({ former, problem: unread }: { former: Session | undefined; problem: string | undefined }) {
   const search = route.useSearch()
   const routeNavigate = route.useNavigate()
-  const [ticket, setTicket] = useState(search.ticket ?? former?.ticket_id ?? '')
+  const [ticket, setTicket] = useState(search.ticket ?? (former && !isGeneratedTicket(former.ticket_id) ? former.ticket_id : ''))
   const [asked, setProfile] = useState(search.profile ?? former?.environment_profile)
   const [mode, setMode] = useState<string>(former?.validation_mode ?? '')
   const [purpose, setPurpose] = useState<Purpose>({})
@@ -56,9 +56,10 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
     if (former && !chosen) choose(former.runbook_id)
   }, [])
   const runbook = useRunbook(chosen).data
-  const profiles = listProfiles(runbook?.runbook.environments)
+  const profiles = listChoices(runbook?.runbook.environments)
   // A ticket alone finds its runbook, which says where it runs.
-  const profile = asked ?? (chosen ? profiles[0]! : '')
+  const selected = asked ?? (chosen ? profiles[0]! : '')
+  const profile = toChoice(selected, runbook?.runbook.environments)
   const inputs = runbook?.runbook.inputs ?? []
   const given = withHosts(inputs, typed, search.hosts, taken)
   const files = Object.fromEntries(Object.entries(before).map(([name, value]) => [name, fileOf(value)?.name]))
@@ -69,9 +70,9 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   }
   const said = (name: string) => purpose[name]?.trim() || undefined
   const body = {
-    ticket_id: ticket.trim(),
+    ticket_id: ticket.trim() || undefined,
     runbook_id: chosen,
-    environment_profile: profile || undefined,
+    ...toRequestFields(selected),
     validation_mode: mode === 'once' ? undefined : mode || undefined,
     approve_once: mode === 'once' || undefined,
     inputs: valuesOf(inputs, given),
@@ -105,11 +106,11 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
             <RunbookChoice chosen={chosen} onChoose={choose} />
             <div className="field">
               <label htmlFor="ticket">Ticket</label>
-              <input id="ticket" className="input" required maxLength={200} placeholder="INC-1042" value={ticket} onChange={(e) => setTicket(e.target.value)} autoComplete="off" />
+              <input id="ticket" className="input" maxLength={200} placeholder="INC-1042 (optional for reads)" value={ticket} onChange={(e) => setTicket(e.target.value)} autoComplete="off" />
             </div>
             <div className="row">
               <div className="field grow">
-                <label htmlFor="profile">Environment profile</label>
+                <label htmlFor="profile">Environment</label>
                 <select id="profile" className="input" value={profile} onChange={(e) => changeProfile(e.target.value)}>
                   {(!chosen || profile === '') && <option value="">Runbook default</option>}
                   {profile !== '' && !profiles.includes(profile) && <option value={profile}>{profile} (not allowed)</option>}
@@ -211,7 +212,7 @@ function Refusal({ problem }: { problem: Problem }) {
 }
 
 const ready = (runbook: string | undefined, ticket: string, inputs: RunbookInput[], given: Record<string, string>) =>
-  ticket.trim() !== '' && (!runbook || inputs.every((i) => !i.required || i.default !== undefined || (given[i.name] ?? '') !== ''))
+  runbook ? inputs.every((i) => !i.required || i.default !== undefined || (given[i.name] ?? '') !== '') : ticket.trim() !== ''
 
 /** Asks for the plan after each change of the form, once the typing pauses. */
 function usePreview(body: BodyOf<'post', '/api/v1/executions/preview'>, wanted: boolean) {

@@ -1,5 +1,23 @@
-const allProfiles = ['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical']
+export const allEnvironments = ['dev', 'staging', 'prod']
 
-/** The profiles in which a runbook can run, least strict first. A runbook that lists no environments can run in all of them. */
-export const listProfiles = (environments: readonly string[] | undefined): string[] =>
-  allProfiles.filter((profile) => !environments?.length || environments.includes(profile.split('-')[0]!))
+const isProdOnly = (environments: readonly string[] | undefined) => environments?.length === 1 && environments[0] === 'prod'
+
+/** The environments in which a runbook can run, least strict first, followed by the profiles that can differ from the one that prod selects. */
+export function listChoices(environments: readonly string[] | undefined): string[] {
+  const allowed = allEnvironments.filter((name) => !environments?.length || environments.includes(name))
+  return [...allowed, ...(isProdOnly(environments) ? ['prod-standard'] : []), ...(allowed.includes('prod') ? ['prod-critical'] : [])]
+}
+
+/** The environment of a profile. Only prod-critical is worth naming. */
+export const formatProfile = (profile: string): string => (profile === 'prod-critical' ? profile : profile.split('-')[0]!)
+
+/** The choice that selects the same profile again. */
+export const toChoice = (profile: string, environments: readonly string[] | undefined): string =>
+  profile === 'prod-standard' && isProdOnly(environments) ? profile : formatProfile(profile)
+
+/** The request field for an environment or a profile. For an environment, the server selects the profile. */
+export const toRequestFields = (choice: string): { environment?: string; environment_profile?: string } =>
+  choice === '' ? {} : allEnvironments.includes(choice) ? { environment: choice } : { environment_profile: choice }
+
+/** Whether Cavra generated the ticket. A request cannot repeat such a ticket. */
+export const isGeneratedTicket = (ticket: string): boolean => ticket.startsWith('auto:')

@@ -6,8 +6,6 @@ import { UserText } from '../workspace/UserText'
 import './hosts.css'
 
 const most = 20
-const profiles: Record<string, string> = { dev: 'dev-flex', staging: 'staging-standard', prod: 'prod-standard' }
-
 /** The runbooks that may act on a host, to start one from here. */
 export function HostRunbooks({ host }: { host: Host }) {
   const me = useMe()
@@ -29,7 +27,7 @@ export function HostRunbooks({ host }: { host: Host }) {
             {me.can('operator') && (
               <Link
                 to="/executions/new"
-                search={{ runbook: r.runbook_id, profile: profiles[host.environment], hosts: host.name }}
+                search={{ runbook: r.runbook_id, profile: host.environment, hosts: host.name }}
                 className="button small"
                 aria-label={`Start ${r.title} on ${host.name}`}
               >

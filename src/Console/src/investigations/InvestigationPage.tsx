@@ -4,6 +4,7 @@ import { useMe } from '../api/session'
 import { ArchiveDownload } from '../audit/ArchiveDownload'
 import { Chip } from '../design/Mark'
 import { Elapsed } from '../design/Time'
+import { formatProfile } from '../executions/profiles'
 import { draftKey, writeDraft } from '../runbooks/drafts'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
@@ -40,7 +41,7 @@ export function InvestigationPage() {
       marks={(i) => (
         <>
           {i.reason && <UserText>{i.reason}</UserText>}
-          <Chip>{i.environment_profile}</Chip>
+          <Chip>{formatProfile(i.environment_profile)}</Chip>
           {i.closed_at ? <Chip tone="ok">closed</Chip> : <span className="muted small">open for <Elapsed from={i.opened_at} rough /></span>}
           <span className="muted small">
             <People names={i.people} />

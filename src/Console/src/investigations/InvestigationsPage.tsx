@@ -8,16 +8,17 @@ import { Field, FormDialog } from '../design/Form'
 import { Chip, Empty } from '../design/Mark'
 import { type Column, Table } from '../design/Table'
 import { Ago } from '../design/Time'
+import { formatProfile } from '../executions/profiles'
 import { Add, ListPage } from '../shell/ListPage'
 import { UserText } from '../workspace/UserText'
 import './investigations.css'
 
-const profiles = ['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'].map((p) => [p, p] as const)
+const profiles = ['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'].map((p) => [p, formatProfile(p)] as const)
 
 /** What people look into, or looked into, without a runbook. */
 export function InvestigationsPage() {
   const me = useMe()
-  const list = usePages(['investigations'], (cursor, signal) => get('/api/v1/investigations', { params: { query: { limit: 50, cursor } }, signal }))
+  const list = usePages(['investigations'], (cursor, signal) => get('/api/v1/investigations', { params: { query: { limit: 50, cursor, implicit: true } }, signal }))
   const columns: Column<Investigation>[] = [
     {
       name: 'Ticket',
@@ -28,7 +29,7 @@ export function InvestigationsPage() {
       ),
     },
     { name: 'Problem', cell: (i) => <UserText>{i.reason ?? ''}</UserText> },
-    { name: 'Environment', className: 'desk', cell: (i) => i.environment_profile },
+    { name: 'Environment', className: 'desk', cell: (i) => formatProfile(i.environment_profile) },
     { name: 'Participants', className: 'desk', cell: (i) => <UserText>{i.people.join(', ')}</UserText> },
     { name: 'Opened', cell: (i) => <Ago at={i.opened_at} /> },
     { name: 'State', cell: (i) => <Chip tone={i.closed_at ? 'calm' : 'run'}>{i.closed_at ? 'closed' : 'open'}</Chip> },
@@ -69,7 +70,7 @@ function Begin({ onClose }: { onClose: () => void }) {
       onClose={onClose}
     >
       <Field label="Ticket" first hint="Anyone who enters the same ticket ID joins this investigation." {...field('ticket_id')} />
-      <Field label="Environment profile" choices={profiles} {...field('environment_profile')} />
+      <Field label="Environment" choices={profiles} {...field('environment_profile')} />
       <Field label="Problem" {...field('reason')} />
       <Field
         label="Markdown document (optional)"

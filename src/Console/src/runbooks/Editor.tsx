@@ -8,6 +8,7 @@ import { Icon } from '../design/Icon'
 import { Note, WrongNote } from '../design/Mark'
 import { Tabs } from '../design/Tabs'
 import { Ago } from '../design/Time'
+import { listChoices } from '../executions/profiles'
 import type { Position } from '../editor/CodeEditor'
 import { save as saveText } from '../shell/save'
 import { toast } from '../shell/toasts'
@@ -21,7 +22,7 @@ import { SourceArea } from './SourceArea'
 import { templates } from './templates'
 import { useCheck, useDraftPlan } from './useCheck'
 import { useDraft, useLeaveQuestion } from './useDraft'
-import { allProfiles, WouldRun } from './WouldRun'
+import { WouldRun } from './WouldRun'
 
 interface Props {
   id: string
@@ -57,7 +58,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
   const check = useCheck(text)
   const own = idIn(text) ?? id
   const isValid = !check.checking && check.problems.length === 0
-  const [profile, setProfile] = useState('dev-flex')
+  const [profile, setProfile] = useState('dev')
   const plan = useDraftPlan(own, check.asked, profile, isValid)
   const [side, setSide] = useState<(typeof sides)[number]['id']>('write')
   const [at, setAt] = useState<number>()
@@ -184,7 +185,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
             ) : (
               <WouldRun
                 plan={plan}
-                profiles={allProfiles}
+                profiles={listChoices(undefined)}
                 profile={profile}
                 onProfile={setProfile}
                 isValid={isValid}

@@ -10,15 +10,16 @@ import { Icon } from '../design/Icon'
 import { Chip, Environment, Note } from '../design/Mark'
 import { Origin } from '../sources/Origin'
 import { UserText } from '../workspace/UserText'
-import { approvalOf, needsValues, type NumberedStep, partsOf, phasesOf, profilesOf, type RunbookParts, undoOf } from './steps'
+import { toRequestFields } from '../executions/profiles'
+import { approvalOf, needsValues, type NumberedStep, partsOf, phasesOf, listEnvironments, type RunbookParts, undoOf } from './steps'
 import { Uses } from './Uses'
 import { withArguments } from './uses'
 
 /** What the runbook does, step by step: what runs where, how much it can break, who must agree and how it is taken back. */
 export function Overview({ id, text }: { id: string; text: RunbookText }) {
   const runbook = withArguments(partsOf(text))
-  const profiles = profilesOf(runbook)
-  const [profile, setProfile] = useState(profiles[0] ?? 'dev-flex')
+  const profiles = listEnvironments(runbook)
+  const [profile, setProfile] = useState(profiles[0] ?? 'dev')
   const plan = usePlan(id, text.digest, profile, runbook, !text.retired)
   return (
     <div className="overview">
@@ -68,7 +69,7 @@ function usePlan(id: string, digest: string, profile: string, runbook: RunbookPa
   const me = useMe()
   return useQuery({
     queryKey: ['plan', id, digest, profile],
-    queryFn: ({ signal }) => previewOf({ ticket_id: `PLAN-${id}`, runbook_id: id, environment_profile: profile }, signal),
+    queryFn: ({ signal }) => previewOf({ ticket_id: `PLAN-${id}`, runbook_id: id, ...toRequestFields(profile) }, signal),
     enabled: isWanted && (me.can('operator') || me.can('admin')) && !needsValues(runbook),
     retry: false,
     staleTime: 60_000,

@@ -1,14 +1,14 @@
 import { useState } from 'react'
 import type { RunbookText } from '../api/shapes'
 import { PageView } from './PageView'
-import { partsOf, profilesOf } from './steps'
+import { partsOf, listEnvironments } from './steps'
 import { useCheck, useDraftPlan } from './useCheck'
 import { WouldRun } from './WouldRun'
 
 /** A runbook that is a page: the page, and beside it what would run. */
 export function PageTab({ id, text }: { id: string; text: RunbookText }) {
-  const profiles = profilesOf(partsOf(text))
-  const [profile, setProfile] = useState(profiles.at(-1) ?? 'dev-flex')
+  const profiles = listEnvironments(partsOf(text))
+  const [profile, setProfile] = useState(profiles.at(-1) ?? 'dev')
   const [at, setAt] = useState<number>()
   const check = useCheck(text.source)
   const plan = useDraftPlan(id, text.source, profile, true)

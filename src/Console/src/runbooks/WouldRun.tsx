@@ -5,8 +5,6 @@ import { Sheet } from '../executions/Sheet'
 import type { useDraftPlan } from './useCheck'
 import '../executions/sessions.css'
 
-export const allProfiles = ['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical']
-
 interface Props {
   plan: ReturnType<typeof useDraftPlan>
   profiles: readonly string[]
@@ -29,7 +27,7 @@ export function WouldRun({ plan, profiles, profile, onProfile, isValid, at, onGo
   return (
     <div className="stack would-run" aria-busy={plan.isFetching} ref={place}>
       <label className="row small muted">
-        Environment profile
+        Environment
         <select className="input narrow" value={profile} onChange={(e) => onProfile(e.target.value)}>
           {profiles.map((p) => (
             <option key={p}>{p}</option>

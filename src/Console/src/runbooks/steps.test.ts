@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { approvalOf, needsValues, phasesOf, profilesOf, type RunbookStep } from './steps'
+import { approvalOf, listEnvironments, needsValues, phasesOf, type RunbookStep } from './steps'
 
 const step = (change: Partial<RunbookStep> = {}): RunbookStep => ({ name: 'A', command: ['/bin/true'], blast_radius: 'low', ...change })
 
@@ -16,8 +16,8 @@ it('says who must agree wherever it runs', () => {
 })
 
 it('offers the environments that the runbook is for, the strictest first', () => {
-  expect(profilesOf({ title: 't' })).toEqual(['prod-standard', 'staging-standard', 'dev-flex'])
-  expect(profilesOf({ title: 't', environments: ['dev', 'staging'] })).toEqual(['staging-standard', 'dev-flex'])
+  expect(listEnvironments({ title: 't' })).toEqual(['prod', 'staging', 'dev'])
+  expect(listEnvironments({ title: 't', environments: ['dev', 'staging'] })).toEqual(['staging', 'dev'])
 })
 
 it('needs values for inputs that have no default', () => {

@@ -59,10 +59,10 @@ export function approvalOf(step: RunbookStep): string | null {
   return step.critical ? '1 approver' : null
 }
 
-/** Profiles of the environments where it may run, the strictest one first. */
-export function profilesOf(runbook: RunbookParts): string[] {
+/** The environments where it may run, the strictest one first. */
+export function listEnvironments(runbook: RunbookParts): string[] {
   const allowed = runbook.environments?.length ? runbook.environments : ['dev', 'staging', 'prod']
-  return ['prod-standard', 'staging-standard', 'dev-flex'].filter((profile) => allowed.some((e) => profile.startsWith(e)))
+  return ['prod', 'staging', 'dev'].filter((name) => allowed.includes(name))
 }
 
 /** Whether a plan can be made without asking anybody for values. */

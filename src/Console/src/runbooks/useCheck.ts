@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react'
 import { previewOf } from '../api/queries'
 import { asItIs, byExample, post } from '../api/request'
 import type { RunbookProblem } from '../api/shapes'
+import { toRequestFields } from '../executions/profiles'
 import { typeOf } from './page'
 
 interface Checked {
@@ -43,7 +44,7 @@ export function useCheck(text: string) {
 export const useDraftPlan = (id: string, text: string, profile: string, isWanted: boolean) =>
   useQuery({
     queryKey: ['draft-plan', text, profile],
-    queryFn: ({ signal }) => previewOf({ ticket_id: `PLAN-${id}`, environment_profile: profile, draft: text }, signal),
+    queryFn: ({ signal }) => previewOf({ ticket_id: `PLAN-${id}`, ...toRequestFields(profile), draft: text }, signal),
     enabled: isWanted,
     placeholderData: keepPreviousData,
     retry: false,

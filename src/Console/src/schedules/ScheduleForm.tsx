@@ -6,7 +6,7 @@ import type { Schedule } from '../api/wire'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { sentence } from '../design/states'
 import { Inputs, valuesOf } from '../executions/Inputs'
-import { listProfiles } from '../executions/profiles'
+import { listChoices, toChoice } from '../executions/profiles'
 import { RunbookChoice } from '../executions/RunbookChoice'
 import { Coming } from './Coming'
 import { bodyOf, fieldsOf, problemsOf, type ScheduleFields } from './fields'
@@ -53,11 +53,12 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
   const [previewed, setPreviewed] = useState<Problem>()
   const runbook = useRunbook(fields.runbook_id || undefined).data?.runbook
   const inputs = runbook?.inputs ?? []
-  const profiles = listProfiles(runbook?.environments)
+  const profiles = listChoices(runbook?.environments)
   // The API has a default profile only for a runbook with exactly one environment.
   const hasDefault = !runbook || runbook.environments?.length === 1
   const profile = fields.environment_profile || (hasDefault ? '' : profiles[0]!)
-  const choices = [...new Set([...(hasDefault ? [''] : []), ...profiles, profile])].map((p) => [p, p || 'Runbook default'] as const)
+  const choice = toChoice(profile, runbook?.environments)
+  const choices = [...new Set([...(hasDefault ? [''] : []), ...profiles, choice])].map((p) => [p, p || 'Runbook default'] as const)
   const body = bodyOf({ ...fields, environment_profile: profile }, inputs.length > 0 ? valuesOf(inputs, typed) : (schedule?.inputs ?? {}))
   const wrong = problemsOf(refused ?? previewed, fields)
   const set = (name: keyof ScheduleFields, value: string) => {
@@ -88,7 +89,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
         {!schedule && field({ name: 'name', label: 'Name', hint: 'Letters, digits, dots and hyphens' })}
         <RunbookChoice chosen={fields.runbook_id || undefined} onChoose={(id) => set('runbook_id', id ?? '')} />
         {wrong.at.runbook_id && fields.runbook_id && <span className="wrong">{wrong.at.runbook_id}</span>}
-        {fields.runbook_id && <Field label="Environment profile" choices={choices} value={profile} problem={wrong.at.environment_profile} onChange={(value) => set('environment_profile', value)} />}
+        {fields.runbook_id && <Field label="Environment" choices={choices} value={choice} problem={wrong.at.environment_profile} onChange={(value) => set('environment_profile', value)} />}
         <Inputs inputs={inputs} given={typed} onChange={setTyped} />
       </FormSection>
       <FormSection title="When to run it">

@@ -7,6 +7,7 @@ import type { Schedule, ScheduleRun } from '../api/wire'
 import { Visible } from '../design/Command'
 import { type Column, Table } from '../design/Table'
 import { Ago } from '../design/Time'
+import { formatProfile } from '../executions/profiles'
 import { Unstartable, useUnstartable } from '../runbooks/Retired'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
@@ -123,7 +124,7 @@ function Facts({ schedule }: { schedule: Schedule }) {
   const facts: [string, React.ReactNode][] = [
     ['Runbook', <><Link to="/runbooks/$id" params={{ id: schedule.runbook_id }}>{schedule.runbook_id}</Link> <Unstartable why={whyOf(schedule.runbook_id)} /></>],
     ['Inputs', inputs.length > 0 ? <span className="mono"><Visible>{inputs.map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`).join(', ')}</Visible></span> : null],
-    ['Environment', schedule.environment_profile ?? 'runbook default'],
+    ['Environment', schedule.environment_profile ? formatProfile(schedule.environment_profile) : 'runbook default'],
     ['Ticket', <UserText>{schedule.ticket_id}</UserText>],
     ['Reason', schedule.reason ? <UserText>{schedule.reason}</UserText> : null],
     ['Schedule', <span className="mono">{ruleOf(schedule)}</span>],

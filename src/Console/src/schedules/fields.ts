@@ -1,6 +1,7 @@
 import type { BodyOf, Problem } from '../api/request'
 import type { Schedule } from '../api/wire'
 import { type FormProblems, problemsOf as atFields } from '../design/problems'
+import { toRequestFields } from '../executions/profiles'
 
 /** A schedule as it is typed; its inputs stand beside it, for their names come from the runbook. */
 export interface ScheduleFields {
@@ -53,7 +54,7 @@ export function bodyOf(fields: ScheduleFields, inputs: Record<string, unknown>):
   return {
     runbook_id: fields.runbook_id.trim(),
     ticket_id: given(fields.ticket_id),
-    environment_profile: given(fields.environment_profile),
+    ...toRequestFields(fields.environment_profile),
     validation_mode: given(fields.validation_mode),
     reason: given(fields.reason),
     inputs,

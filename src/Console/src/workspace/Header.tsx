@@ -6,6 +6,7 @@ import { Chip, Environment, Mark } from '../design/Mark'
 import { blockedLook, lookOf, needsAnswer, runLook, workerLooks } from '../design/states'
 import { duration } from '../design/text'
 import { Ago } from '../design/Time'
+import { formatProfile } from '../executions/profiles'
 import { Actions } from './Actions'
 import { Asker } from './Asker'
 import { Cause } from './Cause'
@@ -55,7 +56,7 @@ export function Header({ session, stream, then, wait, comments, onError, onComme
         )}
       </div>
       <div className="facts-line">
-        <Environment name={session.environment} profile={session.environment_profile} />
+        <Environment name={session.environment} profile={formatProfile(session.environment_profile)} />
         <Link to="/runbooks/$id" params={{ id: session.runbook_id }} search={{ version: session.runbook_version }} className="title" title={`${session.runbook_id} v${session.runbook_version}`}>
           <UserText>{session.title ?? session.runbook_id}</UserText>
         </Link>

@@ -70,14 +70,18 @@ public sealed record StoredInvestigation(Investigation Investigation, int Versio
 {
     /// <summary>What users have entered in guided mode.</summary>
     public NotebookProgress Notebook { get; init; } = new();
+
+    /// <summary>The number of commands. Only <see cref="IInvestigationStore.FindOpenByTicketAsync"/> counts them.</summary>
+    public int CommandCount { get; init; }
 }
 
 /// <summary>Persists investigations. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
 public interface IInvestigationStore
 {
     /// <summary>Returns a page of investigations, newest first, without the text of their Markdown runbooks.</summary>
+    /// <param name="includesImplicit">Whether to include the investigations that have a generated ticket.</param>
     Task<Page<Investigation>> ListInvestigationsAsync(
-        TenantId tenant, string? ticket, bool? isOpen, int limit, string? cursor, CancellationToken cancellationToken);
+        TenantId tenant, string? ticket, bool? isOpen, bool includesImplicit, int limit, string? cursor, CancellationToken cancellationToken);
 
     /// <summary>Returns the investigation with this ID, or null if there is none.</summary>
     Task<StoredInvestigation?> FindByIdAsync(TenantId tenant, SessionId id, CancellationToken cancellationToken);

@@ -29,7 +29,7 @@ public sealed record PlanRequest
     /// <summary>Whether to plan a shadow run, in which everything happens as usual except that the steps do no work.</summary>
     [Id(6)] public bool Shadow { get; init; }
 
-    /// <summary>Whether the request named no profile, so the strictest profile of the runbook's only environment is used.</summary>
+    /// <summary>Whether the request named no profile, so the planner selects it from the environment.</summary>
     [Id(7)] public bool DerivesProfile { get; init; }
 
     /// <summary>The text of an unsaved runbook to plan instead of a stored one. Allowed only for previews.</summary>
@@ -51,6 +51,27 @@ public sealed record PlanRequest
 
     /// <summary>Whether to run only the steps that are proven to be read-only. Other steps appear in the plan as skipped.</summary>
     [Id(13)] public bool OnlyReads { get; init; }
+
+    /// <summary>With <see cref="DerivesProfile"/>, the environment to run in; null to use the runbook's only one.</summary>
+    [Id(30)] public TargetEnvironment? Environment { get; init; }
+
+    /// <summary>
+    /// If the runbook has several environments, those among which its hosts and clusters decide. Unset to infer nothing from them.
+    /// </summary>
+    [Id(31)] public ImmutableArray<TargetEnvironment> InferAmong { get; init; }
+
+    /// <summary>Whether Cavra generated the ticket. Only then can it have the reserved prefix.</summary>
+    [Id(32)] public bool IsTicketGenerated { get; init; }
+
+    /// <summary>Whether the run belongs to the requester's implicit investigation, whose ticket depends on the environment.</summary>
+    [Id(33)] public bool UsesImplicitInvestigation { get; init; }
+
+    /// <summary>Whether a prod-only runbook gets <c>prod-critical</c> under every preset, as a schedule without a profile expects.</summary>
+    [Id(34)] public bool KeepsCriticalDefault { get; init; }
+
+    /// <summary>Returns the request with the ticket that it has in the selected environment.</summary>
+    public PlanRequest WithTicketFor(TargetEnvironment environment) =>
+        UsesImplicitInvestigation ? this with { TicketId = GeneratedTicket.ForInvestigation(Actor.Subject, environment) } : this;
 }
 
 /// <summary>

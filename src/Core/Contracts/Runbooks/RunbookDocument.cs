@@ -45,6 +45,11 @@ public sealed record RunbookDocument(
 {
     /// <summary>The repository that this version was synced from; null if a user saved it.</summary>
     [Id(8)] public RunbookOrigin? Origin { get; init; }
+
+    /// <summary>
+    /// Whether this prod-only version was saved under a policy that gives it <c>prod-standard</c>. Other versions keep <c>prod-critical</c>.
+    /// </summary>
+    [Id(30), JsonIgnore] public bool AllowsStandardProfile { get; init; }
 }
 
 /// <summary>A request to save a runbook. <paramref name="RunbookId"/> comes from the URL path and must match the ID in the document.</summary>

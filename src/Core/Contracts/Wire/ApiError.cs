@@ -143,6 +143,7 @@ public sealed record ApiError
     public static readonly ApiError SchedulesFull = Declare("schedules_full", 422, "Schedule limit reached");
     public static readonly ApiError SecretInCommand = Declare("secret_in_command", 422, "The command contains a secret");
     public static readonly ApiError SourcesFull = Declare("sources_full", 422, "Repository limit reached");
+    public static readonly ApiError TicketRequired = Declare("ticket_required", 422, "A change needs a ticket");
     public static readonly ApiError UnknownCredential = Declare("unknown_credential", 422, "Credential not found");
     public static readonly ApiError ValidationModeNotAllowed = Declare("validation_mode_not_allowed", 422, "The approval mode is not allowed");
 

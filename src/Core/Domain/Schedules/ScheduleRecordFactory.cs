@@ -33,6 +33,7 @@ public static class ScheduleRecordFactory
         RunbookId = schedule.RunbookId,
         EnvironmentProfile = schedule.EnvironmentProfile ?? default,
         DerivesProfile = schedule.EnvironmentProfile is null,
+        KeepsCriticalDefault = true,
         ValidationMode = schedule.ValidationMode,
         InputsJson = schedule.Inputs.Json,
         OnlyReads = schedule.OnlyReads,

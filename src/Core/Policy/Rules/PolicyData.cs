@@ -194,6 +194,9 @@ public sealed class PolicyData
 
     internal ImmutableArray<EmergencyRule> Emergencies { get; init; } = [];
 
+    /// <summary>The IDs, or ID prefixes followed by <c>*</c>, of the runbooks that always use <c>prod-critical</c> in prod.</summary>
+    public ImmutableArray<string> CriticalRunbooks { get; internal init; } = [];
+
     /// <summary>Whether decisions depend on the requester, ticket or time.</summary>
     public bool HasRequirements => !Requirements.IsEmpty;
 

@@ -30,6 +30,7 @@ internal static class PolicyDataBinder
             Requirements = RequirementReader.Read(reader, problems, unsatisfiable),
             Emergencies = EmergencyRuleReader.Read(reader, problems, unsatisfiable),
             Warnings = unsatisfiable.ToSortedList(),
+            CriticalRunbooks = reader.GetStringList("critical_runbooks"),
             ReadAutoApprovalProfiles = BindProfiles(reader, "reading_asks_nobody"),
             BlastThresholds = root["blast_radius"] is RawMap bounds ? BindBlastThresholds(bounds, problems) : null,
         };

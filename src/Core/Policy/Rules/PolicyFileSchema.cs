@@ -102,6 +102,9 @@ internal static class PolicyFileSchema
         new FieldShape("trusted_folders", WordList, true),
         new FieldShape("shell_builtins", WordList, true),
         new FieldShape("denied_hosts", WordList),
+        new FieldShape("critical_runbooks", new ListShape("The runbooks that always use the prod-critical profile in prod. Default: none.",
+            new TextShape("A runbook ID, or the start of one followed by *.", 128, "^([A-Za-z0-9][A-Za-z0-9._-]*[*]?|[*])$",
+                "a runbook ID such as rb-failover, or a pattern such as rb-db-*"), 1, 500)),
         new FieldShape(
             "reading_asks_nobody",
             new ListShape(

@@ -16,7 +16,7 @@ internal static class PolicyPresetBinder
 
     // Any other field counts as loosening, so that a field of a later release is never accepted by accident.
     private static readonly string[] TighteningFields =
-        ["version", "preset", "settings", "credential_files", "denied_hosts", "rules", "requirements", "blast_radius"];
+        ["version", "preset", "settings", "credential_files", "denied_hosts", "rules", "requirements", "blast_radius", "critical_runbooks"];
 
     /// <summary>Returns the complete policy. A file without a preset is returned unchanged.</summary>
     /// <param name="own">The entries of the file itself.</param>
@@ -56,6 +56,7 @@ internal static class PolicyPresetBinder
             Requirements = own.Requirements,
             Emergencies = own.Emergencies,
             Warnings = own.Warnings,
+            CriticalRunbooks = own.CriticalRunbooks,
             ReadAutoApprovalProfiles = own.ReadAutoApprovalProfiles,
             BlastThresholds = thresholds,
         };

@@ -6,7 +6,11 @@ namespace Cavra.Actors.Runbooks.Hosts;
 /// <summary>The hosts that a selector matches, or the reason that selection failed.</summary>
 /// <param name="Hosts">The matching hosts, ordered by name. Empty if selection failed.</param>
 /// <param name="Problem">A user-facing error message, or null on success.</param>
-public sealed record HostSelection(ImmutableArray<InventoryHost> Hosts, string? Problem);
+public sealed record HostSelection(ImmutableArray<InventoryHost> Hosts, string? Problem)
+{
+    /// <summary>Whether the selector matches any hosts, even if they cannot be used.</summary>
+    public bool HasMatches { get; init; }
+}
 
 /// <summary>
 /// Resolves a host selector from a runbook or an input. A selector lists names (<c>web-1, web-2</c>, <c>web-*</c>, <c>all</c>) or labels
@@ -55,7 +59,9 @@ public static class HostSelector
         }
 
         var hosts = (nameParts.Count > 0 ? found.AsEnumerable() : scope.Hosts).Where(h => labels.TrueForAll(l => l.MatchesHost(h))).ToList();
-        return hosts.Count == 0 ? CreateFailure(scope.FormatUnmatchedLabelsError(labels)) : ValidateAndSortHosts(hosts, inventory);
+        return hosts.Count == 0
+            ? CreateFailure(scope.FormatUnmatchedLabelsError(labels))
+            : ValidateAndSortHosts(hosts, inventory) with { HasMatches = true };
     }
 
     /// <summary>Truncates user input and replaces its control characters so that it can be quoted in an error message.</summary>

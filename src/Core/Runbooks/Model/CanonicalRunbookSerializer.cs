@@ -51,6 +51,7 @@ public static class CanonicalRunbookSerializer
                 json.WriteString("service", match.Service);
             });
         json.WriteStringArray("environments", [.. runbook.Environments.Select(e => e.ToWireName())]);
+        json.WriteString("profile", runbook.NamesCriticalProfile ? "prod-critical" : null);
         json.WriteObjectArray("inputs", runbook.Inputs, WriteInputDeclaration);
         json.WriteObject("worker_requirements", runbook.WorkerRequirements, static (json, requirements) =>
         {

@@ -25,6 +25,9 @@ public sealed record Runbook
     /// <summary>The environments in which the runbook may run. Defaults to all environments.</summary>
     public required ImmutableArray<TargetEnvironment> Environments { get; init; }
 
+    /// <summary>Whether the runbook, or one that it uses, names the <c>prod-critical</c> profile for its runs in prod.</summary>
+    public bool NamesCriticalProfile { get; init; }
+
     /// <summary>The inputs that an operator supplies when starting a session.</summary>
     public ImmutableArray<InputDeclaration> Inputs { get; init; } = [];
 

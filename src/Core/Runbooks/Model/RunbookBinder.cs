@@ -27,6 +27,7 @@ internal static class RunbookBinder
             Tags = reader.GetStringList("tags"),
             Match = reader.GetMap("match") is { } match ? new RunbookMatch(match.GetString("ticket_prefix"), match.GetString("service")) : null,
             Environments = BindEnvironments(reader),
+            NamesCriticalProfile = reader.GetString("profile") is not null,
             Inputs = [.. reader.GetList("inputs").OfType<RawMap>().Select(BindInput)],
             Arguments = [.. reader.GetList("arguments").OfType<RawMap>().Select(BindInput)],
             Values = EnvironmentValue.ReadFromRunbook(reader),

@@ -1,3 +1,5 @@
+using Cavra.Actors.Sessions;
+
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
@@ -8,11 +10,11 @@ public static class TicketRunbookMatcher
 {
     /// <summary>
     /// Returns the runbooks whose rule matches the ticket. Callers must require exactly one result, because guessing between runbooks is
-    /// unsafe. The service is compared only if the ticket's service is known.
+    /// unsafe. The service is compared only if the ticket's service is known. A generated ticket matches nothing.
     /// </summary>
     public static IReadOnlyList<T> FindMatchingRunbooks<T>(
         IEnumerable<T> runbooks, Func<T, RunbookMatch?> getRule, string ticketId, string? service = null) =>
-        [.. runbooks.Where(r => getRule(r) is { } rule && MatchesTicket(rule, ticketId, service))];
+        GeneratedTicket.IsGenerated(ticketId) ? [] : [.. runbooks.Where(r => getRule(r) is { } rule && MatchesTicket(rule, ticketId, service))];
 
     private static bool MatchesTicket(RunbookMatch rule, string ticketId, string? service) =>
         (rule.TicketPrefix is null || ticketId.StartsWith(rule.TicketPrefix, StringComparison.Ordinal))

@@ -150,6 +150,7 @@ internal static class RunbookSchemaDefinition
             new ListShape("The environments that the runbook can run in. Default: all.",
                 new ChoiceShape(EnvironmentDescription, "dev", "staging", "prod"), 1, 3, Unique: true)
         ),
+        new FieldShape("profile", new ChoiceShape("Runs in prod always use this profile.", "prod-critical")) { MinFormatLevel = FormatLevel.Eighth },
         new FieldShape("inputs", new ListShape("The inputs that the operator provides when starting a run.", Input, 0, MaxInputs)),
         ValuesField,
         new FieldShape("worker_requirements", new ObjectShape("The requirements that a worker must meet.",

@@ -28,6 +28,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsedRunbookResolver usable
     /// <summary>Maps a step's path in the expanded runbook to its path in the source, and to its name if it came from a used runbook.</summary>
     private readonly Dictionary<string, (string Path, string? Used)> _sources = new(StringComparer.Ordinal);
     private WorkerRequirements _workerRequirements = outer.WorkerRequirements;
+    private bool _namesCriticalProfile = outer.NamesCriticalProfile;
     private int _lastPrefixNumber;
     private int _commandLength;
     private int _stepCount = outer.EnumerateAllSteps().Count(s => s.Step.Use is null);
@@ -46,6 +47,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsedRunbookResolver usable
             Values = [.. _values],
             Uses = [.. _uses],
             WorkerRequirements = _workerRequirements,
+            NamesCriticalProfile = _namesCriticalProfile,
             Outputs = [.. outer.Outputs.Select(o => o with { Value = _usedOutputs.ResolveText("outputs." + o.Name, o.Value) })],
         };
     }
@@ -115,6 +117,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsedRunbookResolver usable
     {
         var used = found.Runbook;
         MergeWorkerRequirements(path, used);
+        _namesCriticalProfile |= used.NamesCriticalProfile;
         var indirect = used.Uses.Select(u => u with { Through = u.Through.Insert(0, used.RunbookId) });
         foreach (var runbookUse in indirect.Prepend(new(used.RunbookId, found.Version, [])))
         {

@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
@@ -16,10 +17,16 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
 {
     private const string SelectSql = "SELECT version, investigation::text, notebook::text FROM investigations WHERE tenant_id = $1";
 
-    private const string SelectPageSql = """
+    private const string SelectOpenSql = """
+        SELECT version, investigation::text, notebook::text,
+            (SELECT count(*)::int FROM execution_sessions s WHERE s.tenant_id = $1 AND s.parent_id = i.investigation_id)
+        FROM investigations i WHERE tenant_id = $1 AND ticket_id = $2 AND is_open
+        """;
+
+    private const string SelectPageSql = $"""
         SELECT version, (investigation - 'page')::text, NULL::text FROM investigations
         WHERE tenant_id = $1 AND ($2::text IS NULL OR ticket_id = $2) AND ($3::boolean IS NULL OR is_open = $3)
-            AND ($4::bigint IS NULL OR investigation_id < $4)
+            AND ($4::bigint IS NULL OR investigation_id < $4) AND ($6 OR ticket_id NOT LIKE '{GeneratedTicket.Prefix}%')
         ORDER BY investigation_id DESC LIMIT $5
         """;
 
@@ -39,10 +46,10 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
     private readonly FencedWriter _write = new(database);
 
     public async Task<Page<Investigation>> ListInvestigationsAsync(
-        TenantId tenant, string? ticket, bool? isOpen, int limit, string? cursor, CancellationToken cancellationToken)
+        TenantId tenant, string? ticket, bool? isOpen, bool includesImplicit, int limit, string? cursor, CancellationToken cancellationToken)
     {
         var command = DatabaseExecutor.CreateCommand(
-            SelectPageSql, tenant.Value, ticket, isOpen, PageCursorCodec.DecodeNumberCursor(cursor), limit + 1);
+            SelectPageSql, tenant.Value, ticket, isOpen, PageCursorCodec.DecodeNumberCursor(cursor), limit + 1, includesImplicit);
         var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadInvestigation), cancellationToken);
         return PageCursorCodec.CreatePage(
             rows, limit, r => r.Investigation, r => PageCursorCodec.EncodeCursor(r.Investigation.InvestigationId.Value));
@@ -54,7 +61,7 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
 
     public Task<StoredInvestigation?> FindOpenByTicketAsync(TenantId tenant, string ticket, CancellationToken cancellationToken) =>
         QuerySingleOrDefaultAsync(
-            tenant, DatabaseExecutor.CreateCommand(SelectSql + " AND ticket_id = $2 AND is_open", tenant.Value, ticket), cancellationToken);
+            tenant, DatabaseExecutor.CreateCommand(SelectOpenSql, tenant.Value, ticket), cancellationToken);
 
     public async Task<IReadOnlyList<SessionId>> FindOpenIdsAsync(
         TenantId tenant, ImmutableArray<SessionId> ids, CancellationToken cancellationToken) =>
@@ -90,5 +97,6 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
         new(JsonSerializer.Deserialize<Investigation>(row.GetString(1), WireJson.Options)!, row.GetInt32(0))
         {
             Notebook = row.IsDBNull(2) ? new() : JsonSerializer.Deserialize<NotebookProgress>(row.GetString(2), WireJson.Options)!,
+            CommandCount = row.FieldCount > 3 ? row.GetInt32(3) : 0,
         };
 }

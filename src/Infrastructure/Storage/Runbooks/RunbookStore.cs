@@ -16,7 +16,8 @@ namespace Cavra.Actors.Storage.Runbooks;
 internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 {
     private const string SelectVersionsSql = """
-        SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text
+        SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text,
+            v.allows_standard_profile
         FROM runbook_versions v
         """;
 
@@ -31,8 +32,9 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 
     // The runbook's row is the fence, which keeps version numbers consecutive.
     private const string InsertVersionSql = """
-        INSERT INTO runbook_versions (tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by)
-        SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9 FROM head h
+        INSERT INTO runbook_versions (
+            tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, allows_standard_profile)
+        SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9, $11 FROM head h
         RETURNING 1
         """;
 
@@ -57,8 +59,8 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 
     private const string ApplySyncCtes = """
         , given AS (
-            SELECT * FROM unnest($2::text[], $3::int[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[])
-                AS g (id, version, digest, source, content_type, canonical, origin, folders)
+            SELECT * FROM unnest($2::text[], $3::int[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[], $15::boolean[])
+                AS g (id, version, digest, source, content_type, canonical, origin, folders, allows_standard_profile)
             WHERE EXISTS (SELECT FROM won)
         ), head AS (
             INSERT INTO runbooks AS r (tenant_id, runbook_id, newest_version, folders)
@@ -68,8 +70,10 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
                 retired_by = CASE WHEN r.runbook_id = ANY ($13) THEN NULL ELSE r.retired_by END,
                 retired_reason = CASE WHEN r.runbook_id = ANY ($13) THEN NULL ELSE r.retired_reason END
         ), added AS (
-            INSERT INTO runbook_versions (tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, origin)
-            SELECT $1, g.id, g.version, g.digest, g.source, g.content_type, g.canonical::json, $10, $11, g.origin::jsonb FROM given g
+            INSERT INTO runbook_versions (
+                tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, origin, allows_standard_profile)
+            SELECT $1, g.id, g.version, g.digest, g.source, g.content_type, g.canonical::json, $10, $11, g.origin::jsonb, g.allows_standard_profile
+            FROM given g
         ), gone AS (
             UPDATE runbooks SET retired_by = $11, retired_at = $10, retired_reason = $14
             WHERE tenant_id = $1 AND runbook_id = ANY ($12) AND EXISTS (SELECT FROM won)
@@ -148,7 +152,8 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
             document.CanonicalJson,
             document.CreatedAt.UtcDateTime,
             document.CreatedBy,
-            CanonicalRunbookSerializer.GetFolderDigests(document.CanonicalJson).ToArray()
+            CanonicalRunbookSerializer.GetFolderDigests(document.CanonicalJson).ToArray(),
+            document.AllowsStandardProfile
         );
         var nextParameter = command.Parameters.Count + 1;
         var (lockCte, acceptCte) = ProposalAcceptanceSqlBuilder.BuildAcceptanceCtes(acceptance, document, command.Parameters, ref nextParameter);
@@ -185,6 +190,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
                 SelectColumn(d => d.CanonicalJson), SelectColumn(d => JsonSerializer.Serialize(d.Origin, WireJson.Options)),
                 SelectColumn(d => JsonSerializer.Serialize(CanonicalRunbookSerializer.GetFolderDigests(d.CanonicalJson), WireJson.Options)),
                 retirement.At.UtcDateTime, retirement.By, retiredIds.ToArray(), restoredIds.ToArray(), retirement.Reason,
+                SelectColumn(d => d.AllowsStandardProfile),
             ],
             audit,
             extraCtes: ApplySyncCtes);
@@ -195,5 +201,6 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
         row.GetString(7))
     {
         Origin = row.GetStringOrNull(8) is { } origin ? JsonSerializer.Deserialize<RunbookOrigin>(origin, WireJson.Options) : null,
+        AllowsStandardProfile = row.GetBoolean(9),
     };
 }

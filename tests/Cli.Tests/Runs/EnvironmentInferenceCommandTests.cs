@@ -1,0 +1,118 @@
+using Cavra.Actors.Cli.Tests.StandIn;
+
+namespace Cavra.Actors.Cli.Tests.Runs;
+
+/// <summary>Tests what the CLI sends and advises when a ticket or an environment is omitted, also to servers of earlier releases.</summary>
+public sealed class EnvironmentInferenceCommandTests
+{
+    private const string Start = "POST /api/v1/executions";
+    private const string Commands = "POST /api/v1/commands";
+    private const string WrongHosts = """{"code":"hosts_invalid","detail":"Host web-1 belongs to prod, but this run is in dev."}""";
+    private const string TicketRequired = """{"code":"ticket_required","detail":"Step 1 needs a ticket. Specify one with 'ticket_id'."}""";
+
+    [Fact]
+    public async Task RunStart_ImpossibleInDev_AsksTheServerToInferWithoutTheDevTicket()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(Start, WrongHosts, 422)
+            .AddResponse(Start, ApiResponseSamples.BuildSession(), 201);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "start", "rb-x")).ShouldBe(0, cli.Error);
+
+        api.Requests.First().Body.ShouldContain("dev-flex");
+        api.Requests.Last().Body.ShouldBe("""{"runbook_id":"rb-x","infer_environment":true}""");
+    }
+
+    [Fact]
+    public async Task RunStart_OldServerCannotInfer_ReportsTheProblemInDev()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(Start, WrongHosts, 422)
+            .AddResponse(Start, """{"code":"validation_failed","errors":{"ticket_id":["is required"],"infer_environment":["is unknown"]}}""", 400);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "start", "rb-x")).ShouldBe(1);
+
+        cli.Error.ShouldContain("belongs to prod");
+        cli.Error.ShouldContain("--env prod");
+    }
+
+    [Theory]
+    [InlineData(TicketRequired, 422)]
+    [InlineData("""{"code":"validation_failed","errors":{"ticket_id":["is required"],"environment":["is unknown"]}}""", 400)]
+    public async Task RunStart_TicketRequired_PrintsTheCommandWithoutTheToken(string problem, int status)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(Start, problem, status);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "start", "rb-x", "--env", "prod", "--token=planted-value", "--reason", "a b")).ShouldBe(ExitCodes.Usage);
+
+        cli.Error.ShouldContain("cavra run start --ticket TICKET rb-x --env prod --reason 'a b'");
+        cli.Error.ShouldNotContain("planted-value");
+        cli.Error.ShouldNotContain("ticket_id");
+    }
+
+    [Fact]
+    public async Task Rerun_GeneratedTicket_IsNotRepeated()
+    {
+        var earlier = ApiResponseSamples.BuildSession().Replace("INC-1", "auto:0123456789ab", StringComparison.Ordinal);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions/7", earlier).AddResponse(Start, earlier, 201);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "rerun", "7")).ShouldBe(0, cli.Error);
+
+        api.GetSingleRequest("POST", "/api/v1/executions").Body.ShouldNotContain("ticket_id");
+    }
+
+    [Theory]
+    [InlineData(TicketRequired, 422, "cavra do --ticket TICKET --hosts web-1 -- touch 'a b'")]
+    [InlineData("""{"code":"environment_profile_not_derivable","environments":"staging, prod"}""", 422, "cavra do --env prod --hosts web-1 -- touch 'a b'")]
+    [InlineData("""{"code":"not_found"}""", 404, "cavra investigate TICKET")]
+    public async Task Do_NoInvestigation_LeavesItToTheServerAndPrintsTheFix(string problem, int status, string fix)
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""").AddResponse(Commands, problem, status);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--hosts", "web-1", "--", "touch", "a b")).ShouldNotBe(0);
+
+        cli.Error.ShouldContain(fix);
+        api.Requests.Count.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task RunbookValidate_LeavesTheProfileToTheServerAndNamesOnlyProdCritical()
+    {
+        const string Preview = "POST /api/v1/executions/preview";
+        const string NotAllowed = """{"problems":[{"code":"environment_not_allowed"}]}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/runbooks/validate", """{"valid":true}""")
+            .AddResponse(Preview, NotAllowed).AddResponse(Preview, NotAllowed)
+            .AddResponse(Preview, """{"environment_profile":"prod-critical","problems":[{"code":"policy_denied","detail":"No network."}]}""");
+        using var cli = new CliTestHarness(api);
+        var file = Path.Combine(Path.GetTempPath(), $"cavra-{Guid.NewGuid():N}.yaml");
+        await File.WriteAllTextAsync(file, "runbook_id: rb-x\ntitle: X\nenvironments: [prod]\nsteps: [{name: X, command: [uptime]}]\n");
+
+        var exitCode = await cli.RunAsync("runbook", "validate", file);
+        File.Delete(file);
+
+        exitCode.ShouldBe(0, cli.Error);
+        cli.Error.ShouldContain("prod-critical denied: No network.");
+        api.Requests.Last().Body.ShouldContain("\"environment\":\"prod\"");
+        api.Requests.Last().Body.ShouldNotContain("environment_profile");
+    }
+
+    [Fact]
+    public async Task ScheduleAdd_OldServer_SendsTheProfileInstead()
+    {
+        const string Route = "PUT /api/v1/schedules/nightly";
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse(Route, """{"code":"validation_failed","errors":{"environment":["is unknown"]}}""", 400)
+            .AddResponse(Route, """{"name":"nightly"}""", 201);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("schedule", "add", "nightly", "--runbook", "rb-x", "--every", "1h", "--env", "staging", "-o", "json")).ShouldBe(0, cli.Error);
+
+        api.Requests.First().Body.ShouldContain("\"environment\":\"staging\"");
+        api.Requests.Last().Body.ShouldContain("\"environment_profile\":\"staging-standard\"");
+        api.Requests.Last().Body.ShouldNotContain("\"environment\":");
+    }
+}
