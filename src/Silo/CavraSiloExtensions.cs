@@ -87,7 +87,7 @@ public static class CavraSiloExtensions
         services.AddHostedSingleton<ISubjectDirectory, SubjectDirectory>();
         services.AddRegistryDirectory(s => s.Credentials);
         services.AddSingleton<IHostKeyScanner, HostKeyScanner>();
-        services.AddHostInventory();
+        services.AddHostInventory().AddNotificationChannels();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
         services.AddEvidenceSigner(configuration);
         services.AddHostedSingleton<ICheckpointWriter, EvidenceCheckpointService>();
@@ -184,6 +184,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.BreakGlassReader);
         services.AddStore(s => s.Notifications);
         services.AddStore(s => s.NotificationLog);
+        services.AddStore(s => s.NotificationChannels);
         services.AddStore(s => s.CredentialLeases);
         services.AddStore(s => s.Counts);
         services.AddStore(s => s.PastSessions);

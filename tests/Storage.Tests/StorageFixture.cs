@@ -31,7 +31,7 @@ public sealed class StorageFixture : IAsyncLifetime
             options
                 ?? new()
                 {
-                    NotificationRoutes = new NotificationRoutingTable(ImmutableDictionary<string, ImmutableArray<string>>.Empty.Add("session.completed", ["ops", "pager"])),
+                    NotificationRoutes = new NotificationRoutingTable([new("ops", ["session.completed"]), new("pager", ["session.completed"])]),
                 },
             _ => null,
             time ?? TimeProvider.System,

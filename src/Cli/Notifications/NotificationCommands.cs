@@ -10,8 +10,12 @@ internal static class NotificationCommands
 {
     private const string CollectionPath = "/api/v1/notifications";
 
-    internal static Command Create(CliContext context) =>
-        new("notification", "List and resend notifications") { CreateListCommand(context), CreateResendCommand(context) };
+    internal static Command Create(CliContext context) => new("notification", "Manage notifications and their channels")
+    {
+        ChannelCommands.Create(context),
+        CreateListCommand(context),
+        CreateResendCommand(context),
+    };
 
     private static Command CreateListCommand(CliContext context)
     {
@@ -24,7 +28,7 @@ internal static class NotificationCommands
         state.AcceptOnlyFromAmong("dead", "pending", "delivered", "all");
         var connector = new Option<string?>("--connector")
         {
-            Description = "Show only notifications for this connector (a configured destination, such as Slack)",
+            Description = "Show only notifications for this channel",
             HelpName = "NAME",
         };
         var command = new Command(

@@ -74,6 +74,7 @@ internal static class NextStepCatalog
         ([WorkerHasSessions], r => [r.Suggest("To let its runs finish first", "worker drain", r.Arguments.FirstOrDefault("ID"), "--reason", "Removal")]),
         ([RetryPlanOutdated], r => [r.Suggest("To make a new plan", "assurance plan-retry")]),
         ([ClusterUpgrading], r => [r.Suggest("To see each server's release", "cluster status")]),
+        ([ChannelConfigured, ChannelsFull], r => [r.Suggest("To list the channels", "notification channel list")]),
         ([VersionConflict], r => [Replace(r)]),
         ([NotFound, AccountsFull, HooksFull, KubeClustersFull, SchedulesFull, SourcesFull, ConnectorNotTestable], r => [List(r, "To see what exists")]),
         ([ValidationFailed, BodyTooLarge, FileTooLarge, EnrollmentDisabled], r => [r.SuggestLocal("To see the options", r.Path, "--help")]),

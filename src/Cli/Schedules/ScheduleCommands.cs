@@ -28,11 +28,14 @@ internal static class ScheduleCommands
     internal static int PrintSchedule(ApiCommandContext call, JsonElement schedule) => call.Printer.PrintResponse(schedule, () =>
     {
         call.Printer.PrintFields(
+        [
             ("schedule", schedule.GetText("name")), ("runbook", schedule.GetText("runbook_id")),
             ("steps", schedule.GetText("only_reads") == "true" ? "read-only steps only" : ""), ("ticket", schedule.GetText("ticket_id")),
             ("dates", FormatRecurrence(schedule)), ("quiet", string.Join(", ", schedule.GetItems("quiet").Select(ApiJsonExtensions.ToDisplayString))),
             ("catch up", schedule.GetText("catch_up")), ("state", FormatState(schedule)),
-            ("owner", schedule.GetText("owner")), ("updated", $"{schedule.GetLocalTimeText("updated_at")} by {schedule.GetText("updated_by")}"));
+            ("owner", schedule.GetText("owner")), ("updated", $"{schedule.GetLocalTimeText("updated_at")} by {schedule.GetText("updated_by")}"),
+            .. ScheduleOutlookFormatter.FormatFields(schedule, call.Context.CommandName),
+        ]);
         PrintNextRunTimes(call, schedule);
     });
 

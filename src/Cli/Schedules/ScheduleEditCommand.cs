@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Schedules;
 /// <summary>Implements <c>cavra schedule edit</c>.</summary>
 internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleCommands.Resource)
 {
-    protected override string[] ReadOnlyFields => ["anchor", "paused", "owner", "refused_in_a_row", "last_run", "next"];
+    protected override string[] ReadOnlyFields => ["anchor", "paused", "owner", "refused_in_a_row", "last_run", "next", "outlook"];
 
     // The server keeps the stored cron_days if a request omits it.
     protected override string[] CompoundOptions => ["--cron-days"];

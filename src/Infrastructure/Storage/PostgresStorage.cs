@@ -13,6 +13,7 @@ using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Proposals;
@@ -233,6 +234,10 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     /// <summary>The notification outbox, as used by the sender.</summary>
     public INotificationStore Notifications { get; }
+
+    public IRegistryStore<NotificationChannel> NotificationChannels => new NotificationChannelStore(Database);
+
+    public NotificationRoutingTable NotificationRoutes => Database.NotificationRoutes;
 
     /// <summary>Lists and resends notifications for users.</summary>
     public INotificationLog NotificationLog { get; }

@@ -51,7 +51,7 @@ public sealed record StorageOptions
     public string? ClusterId { get; init; }
 
     /// <summary>Determines which providers receive notifications. Default: none.</summary>
-    public NotificationRoutingTable NotificationRoutes { get; init; } = NotificationRoutingTable.None;
+    public NotificationRoutingTable NotificationRoutes { get; init; } = new([]);
 
     /// <summary>An optional callback that is invoked after each change is committed. It must not block.</summary>
     public Action<TenantId, Change>? OnChanged { get; init; }

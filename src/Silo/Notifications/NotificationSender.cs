@@ -1,5 +1,9 @@
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
@@ -18,6 +22,9 @@ namespace Cavra.Actors.Silo.Notifications;
 internal sealed partial class NotificationSender(
     NotificationSettings settings,
     Func<INotificationStore> getStore,
+    NotificationChannelDirectory channels,
+    ChannelSettingsLoader channelSettings,
+    IGrainFactory grains,
     Func<IApprovalStore> getApprovals,
     Func<IApprovalReader> getApprovalReader,
     RunWaitChecker waits,
@@ -67,13 +74,14 @@ internal sealed partial class NotificationSender(
             var installation = await WaitForInstallationIdAsync(stoppingToken);
             await DeadLetterOrphansAsync();
             // If a provider kind is rate-limited, providers with the same URL post to the same channel and share one limit.
-            var channels = settings.SubscribedProviders.ToLookup(
+            var destinations = settings.SubscribedProviders.ToLookup(
                 c => GetMinSendInterval(c) > TimeSpan.Zero ? c.Url.AbsoluteUri : c.Name, StringComparer.Ordinal);
-            await Task.WhenAll(channels.SelectMany(channel =>
+            var sender = new SenderIdentity(baseUrl, installation);
+            await Task.WhenAll(destinations.SelectMany(providers =>
             {
-                var pace = new DeliveryRateLimiter(GetMinSendInterval(channel.First()), time);
-                return channel.Select(c => RunDeliveryLoopAsync(c, pace, new(baseUrl, installation), stoppingToken));
-            }));
+                var pace = new DeliveryRateLimiter(GetMinSendInterval(providers.First()), time);
+                return providers.Select(provider => RunDeliveryLoopAsync(CreateTarget(provider), pace, sender, stoppingToken));
+            }).Append(RunChannelLoopsAsync(sender, stoppingToken)));
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
@@ -82,6 +90,11 @@ internal sealed partial class NotificationSender(
     }
 
     private static TimeSpan GetMinSendInterval(NotificationProviderSettings provider) => provider.Provider.MinSendInterval;
+
+    private DeliveryTarget CreateTarget(NotificationProviderSettings provider) => new(
+        provider.Name, null, () => provider.Filter, provider.Provider.TracksIncidents,
+        NotificationClient.GetAttemptTimeout(isEmail: provider.Mail is not null, settings.Timeout),
+        _ => Task.FromResult<(NotificationProviderSettings?, DeliveryOutcome?)>((provider, null)));
 
     private async Task<string> WaitForInstallationIdAsync(CancellationToken cancellationToken)
     {
@@ -111,17 +124,13 @@ internal sealed partial class NotificationSender(
         }
     }
 
+    /// <summary>Delivers a target's notifications. The loop of a tenant's channel ends when it has nothing to do, and the others never end.</summary>
     private async Task RunDeliveryLoopAsync(
-        NotificationProviderSettings provider,
-        DeliveryRateLimiter pace,
-        SenderIdentity sender,
-        CancellationToken cancellationToken
-    )
+        DeliveryTarget target, DeliveryRateLimiter pace, SenderIdentity sender, CancellationToken cancellationToken)
     {
-        var kind = provider.Provider;
         // The claim must outlast the attempt and the recording of its result. If this server dies, its notifications become due again when
         // the claim expires.
-        var claimDuration = NotificationClient.GetAttemptTimeout(provider, settings.Timeout) + TimeSpan.FromSeconds(5);
+        var claimDuration = target.AttemptTimeout + TimeSpan.FromSeconds(5);
         var inFlight = new HashSet<Task>();
         while (true)
         {
@@ -129,11 +138,14 @@ internal sealed partial class NotificationSender(
             {
                 var freeSlots = pace.AcquirePermits(settings.MaxConcurrency - inFlight.Count);
                 var now = time.GetUtcNow();
-                var due = freeSlots > 0 ? await getStore().ClaimDueNotificationsAsync(provider.Name, freeSlots, now, now + claimDuration) : [];
+                var due = freeSlots > 0
+                    ? await getStore().ClaimDueNotificationsAsync(target.Queue, target.Tenant, freeSlots, now, now + claimDuration)
+                    : [];
                 if (freeSlots > 0) pace.RecordSent(due.Count);
                 foreach (var notification in due)
-                    inFlight.Add(DeliverNotificationAsync(provider, kind, pace, sender, notification, cancellationToken));
-                if (due.Count == 0 && inFlight.Count == 0) await Task.Delay(PollInterval, time, cancellationToken);
+                    inFlight.Add(DeliverNotificationAsync(target, pace, sender, notification, cancellationToken));
+                if (inFlight.Count == 0 && target.Tenant is not null) return;
+                if (inFlight.Count == 0) await Task.Delay(PollInterval, time, cancellationToken);
                 else if (inFlight.Count >= settings.MaxConcurrency) await Task.WhenAny(inFlight);
                 else await Task.WhenAny([.. inFlight, Task.Delay(PollInterval, time, cancellationToken)]);
                 inFlight.RemoveWhere(t => t.IsCompleted);
@@ -147,15 +159,19 @@ internal sealed partial class NotificationSender(
     }
 
     private async Task DeliverNotificationAsync(
-        NotificationProviderSettings provider, INotificationProvider kind, DeliveryRateLimiter pace, SenderIdentity sender,
-        DueNotification notification,
-            CancellationToken cancellationToken)
+        DeliveryTarget target, DeliveryRateLimiter pace, SenderIdentity sender, DueNotification notification, CancellationToken cancellationToken)
     {
         try
         {
-            if (await PrepareNotificationAsync(kind, notification, cancellationToken) is not { } prepared) return;
-            var outcome = await AttemptDeliveryAsync(provider, kind, sender, prepared, cancellationToken);
-            await RecordOutcomeAsync(provider, pace, notification, outcome);
+            if (await PrepareNotificationAsync(target, notification, cancellationToken) is not { } prepared)
+            {
+                // Nothing was sent, so the next notification need not wait for the rate limit.
+                pace.RecordSent(0);
+                return;
+            }
+
+            var (provider, failure) = await target.LoadSettingsAsync(cancellationToken);
+            await RecordOutcomeAsync(pace, notification, failure ?? await AttemptDeliveryAsync(provider!, sender, prepared, cancellationToken));
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -164,16 +180,31 @@ internal sealed partial class NotificationSender(
         catch (Exception e)
         {
             // The result was not recorded, so the notification becomes due again when its claim expires.
-            LogResultNotRecorded(e, notification.Id, provider.Name);
+            LogResultNotRecorded(e, notification.Id, target.Queue);
         }
     }
 
-    /// <summary>Returns the notification to send, or null if it was dropped or postponed because the run does not need a person now.</summary>
-    private async Task<DueNotification?> PrepareNotificationAsync(
-        INotificationProvider kind, DueNotification notification, CancellationToken cancellationToken)
+    /// <summary>Applies the parts of a filter that depend on the runbook, which were not known when the notification was queued.</summary>
+    private async Task<bool> MatchesCatalogAsync(NotificationFilter filter, DueNotification notification)
     {
+        var subject = NotificationSubject.FromPayload(notification.PayloadJson);
+        if (!NotificationSubscription.NeedsCatalog(filter, subject)) return true;
+        var runbook = await grains.FindRunbookSummaryAsync(notification.Tenant, subject.RunbookId!);
+        return NotificationSubscription.MatchesCatalog(filter, subject, runbook);
+    }
+
+    /// <summary>Returns the notification to send, or null if the filter excludes it or the run does not need a person now.</summary>
+    private async Task<DueNotification?> PrepareNotificationAsync(
+        DeliveryTarget target, DueNotification notification, CancellationToken cancellationToken)
+    {
+        if (!await MatchesCatalogAsync(target.GetFilter(), notification))
+        {
+            await getStore().DiscardAsync(notification);
+            return null;
+        }
+
         var isQueuedRun = notification.EventType == NotificationEventTypes.SessionQueued;
-        if (await waits.IsOutdatedAsync(notification, kind.TracksIncidents, cancellationToken))
+        if (await waits.IsOutdatedAsync(notification, target.TracksIncidents, cancellationToken))
         {
             await (isQueuedRun ? getStore().DiscardAsync(notification) : getStore().MarkDeliveredAsync(notification, null, time.GetUtcNow()));
             return null;
@@ -186,12 +217,7 @@ internal sealed partial class NotificationSender(
     }
 
     private async Task<DeliveryOutcome> AttemptDeliveryAsync(
-        NotificationProviderSettings provider,
-        INotificationProvider kind,
-        SenderIdentity sender,
-        DueNotification notification,
-        CancellationToken cancellationToken
-    )
+        NotificationProviderSettings provider, SenderIdentity sender, DueNotification notification, CancellationToken cancellationToken)
     {
         using var payload = JsonDocument.Parse(notification.PayloadJson);
         var path = payload.RootElement.TryGetProperty("link", out var linkElement) ? linkElement.GetString() : "/";
@@ -203,18 +229,17 @@ internal sealed partial class NotificationSender(
                 ? await ApprovalDetailsLoader.LoadDetailsAsync(getApprovals(), getApprovalReader(), payload.RootElement, time.GetUtcNow())
                 : null,
         };
-        return kind.BuildRequest(provider, redactor.RedactNotice(notice)) is { } request
+        return provider.Provider.BuildRequest(provider, redactor.RedactNotice(notice)) is { } request
             ? await client.DeliverAsync(provider, request, cancellationToken, isRetry: notification.Attempt > 1, progress: notification.Progress)
             : new DeliveryOutcome(true, null, null, MayRetry: false);
     }
 
-    private async Task RecordOutcomeAsync(
-        NotificationProviderSettings provider, DeliveryRateLimiter pace, DueNotification notification, DeliveryOutcome outcome)
+    private async Task RecordOutcomeAsync(DeliveryRateLimiter pace, DueNotification notification, DeliveryOutcome outcome)
     {
         var now = time.GetUtcNow();
         if (outcome.Success)
         {
-            if (outcome.Error is { } remark) LogPartiallyDelivered(notification.Id, provider.Name, remark);
+            if (outcome.Error is { } remark) LogPartiallyDelivered(notification.Id, notification.Connector, remark);
             pace.CountUnthrottledAttempts(notification.Id, notification.Attempt, isFinished: true);
             await getStore().MarkDeliveredAsync(notification, outcome.Status, now, outcome.Error);
             return;
@@ -229,7 +254,7 @@ internal sealed partial class NotificationSender(
 
         if (outcome.IsDeferred && now - notification.CreatedAt < MaxNotificationAge)
         {
-            LogAttemptFailed(notification.Id, provider.Name, notification.Attempt, outcome.Error);
+            LogAttemptFailed(notification.Id, notification.Connector, notification.Attempt, outcome.Error);
             await getStore().MarkFailedAsync(
                 notification, outcome.Status, outcome.Error ?? "failed", now + GetDeferralDelay(notification.Attempt), now, outcome.Progress);
             return;
@@ -242,9 +267,17 @@ internal sealed partial class NotificationSender(
             : now + CalculateRetryDelay(attempts, settings.InitialRetryDelay, outcome.RetryAfter, Random.Shared.NextDouble());
         await getStore().MarkFailedAsync(notification, outcome.Status, outcome.Error ?? "failed", nextAttemptAt, now, outcome.Progress);
         if (isLastAttempt) pace.CountUnthrottledAttempts(notification.Id, notification.Attempt, isFinished: true);
-        if (isLastAttempt) LogDeadLettered(notification.Id, notification.EventType, provider.Name, attempts, outcome.Error);
-        else LogAttemptFailed(notification.Id, provider.Name, attempts, outcome.Error);
+        if (isLastAttempt) LogDeadLettered(notification.Id, notification.EventType, notification.Connector, attempts, outcome.Error);
+        else LogAttemptFailed(notification.Id, notification.Connector, attempts, outcome.Error);
     }
+
+    /// <summary>A provider from the configuration file, or a tenant's channel.</summary>
+    /// <param name="Queue">The name in the outbox.</param>
+    /// <param name="Tenant">The tenant that added the channel, or null for a configured provider.</param>
+    /// <param name="LoadSettingsAsync">Returns the settings for an attempt, or else the outcome to record.</param>
+    private sealed record DeliveryTarget(
+        string Queue, TenantId? Tenant, Func<NotificationFilter> GetFilter, bool TracksIncidents, TimeSpan AttemptTimeout,
+        Func<CancellationToken, Task<(NotificationProviderSettings? Settings, DeliveryOutcome? Failure)>> LoadSettingsAsync);
 
     /// <summary>Identifies the sending installation in a notification: the console's base URL and the installation ID.</summary>
     private sealed record SenderIdentity(string BaseUrl, string InstallationId);
@@ -272,4 +305,7 @@ internal sealed partial class NotificationSender(
 
     [LoggerMessage(2305, LogLevel.Warning, "Notification {Id} to {Connector} was delivered, but {Remark}")]
     private partial void LogPartiallyDelivered(long id, string connector, string remark);
+
+    [LoggerMessage(2306, LogLevel.Warning, "Delivery to the channel {Channel} stopped unexpectedly, and will start again")]
+    private partial void LogChannelLoopFailed(Exception error, string channel);
 }

@@ -1,9 +1,13 @@
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Silo.Registries;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -12,11 +16,16 @@ namespace Cavra.Actors.Silo.Notifications;
 
 internal static class NotificationServiceExtensions
 {
+    /// <summary>Adds the tenants' channels. Call this before adding the grains, so that their first events are routed to the channels.</summary>
+    public static IServiceCollection AddNotificationChannels(this IServiceCollection services) => services
+        .AddHostedSingleton<INotificationChannelDirectory, NotificationChannelDirectory>()
+        .AddSingleton<ChannelSecretStore>()
+        .AddSingleton<NotificationChannelEditor>();
+
     /// <summary>Adds the services that render notifications.</summary>
     public static IServiceCollection AddNotifications(this IServiceCollection services, NotificationSettings settings)
     {
         services.TryAddSingleton(RedactionRules.BuiltIn);
-        services.AddSingleton(ConnectorDescriber.DescribeAll(settings));
         return services.AddSingleton(new PublicUrlProvider(settings.PublicUrl)).AddSingleton<NoticeRedactor>();
     }
 
@@ -26,6 +35,9 @@ internal static class NotificationServiceExtensions
         .AddHostedService(s => new NotificationSender(
             settings,
             s.GetRequiredService<INotificationStore>,
+            s.GetRequiredService<NotificationChannelDirectory>(),
+            new ChannelSettingsLoader(s.GetRequiredService<IRegistryStore<NotificationChannel>>, s.GetRequiredService<ChannelSecretStore>),
+            s.GetRequiredService<IGrainFactory>(),
             s.GetRequiredService<IApprovalStore>,
             s.GetRequiredService<IApprovalReader>,
             new RunWaitChecker(s.GetRequiredService<ISessionReader>, s.GetRequiredService<IGrainFactory>()),

@@ -39,13 +39,8 @@ public sealed record NotificationSettings
     /// <summary>The enabled providers that subscribe to at least one event type.</summary>
     public IEnumerable<NotificationProviderSettings> SubscribedProviders => Providers.Where(c => c.Enabled && !c.Events.IsEmpty);
 
-    /// <summary>Builds the map from each event type to the providers that subscribe to it.</summary>
-    public NotificationRoutingTable BuildRouting() =>
-        new(NotificationEventTypes.All.ToImmutableDictionary(
-            e => e, e => SubscribedProviders.Where(c => c.Events.Contains(e)).Select(c => c.Name).ToImmutableArray()))
-        {
-            IncidentTrackers = [.. SubscribedProviders.Where(c => c.Provider.TracksIncidents).Select(c => c.Name)],
-        };
+    /// <summary>Builds the routing table for the configured providers.</summary>
+    public NotificationRoutingTable BuildRouting() => new([.. SubscribedProviders.Select(p => ConnectorDescriber.Describe(p).Subscription)]);
 
     /// <summary>Reads and validates the notification settings.</summary>
     /// <exception cref="SettingException">A setting is invalid.</exception>

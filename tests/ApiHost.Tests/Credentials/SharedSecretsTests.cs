@@ -1,9 +1,12 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Keys;
+using Cavra.Actors.Testing.Receivers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
@@ -49,6 +52,30 @@ public sealed class SharedSecretsTests : IDisposable
 
         response.Status.ShouldBe(200, response.Text);
         Encoding.UTF8.GetString(response["leases"][0].GetProperty("value").GetBytesFromBase64()).ShouldBe(Secret);
+    }
+
+    [Fact]
+    public async Task Channel_AddedOnOtherServerAndRekeyed_ReceivesNotifications()
+    {
+        await using var receiver = await NotificationProviderStandIn.StartAsync();
+        var key = CreateKeyFile("one");
+        var settings = CreateClusterSettings(key);
+        settings["CONNECTORS:ALLOW_PRIVATE"] = receiver.Target;
+        await using var first = await TestApiServer.StartAsync(settings);
+        await using var second = await TestApiServer.StartAsync(settings, _ => first.OwnerConnectionString);
+        var (onFirst, onSecond) = (new TestTenant(first, "demo"), new TestTenant(second, "demo"));
+        (await onFirst.Admin.PutAsync("/api/v1/notification-channels/ops", new { url = receiver.Address })).Status.ShouldBe(201);
+        await File.AppendAllTextAsync(key, await File.ReadAllTextAsync(CreateKeyFile("two")));
+        var newKeyId = (await onFirst.Admin.PostAsync("/api/v1/admin/rekey", new { }))["key_id"].GetString();
+        (await first.QueryScalarAsync("SELECT key_id FROM sealed_values WHERE kind = 'notification_channel'")).ShouldBe(newKeyId);
+        var directory = second.Api.Services.GetRequiredService<INotificationChannelDirectory>();
+        await new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(50)).UntilAsync(() => Task.FromResult(directory.Version > 0));
+        await first.Api.DisposeAsync();
+
+        var proposal = new { runbook_id = "rb-a", source = "runbook_id: rb-a\ntitle: A\nsteps:\n  - {name: A, command: [uptime]}\n", reason = "new" };
+        (await onSecond.Operator.PostAsync("/api/v1/runbook-proposals", proposal)).Status.ShouldBe(201);
+
+        (await receiver.WaitForRequestAsync(TestApiServer.WaitTimeout)).Json.GetProperty("event").GetString().ShouldBe("proposal.opened");
     }
 
     [Fact]

@@ -20,16 +20,20 @@ public sealed class NotificationServerFixture : IAsyncLifetime
     /// <summary>A receiver whose responses the tests script.</summary>
     internal NotificationProviderStandIn FlakyReceiver { get; private set; } = null!;
 
+    /// <summary>A receiver with scripted responses that no configured provider sends to.</summary>
+    internal NotificationProviderStandIn ChannelReceiver { get; private set; } = null!;
+
     public async ValueTask InitializeAsync()
     {
         Receiver = await NotificationProviderStandIn.StartAsync();
         FlakyReceiver = await NotificationProviderStandIn.StartAsync();
+        ChannelReceiver = await NotificationProviderStandIn.StartAsync();
         _unlistedReceiver = await NotificationProviderStandIn.StartAsync();
         Environment.SetEnvironmentVariable("CAVRA_TEST_PD_KEY", new string('r', 32));
         Environment.SetEnvironmentVariable("CAVRA_TEST_HOOK_SECRET", "hook-secret");
         _host = await TestApiServer.StartAsync(new Dictionary<string, string?>
         {
-            ["Connectors:ALLOW_PRIVATE"] = $"{Receiver.Target},{FlakyReceiver.Target}",
+            ["Connectors:ALLOW_PRIVATE"] = $"{Receiver.Target},{FlakyReceiver.Target},{ChannelReceiver.Target}",
             ["Connectors:BACKOFF"] = "20ms",
             ["Connectors:TIMEOUT"] = "2s",
             ["Connectors:ATTEMPTS"] = "3",
@@ -55,6 +59,10 @@ public sealed class NotificationServerFixture : IAsyncLifetime
             ["Connectors:inner:type"] = "webhook",
             ["Connectors:inner:url"] = _unlistedReceiver.Address + "/inner",
             ["Connectors:inner:events:0"] = "session.failed",
+            ["Connectors:prod-file:type"] = "webhook",
+            ["Connectors:prod-file:url"] = Receiver.Address + "/prod-file",
+            ["Connectors:prod-file:events:0"] = "session.failed",
+            ["Connectors:prod-file:environments:0"] = "prod",
             ["APPROVALS:SLA:DEV"] = "2s",
             ["QUESTIONS:REMIND_AFTER"] = "4s,1h",
         });
@@ -65,6 +73,7 @@ public sealed class NotificationServerFixture : IAsyncLifetime
         await _host!.DisposeAsync();
         await Receiver.DisposeAsync();
         await FlakyReceiver.DisposeAsync();
+        await ChannelReceiver.DisposeAsync();
         await _unlistedReceiver!.DisposeAsync();
     }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.ConsoleTests.Pages;
 using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Schedules;
@@ -25,9 +26,12 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
         await dialog.GetByText("does not match any date").WaitForAsync();
         await dialog.GetByLabel("Cron expression").FillAsync("30 4 1 1 *");
         await dialog.Locator(".dates li").Filter(new() { HasText = "-01-01 04:30:00" }).First.WaitForAsync();
+        await dialog.GetByText("Runs start in dev without approval.").WaitForAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
 
         await page.GetByRole(AriaRole.Heading, new() { Name = "counting" }).WaitForAsync();
+        await page.GetByText("Nobody is notified if a run fails.").WaitForAsync();
+        await PageQualityChecker.SaveScreenshotAsync(page, "console-schedule");
         await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
         await dialog.GetByLabel("Reason").FillAsync("nothing to count");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();

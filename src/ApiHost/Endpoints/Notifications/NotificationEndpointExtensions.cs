@@ -7,6 +7,6 @@ internal static class NotificationEndpointExtensions
     public static void MapNotificationEndpoints(this IEndpointRouteBuilder routes)
     {
         routes.GetOrCreateEndpoints<NotificationEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<NotificationConnectorEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<NotificationChannelEndpoints>().Map(routes);
     }
 }

@@ -18,6 +18,9 @@ internal sealed record SchedulePreview
     /// The reasons why a run would be rejected if it started now. Empty if the run could start or if no runbook is specified.
     /// </summary>
     public required ImmutableArray<ScheduleProblem> Problems { get; init; }
+
+    /// <summary>Where a run would start now, whether it would wait for approval, and who would be notified. Null without a runbook.</summary>
+    public ScheduleOutlook? Outlook { get; init; }
 }
 
 /// <summary>A reason why a scheduled run would be rejected.</summary>

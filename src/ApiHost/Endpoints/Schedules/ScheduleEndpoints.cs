@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
@@ -21,10 +22,12 @@ namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 /// </summary>
 internal sealed class ScheduleEndpoints(
     IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, IClusterFormat format, EnvironmentAuthorizer scope,
-    WallClock clock)
+    WallClock clock, INotificationChannelDirectory channels)
 {
     private const int UpcomingRunCount = 10;
     private const int MaxReasonLength = 1000;
+
+    private readonly ScheduleOutlookBuilder _outlooks = new(grains, channels);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -113,7 +116,7 @@ internal sealed class ScheduleEndpoints(
         if (await reader.FindByNameAsync(tenant, GetScheduleName(context), context.RequestAborted) is not { } schedule)
             await NamedResourceHelper.WriteNotFoundAsync(context, "schedule");
         else if (!await RejectIfOutOfScopeAsync(context, schedule))
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, WithNextRunTimes(tenant, schedule, UpcomingRunCount));
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await WithDetailsAsync(context, schedule));
     }
 
     private async Task GetScheduleHistoryAsync(HttpContext context)
@@ -149,6 +152,9 @@ internal sealed class ScheduleEndpoints(
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         var next = times!.GetUpcomingStarts(now, UpcomingRunCount);
         var preview = new SchedulePreview { Next = next, Quiet = times.CountQuietOccurrences(now, next[^1].At), Problems = problems };
+        if (schedule.RunbookId.Length > 0)
+            preview = preview with { Outlook = await _outlooks.BuildAsync(actor.Tenant, schedule with { Owner = actor.Person }) };
+
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, preview);
     }
 
@@ -240,11 +246,17 @@ internal sealed class ScheduleEndpoints(
         await WriteScheduleResponseAsync(context, await GetScheduleGrain(context).ResumeAsync(author.Actor, author.TraceId, author.ExpectedVersion));
     }
 
-    private Task WriteScheduleResponseAsync(HttpContext context, ScheduleReply reply) => reply.Refusal is { } refusal
+    private async Task WriteScheduleResponseAsync(HttpContext context, ScheduleReply reply) => await (reply.Refusal is { } refusal
         ? ProblemResponseWriter.WriteAsync(context, refusal)
         : ApiResponseWriter.WriteJsonAsync(
-            context, reply.IsNew ? StatusCodes.Status201Created : StatusCodes.Status200OK,
-            WithNextRunTimes(AuthenticatedCaller.FromContext(context).Actor.Tenant, reply.Schedule!, UpcomingRunCount));
+            context, reply.IsNew ? StatusCodes.Status201Created : StatusCodes.Status200OK, await WithDetailsAsync(context, reply.Schedule!)));
+
+    private async Task<Schedule> WithDetailsAsync(HttpContext context, Schedule schedule)
+    {
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        var outlook = HttpMethods.IsDelete(context.Request.Method) ? null : await _outlooks.BuildAsync(tenant, schedule);
+        return WithNextRunTimes(tenant, schedule, UpcomingRunCount) with { Outlook = outlook };
+    }
 
     private Schedule WithNextRunTimes(TenantId tenant, Schedule schedule, int count) => schedule with
     {

@@ -12,7 +12,8 @@ export const credentials: Credential[] = [...new Map(hosts.map((host) => [`${hos
 export const listCredentialUses = (id: string): CredentialReference[] => hosts.filter((host) => host.key_credential === id).map(({ name }) => ({ kind: 'host', name }))
 
 export const connectors: NotificationConnectorView[] = [
-  { name: 'chat', type: 'slack', host: 'hooks.slack.com', enabled: true, events: ['approval.requested', 'session.failed'], untestable_reason: null, pending: 0, failed: 0, last_delivered_at: null },
+  { name: 'chat', type: 'slack', host: 'hooks.slack.com', enabled: true, configured: false, events: ['approval.requested', 'session.failed'], default_events: false,
+    environments: ['prod'], runbooks: [], owners: [], untestable_reason: null, pending: 0, failed: 0, last_delivered_at: null, version: 1, warnings: [] },
 ]
 
 export const onCall: OnCallNow[] = [{ schedule: 'payments', people: ['anna'], until: ago(-3 * day), read_at: ago(0) }]

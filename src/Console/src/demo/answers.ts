@@ -164,7 +164,7 @@ const lists: Record<string, (query: Query) => Answer> = {
   'runbook-catalog': (q) => ({ json: buildCatalog(findRunbooks(q).filter((r) => fits(r.owner, q.get('owner')))) }),
   credentials: (q) => page(credentials, q),
   'host-results': (q) => page([], q),
-  'notification-connectors': (q) => page(connectors, q),
+  'notification-channels': (q) => page(connectors, q),
   notifications: (q) => page([], q),
   'on-call': (q) => page(onCall, q),
   retention: () => ({ json: retention }),

@@ -1,18 +1,17 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { get, post } from '../api/request'
+import { useState } from 'react'
+import { get, post, remove } from '../api/request'
 import { useMe } from '../api/session'
 import type { NotificationConnectorView } from '../api/wire'
-import { Command } from '../design/Command'
 import { Chip, Note, Wrong } from '../design/Mark'
 import { Panel } from '../design/Panel'
+import { count } from '../design/text'
 import { Ago } from '../design/Time'
 import { NoticeChoices } from '../following/NotifyMe'
 import { confirm } from '../shell/confirm'
+import { ChannelForm } from './ChannelForm'
 import { Deliveries } from './Deliveries'
-
-const example = `{"Connectors": {
-  "chat": {"type": "slack", "url_env": "SLACK_WEBHOOK_URL", "events": ["approval.requested", "session.failed"]}}}`
 
 const testEffects: Record<string, string> = {
   pagerduty: 'This opens a PagerDuty incident and may page the on-call engineer. Resolve the incident in PagerDuty afterward.',
@@ -20,7 +19,7 @@ const testEffects: Record<string, string> = {
   servicenow: 'This creates a ServiceNow incident.',
 }
 
-/** Shows whether notifications reach people: the configured connectors, their deliveries, and this browser's own notifications. */
+/** Shows whether notifications reach people: the channels, their deliveries, and this browser's own notifications. */
 export function NotificationsPage() {
   const isAdmin = useMe().can('admin')
   return (
@@ -28,7 +27,7 @@ export function NotificationsPage() {
       <h1>Notifications</h1>
       {isAdmin ? (
         <>
-          <Connectors />
+          <Channels />
           <Deliveries />
         </>
       ) : (
@@ -43,33 +42,53 @@ export function NotificationsPage() {
   )
 }
 
-function Connectors() {
+function Channels() {
+  const [isAdding, setAdding] = useState(false)
+  const [warnings, setWarnings] = useState<readonly string[]>([])
   const { data, error } = useQuery({
-    queryKey: ['notifications', 'connectors'],
-    queryFn: ({ signal }) => get('/api/v1/notification-connectors', { signal }),
+    queryKey: ['notifications', 'channels'],
+    queryFn: ({ signal }) => get('/api/v1/notification-channels', { signal }),
     // Delivery results produce no change notification.
-    refetchInterval: ({ state }) => (state.data?.items.some((connector) => connector.pending > 0) ? 2000 : 30_000),
+    refetchInterval: ({ state }) => (state.data?.items.some((channel) => channel.pending > 0) ? 2000 : 30_000),
   })
   return (
-    <Panel title="Connectors" tools={<span className="small muted">Defined in the server’s configuration file</span>}>
+    <Panel title="Channels" tools={<button type="button" className="button small primary" onClick={() => setAdding(true)}>Add channel</button>}>
       <Wrong className="inside">{error?.message}</Wrong>
       {data?.items.length === 0 && (
-        <div className="inside stack">
+        <div className="inside">
           <Note tone="wait" icon="waiting">
-            No connectors are configured, so approvers see requests only in the CLI and on the <Link to="/approvals">Approvals</Link> page.
+            There are no channels, so nobody is told when a run fails, and approvers see requests only in the CLI and on the <Link to="/approvals">Approvals</Link> page.
           </Note>
-          <p>To send notifications through Slack, Teams, PagerDuty, email or a webhook, add a connector to the server’s configuration file and restart the server:</p>
-          <Command command={example} />
         </div>
       )}
-      <ul className="item-list">{data?.items.map((connector) => <Connector key={connector.name} connector={connector} />)}</ul>
+      {warnings.length > 0 && (
+        <div className="inside">
+          <Note tone="wait" icon="waiting">{warnings.join(' ')}</Note>
+        </div>
+      )}
+      <ul className="item-list">{data?.items.map((channel) => <Channel key={`${channel.name} ${channel.configured}`} channel={channel} />)}</ul>
+      {isAdding && (
+        <ChannelForm
+          onClose={() => setAdding(false)}
+          onDone={(saved) => {
+            setWarnings(saved.warnings)
+            setAdding(false)
+          }}
+        />
+      )}
     </Panel>
   )
 }
 
-function Connector({ connector }: { connector: NotificationConnectorView }) {
+function describeScope({ default_events: hasDefaultEvents, events, environments, runbooks, owners }: NotificationConnectorView) {
+  const sends = hasDefaultEvents ? 'Events that need a person, and failures' : events.length > 6 ? `${events.length} event types` : events.join(', ')
+  const filters = [['in', environments], ['for', runbooks], ['owned by', owners]] as const
+  return [sends, ...filters.filter(([, values]) => values.length > 0).map(([label, values]) => `${label} ${values.join(', ')}`)].join(' · ')
+}
+
+function Channel({ channel }: { channel: NotificationConnectorView }) {
   const queries = useQueryClient()
-  const { name, type, host, events, failed, pending, untestable_reason: untestable } = connector
+  const { name, type, host, failed, pending, untestable_reason: untestable } = channel
   const confirmTest = () =>
     confirm({
       title: `Send a test notification to ${name}?`,
@@ -77,22 +96,40 @@ function Connector({ connector }: { connector: NotificationConnectorView }) {
       verb: 'Send test',
       needsReason: false,
       run: async () => {
-        await post('/api/v1/notification-connectors/{id}/test', { params: { path: { id: name } }, body: {} })
+        await post('/api/v1/notification-channels/{id}/test', { params: { path: { id: name } }, body: {} })
         await queries.invalidateQueries({ queryKey: ['notifications'] })
+      },
+    })
+  const confirmRemoval = () =>
+    confirm({
+      title: `Remove ${name}?`,
+      effect: `The channel and its secrets are deleted.${pending > 0 ? ` ${count(pending, 'undelivered notification')} will be marked as failed.` : ''}`,
+      verb: 'Remove',
+      danger: true,
+      needsReason: false,
+      run: async () => {
+        await remove('/api/v1/notification-channels/{id}', { params: { path: { id: name } } })
+        await queries.invalidateQueries({ queryKey: ['notifications'] })
+        void queries.invalidateQueries({ queryKey: ['schedule'] })
       },
     })
   return (
     <li data-connector={name}>
       <div className="item-text">
-        <strong>{name}</strong> <span className="muted">{type}, {host}</span>
-        <div className="small muted">{untestable ?? (events.length > 6 ? `${events.length} event types` : events.join(', '))}</div>
+        <strong>{name}</strong> <span className="muted">{type}, {host}{channel.configured && ', from the configuration file'}</span>
+        <div className="small muted">{untestable ?? describeScope(channel)}</div>
       </div>
       {failed > 0 && <Chip tone="bad" icon="failed">{failed} failed</Chip>}
       {pending > 0 && <Chip tone="wait" icon="queued">{pending} pending</Chip>}
-      <span className="small faint">{connector.last_delivered_at ? <>Last delivered <Ago at={connector.last_delivered_at} /></> : failed > 0 ? 'No recent successful deliveries' : 'No recent deliveries'}</span>
+      <span className="small faint">{channel.last_delivered_at ? <>Last delivered <Ago at={channel.last_delivered_at} /></> : failed > 0 ? 'No recent successful deliveries' : 'No recent deliveries'}</span>
       {!untestable && (
         <button type="button" className="button small" onClick={confirmTest}>
           Send test
+        </button>
+      )}
+      {!channel.configured && (
+        <button type="button" className="button small danger" onClick={confirmRemoval}>
+          Remove
         </button>
       )}
     </li>

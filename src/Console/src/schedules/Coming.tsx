@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'react'
 import { type BodyOf, post, Problem } from '../api/request'
 import type { SchedulePreview } from '../api/wire'
-import { Note } from '../design/Mark'
 import { count } from '../design/text'
+import { Outlook } from './Outlook'
 
 const dateFields = ['name', 'cron', 'cron_days', 'every', 'time_zone', 'quiet', 'jitter']
 
@@ -45,11 +45,7 @@ export function Coming({ name, body, onProblem }: { name: string; body: BodyOf<'
         </ol>
       )}
       {preview && preview.quiet > 0 && <p className="muted small">{count(preview.quiet, 'other run')} in this period will be skipped because of quiet hours.</p>}
-      {preview?.problems.map((p) => (
-        <Note key={p.code} tone="wait" icon="waiting">
-          A run started now would be denied: {p.detail}
-        </Note>
-      ))}
+      {preview?.outlook && <Outlook outlook={preview.outlook} />}
     </div>
   )
 }

@@ -12,6 +12,7 @@ import { Unstartable, useUnstartable } from '../runbooks/Retired'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
 import { UserText } from '../workspace/UserText'
+import { Outlook } from './Outlook'
 import { Result, ruleOf, Standing } from './results'
 import { ScheduleForm } from './ScheduleForm'
 
@@ -41,6 +42,7 @@ export function SchedulePage({ name }: { name: string }) {
             <section className="panel" aria-labelledby="next-dates">
               <div className="inside stack">
                 <h2 id="next-dates">Next runs</h2>
+                {schedule.outlook && <Outlook outlook={schedule.outlook} canLeave />}
                 <Dates schedule={schedule} />
               </div>
             </section>
@@ -124,7 +126,7 @@ function Facts({ schedule }: { schedule: Schedule }) {
   const facts: [string, React.ReactNode][] = [
     ['Runbook', <><Link to="/runbooks/$id" params={{ id: schedule.runbook_id }}>{schedule.runbook_id}</Link> <Unstartable why={whyOf(schedule.runbook_id)} /></>],
     ['Inputs', inputs.length > 0 ? <span className="mono"><Visible>{inputs.map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`).join(', ')}</Visible></span> : null],
-    ['Environment', schedule.environment_profile ? formatProfile(schedule.environment_profile) : 'runbook default'],
+    ['Environment', schedule.environment_profile ? formatProfile(schedule.environment_profile) : (schedule.outlook?.environment ?? 'runbook default')],
     ['Ticket', <UserText>{schedule.ticket_id}</UserText>],
     ['Reason', schedule.reason ? <UserText>{schedule.reason}</UserText> : null],
     ['Schedule', <span className="mono">{ruleOf(schedule)}</span>],

@@ -41,6 +41,8 @@ public interface INotificationLog
 }
 
 /// <summary>The state of a tenant's notifications to one connector.</summary>
+/// <param name="Connector">The connector's name in the outbox.</param>
+/// <param name="Pending">The number of undelivered notifications, without reminders that are not due yet.</param>
 public sealed record DeliveryCounts(string Connector, int Pending, int Failed, DateTimeOffset? LastDeliveredAt);
 
 /// <summary>A notification sent to one provider.</summary>

@@ -93,6 +93,9 @@ public sealed record Schedule : IVersioned
     /// </summary>
     [Id(23)] public ImmutableArray<ScheduleDate> Next { get; init; } = [];
 
+    /// <summary>Where a run would start now, whether it would wait for approval, and who would be notified. Absent in lists.</summary>
+    [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ScheduleOutlook? Outlook { get; init; }
+
     /// <summary>
     /// How to interpret a cron expression that restricts both the day of month and the day of week. Null if the expression does not
     /// restrict both, or to use <see cref="CronDays.Both"/> as earlier releases did.

@@ -59,6 +59,7 @@ public sealed record ApiError
     public static readonly ApiError ChangesHeldTargets = Declare("changes_held_targets", 409,
         "The change affects a target that is locked by the paused run");
     public static readonly ApiError ChannelClosed = Declare("channel_closed", 409, "The worker's connection is closed");
+    public static readonly ApiError ChannelConfigured = Declare("channel_configured", 409, "The channel is defined in the configuration file");
     public static readonly ApiError ClusterUpgrading = Declare("cluster_upgrading", 409, "Cluster upgrade in progress");
     public static readonly ApiError CommandsRunning = Declare("commands_running", 409, "Commands are still running in the investigation");
     public static readonly ApiError ConditionInvalid = Declare("condition_invalid", 409, "A step's condition cannot be evaluated");
@@ -116,6 +117,7 @@ public sealed record ApiError
     public static readonly ApiError RangeNotSatisfiable = Declare("range_not_satisfiable", 416, "Range not satisfiable");
 
     public static readonly ApiError AccountsFull = Declare("accounts_full", 422, "Service account limit reached");
+    public static readonly ApiError ChannelsFull = Declare("channels_full", 422, "Notification channel limit reached");
     public static readonly ApiError ConditionTooCostly = Declare("condition_too_costly", 422, "A condition is too expensive to evaluate");
     public static readonly ApiError CredentialScope = Declare("credential_scope", 422, "The credential has no value for this environment");
     public static readonly ApiError EmergencyRefused = Declare("emergency_refused", 422, "Emergency change not allowed");

@@ -10,6 +10,7 @@ using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
@@ -100,6 +101,7 @@ public static class WireJson
 [JsonSerializable(typeof(Hook))]
 [JsonSerializable(typeof(HookDelivery))]
 [JsonSerializable(typeof(RoutedAlert))]
+[JsonSerializable(typeof(NotificationChannel))]
 [JsonSerializable(typeof(RunbookSource))]
 [JsonSerializable(typeof(RunbookOrigin))]
 [JsonSerializable(typeof(Schedule))]

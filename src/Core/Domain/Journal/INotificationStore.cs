@@ -9,7 +9,12 @@ public interface INotificationStore
     /// Claims up to <paramref name="limit"/> due notifications of a provider, exclusively until <paramref name="claimedUntil"/>. If the sender
     /// crashes, they become due again at that time.
     /// </summary>
-    Task<IReadOnlyList<DueNotification>> ClaimDueNotificationsAsync(string provider, int limit, DateTimeOffset now, DateTimeOffset claimedUntil);
+    /// <param name="tenant">The tenant that added the channel, or null for a provider that all tenants share.</param>
+    Task<IReadOnlyList<DueNotification>> ClaimDueNotificationsAsync(
+        string provider, TenantId? tenant, int limit, DateTimeOffset now, DateTimeOffset claimedUntil);
+
+    /// <summary>Returns the tenants' channels that have due notifications, including channels that were removed.</summary>
+    Task<IReadOnlyList<ChannelQueue>> ListDueChannelsAsync(DateTimeOffset now);
 
     /// <summary>Records a successful delivery.</summary>
     /// <param name="warning">A warning about the delivery, or null.</param>
@@ -30,9 +35,12 @@ public interface INotificationStore
     /// <summary>Returns the unique ID that all servers of this installation share.</summary>
     Task<string> GetInstallationIdAsync();
 
-    /// <summary>Dead-letters the pending notifications of providers that are no longer configured, and returns their count.</summary>
+    /// <summary>Dead-letters the pending notifications of providers that left the configuration file, and returns their count.</summary>
     Task<int> DeadLetterOrphansAsync(IReadOnlyCollection<string> providers, DateTimeOffset now);
 }
+
+/// <summary>Identifies the notifications for a channel that a tenant added.</summary>
+public sealed record ChannelQueue(TenantId Tenant, string Name);
 
 /// <summary>A notification claimed by a sender. Its ID is stable across retries and restarts.</summary>
 public sealed record DueNotification(

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Wire;
 
@@ -106,6 +107,8 @@ internal static class ScheduleNotificationBuilder
             ["schedule"] = stored.Schedule.Name,
             ["runbook_id"] = stored.Schedule.RunbookId,
         };
+        if (stored.Schedule.EnvironmentProfile is { } profile)
+            payload["environment"] = EnvironmentProfileCatalog.GetRules(profile).Environment.ToWireName();
         foreach (var (name, value) in fields) payload[name] = value?.DeepClone();
         payload["at"] = WireTimeFormatter.FormatTimestamp(at);
         payload["link"] = $"/schedules?name={stored.Schedule.Name}";

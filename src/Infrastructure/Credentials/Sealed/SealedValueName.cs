@@ -45,6 +45,9 @@ public static class SealedValueKinds
     /// <summary>A credential's value.</summary>
     public const string Credential = "credential";
 
+    /// <summary>The URL, credentials and other settings of a notification channel.</summary>
+    public const string NotificationChannel = "notification_channel";
+
     /// <summary>A key that signs evidence.</summary>
     public const string EvidenceKey = "evidence_key";
 

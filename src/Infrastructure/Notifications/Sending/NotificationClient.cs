@@ -42,8 +42,7 @@ public sealed class NotificationClient : IDisposable
     }
 
     /// <summary>Returns the default timeout for one delivery attempt. Email has its own, longer timeout.</summary>
-    public static TimeSpan GetAttemptTimeout(NotificationProviderSettings settings, TimeSpan timeout) =>
-        settings.Mail is null ? timeout : SmtpMailSender.AttemptTimeout;
+    public static TimeSpan GetAttemptTimeout(bool isEmail, TimeSpan timeout) => isEmail ? SmtpMailSender.AttemptTimeout : timeout;
 
     /// <summary>Makes one delivery attempt.</summary>
     /// <param name="timeout">The timeout for this attempt. Applies only if it is shorter than the client's timeout.</param>
@@ -59,7 +58,7 @@ public sealed class NotificationClient : IDisposable
     )
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var maxTimeout = timeout is null ? GetAttemptTimeout(settings, _timeout) : _timeout;
+        var maxTimeout = timeout is null ? GetAttemptTimeout(isEmail: settings.Mail is not null, _timeout) : _timeout;
         var attemptTimeout = timeout < maxTimeout ? timeout.Value : maxTimeout;
         timeoutSource.CancelAfter(attemptTimeout);
         try

@@ -1,5 +1,7 @@
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Replies;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Notifications.Settings;
@@ -47,7 +49,7 @@ public static class NotificationConfigReader
             : throw new NotificationSettingException("Connectors", $"has {providers.Count} connectors; the maximum is {MaxProviders}");
     }
 
-    private static NotificationProviderSettings ReadProvider(
+    internal static NotificationProviderSettings ReadProvider(
         IConfigurationSection section, ImmutableArray<string> allEvents, Func<string, string?> getVariable)
     {
         foreach (var child in section.GetChildren())
@@ -86,6 +88,7 @@ public static class NotificationConfigReader
             IssueType = section["issue_type"] is { Length: > 0 } issue ? issue.Trim() : "Task",
             Mail = mail,
             Events = ReadEventTypes(section, assurance, allEvents, provider),
+            Filter = ReadFilter(section),
             PostsReplies = replies,
             ProvidesChangeRecords = ReadChangesFlag(section, type, replies),
             ChangeWindowFields = ReadChangeWindowFields(section, type),
@@ -97,6 +100,23 @@ public static class NotificationConfigReader
         return provider.FindMissingSetting(settings) is { } field
             ? throw CreateSettingException(section, field, $"is required for {type}")
             : settings;
+    }
+
+    private static NotificationFilter ReadFilter(IConfigurationSection section)
+    {
+        ImmutableArray<string> ReadValues(string field) => section[field] is { Length: > 0 } single
+            ? [.. single.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)]
+            : ReadStringList(section, field);
+        TargetEnvironment ParseEnvironment(string name) => WireNames<TargetEnvironment>.TryParse(name, out var environment)
+            ? environment
+            : throw CreateSettingException(
+                section, "environments", $"has the unknown value '{name}'. Valid values: {WireNames<TargetEnvironment>.All}");
+        return new()
+        {
+            Environments = [.. ReadValues("environments").Select(ParseEnvironment)],
+            Runbooks = ReadValues("runbooks"),
+            Owners = ReadValues("owners"),
+        };
     }
 
     private static bool ReadChangesFlag(IConfigurationSection section, string type, bool replies) =>
@@ -154,9 +174,9 @@ public static class NotificationConfigReader
         if (fields.All(IsMissing)) return null;
         if (Array.Find(fields, IsMissing) is { } missing) throw CreateSettingException(
             section, missing, $"is required: {string.Join(", ", fields)} must be set together");
-        if (!Uri.TryCreate(section["token_url"], UriKind.Absolute, out var url) || url.Scheme is not "https" && !url.IsLoopback)
-            throw CreateSettingException(
-            section, "token_url", "must be an https URL");
+        if (!Uri.TryCreate(section["token_url"], UriKind.Absolute, out var url)
+            || url is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
+            throw CreateSettingException(section, "token_url", "must be an https URL");
         var scope = section["scope"] is { Length: > 0 } configuredScope ? configuredScope.Trim() : provider.DefaultScope
             ?? throw CreateSettingException(section, "scope", "is required: specify the OAuth scope of the token");
         return new ClientCredentials(url, id!, ReadSecret(section, "client_secret_env", getVariable)!, scope);

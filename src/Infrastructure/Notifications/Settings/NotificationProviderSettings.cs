@@ -54,6 +54,11 @@ public sealed record NotificationProviderSettings
     /// <summary>The event types to send. If empty, no events are sent.</summary>
     public ImmutableArray<string> Events { get; init; } = [];
 
+    public NotificationFilter Filter { get; init; } = NotificationFilter.None;
+
+    /// <summary>The host name that notifications are sent to. Unlike the URL, it is safe to show.</summary>
+    public string Host => Mail?.Host ?? Url.Host;
+
     /// <summary>Whether the provider posts updates to a run's existing ticket or incident instead of creating new items.</summary>
     public bool PostsReplies { get; init; }
 

@@ -51,7 +51,7 @@ internal sealed class FencedWriter(DatabaseExecutor database)
         var now = audit.Count > 0 ? audit[0].At : TimeProvider.System.GetUtcNow();
         foreach (var notice in outbox ?? [])
         {
-            foreach (var provider in database.NotificationRoutes.GetProviderNames(notice)) outboxRows.Add((0, notice, provider, now));
+            foreach (var provider in database.NotificationRoutes.GetQueues(new(tenant), notice)) outboxRows.Add((0, notice, provider, now));
         }
 
         command.CommandText = $"""

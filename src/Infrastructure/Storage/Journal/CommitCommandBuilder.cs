@@ -56,7 +56,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         foreach (var entry in commit.Audit) Audit.Add((session, entry));
         foreach (var notice in commit.Outbox)
         {
-            foreach (var provider in routing.GetProviderNames(notice))
+            foreach (var provider in routing.GetQueues(commit.Tenant, notice))
                 Notifications.Add((session, notice, provider, notice.DueAt ?? commit.Row.UpdatedAt));
         }
     }

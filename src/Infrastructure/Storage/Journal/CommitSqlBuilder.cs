@@ -165,7 +165,7 @@ internal static class CommitSqlBuilder
     private static string BuildCommitSql(CommitRowKinds parts)
     {
         var nextParameter = 1;
-        var rows = new CommitCommandBuilder(NotificationRoutingTable.None);
+        var rows = new CommitCommandBuilder(new NotificationRoutingTable([]));
         var creates = parts.HasFlag(CommitRowKinds.Creates);
         var text = new StringBuilder("WITH ");
         if (parts.HasFlag(CommitRowKinds.IdempotencyKeys))

@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
@@ -19,7 +20,7 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
 
     private const string SelectPageSql = $"""
         SELECT {Columns} FROM outbox
-        WHERE tenant_id = $1 AND outbox_id < $2 AND ($3::text IS NULL OR connector = $3) AND ($4 = 'all'
+        WHERE tenant_id = $1 AND outbox_id < $2 AND ($3::text IS NULL OR connector IN ($3, '{NotificationChannel.QueuePrefix}' || $3)) AND ($4 = 'all'
             OR ($4 = 'pending' AND delivered_at IS NULL AND dead_at IS NULL) OR ($4 = 'delivered' AND delivered_at IS NOT NULL) OR ($4 = 'dead' AND dead_at IS NOT NULL))
         ORDER BY outbox_id DESC LIMIT $5
         """;
@@ -38,7 +39,7 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
         """;
 
     private const string CountSql = """
-        SELECT connector, (count(*) FILTER (WHERE delivered_at IS NULL AND dead_at IS NULL))::int, count(dead_at)::int, max(delivered_at)
+        SELECT connector, (count(*) FILTER (WHERE delivered_at IS NULL AND dead_at IS NULL AND created_at <= $2))::int, count(dead_at)::int, max(delivered_at)
         FROM outbox WHERE tenant_id = $1 GROUP BY connector
         """;
 
@@ -80,7 +81,7 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
 
     public async Task<IReadOnlyList<DeliveryCounts>> CountDeliveriesAsync(TenantId tenant, CancellationToken cancellationToken) =>
         await database.QueryAsTenantAsync(
-            tenant, DatabaseExecutor.CreateCommand(CountSql, tenant.Value),
+            tenant, DatabaseExecutor.CreateCommand(CountSql, tenant.Value, time.GetUtcNow().UtcDateTime),
             DatabaseExecutor.CreateListReader(r => new DeliveryCounts(r.GetString(0), r.GetInt32(1), r.GetInt32(2), r.GetTimestampOrNull(3))),
             cancellationToken);
 
@@ -101,7 +102,7 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
         return new()
         {
             NotificationId = reader.GetInt64(0),
-            Connector = reader.GetString(1),
+            Connector = reader.GetString(1).Replace(NotificationChannel.QueuePrefix, "", StringComparison.Ordinal),
             Event = reader.GetString(2),
             State = deliveredAt is not null ? "delivered" : deadAt is not null ? "dead" : "pending",
             Attempts = reader.GetInt32(3),

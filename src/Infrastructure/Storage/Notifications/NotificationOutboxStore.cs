@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 using Npgsql;
@@ -17,10 +18,16 @@ internal sealed class NotificationOutboxStore(DatabaseExecutor database) : INoti
         FROM (
             SELECT outbox_id FROM outbox
             WHERE connector = $1 AND delivered_at IS NULL AND dead_at IS NULL AND next_attempt_at <= $2
+                AND ($5::text IS NULL OR tenant_id = $5)
             ORDER BY next_attempt_at, outbox_id LIMIT $3 FOR UPDATE SKIP LOCKED
         ) due
         WHERE o.outbox_id = due.outbox_id
         RETURNING o.outbox_id, o.tenant_id, o.event_type, o.payload, o.attempts, o.created_at, o.progress
+        """;
+
+    private const string SelectDueChannelsSql = $"""
+        SELECT DISTINCT tenant_id, connector FROM outbox
+        WHERE delivered_at IS NULL AND dead_at IS NULL AND next_attempt_at <= $1 AND starts_with(connector, '{NotificationChannel.QueuePrefix}')
         """;
 
     private const string MarkDeliveredSql = """
@@ -42,16 +49,16 @@ internal sealed class NotificationOutboxStore(DatabaseExecutor database) : INoti
 
     private const string DiscardSql = "DELETE FROM outbox WHERE outbox_id = $1 AND attempts = $2 AND delivered_at IS NULL";
 
-    private const string DeadLetterOrphansSql = """
+    private const string DeadLetterOrphansSql = $"""
         UPDATE outbox SET dead_at = $2, last_error = 'no connector of this name is configured any more'
-        WHERE delivered_at IS NULL AND dead_at IS NULL AND connector <> ALL ($1)
+        WHERE delivered_at IS NULL AND dead_at IS NULL AND connector <> ALL ($1) AND NOT starts_with(connector, '{NotificationChannel.QueuePrefix}')
         """;
 
     public async Task<IReadOnlyList<DueNotification>> ClaimDueNotificationsAsync(
-        string provider, int limit, DateTimeOffset now, DateTimeOffset claimedUntil)
+        string provider, TenantId? tenant, int limit, DateTimeOffset now, DateTimeOffset claimedUntil)
     {
         var due = await database.ExecuteOnceAsync(
-            DatabaseExecutor.CreateCommand(ClaimDueSql, provider, now.UtcDateTime, limit, claimedUntil.UtcDateTime),
+            DatabaseExecutor.CreateCommand(ClaimDueSql, provider, now.UtcDateTime, limit, claimedUntil.UtcDateTime, tenant?.Value),
             DatabaseExecutor.CreateListReader(r => new DueNotification(
                 r.GetInt64(0), new TenantId(r.GetString(1)), provider, r.GetString(2), r.GetString(3), r.GetInt32(4), new(r.GetDateTime(5)))
             {
@@ -59,6 +66,10 @@ internal sealed class NotificationOutboxStore(DatabaseExecutor database) : INoti
             }));
         return [.. due.OrderBy(d => d.Id)];
     }
+
+    public Task<IReadOnlyList<ChannelQueue>> ListDueChannelsAsync(DateTimeOffset now) => database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand(SelectDueChannelsSql, now.UtcDateTime),
+        DatabaseExecutor.CreateListReader(r => new ChannelQueue(new(r.GetString(0)), r.GetString(1)[NotificationChannel.QueuePrefix.Length..])));
 
     public Task MarkDeliveredAsync(DueNotification notification, int? status, DateTimeOffset deliveredAt, string? warning = null) =>
         database.ExecuteBatchAsync(

@@ -1,28 +1,24 @@
+using System.Collections.Frozen;
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Notifications;
+using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Storage.Notifications;
 
 /// <summary>
-/// Maps event types to the notification providers that subscribe to them. One outbox row is written per subscriber, so events without
-/// subscribers cost nothing.
+/// Finds the channels that receive a notification. One outbox row is written per channel, so events without subscribers cost nothing.
 /// </summary>
-public sealed class NotificationRoutingTable(ImmutableDictionary<string, ImmutableArray<string>> providersByEvent)
+/// <param name="configured">The channels from the configuration file, which receive the notifications of every tenant.</param>
+public sealed class NotificationRoutingTable(ImmutableArray<NotificationSubscription> configured)
 {
-    /// <summary>A routing table without any subscribers.</summary>
-    public static NotificationRoutingTable None { get; } = new(ImmutableDictionary<string, ImmutableArray<string>>.Empty);
+    private FrozenDictionary<TenantId, ImmutableArray<NotificationSubscription>> _byTenant =
+        FrozenDictionary<TenantId, ImmutableArray<NotificationSubscription>>.Empty;
 
-    /// <summary>The names of the providers that keep an incident open until it is resolved.</summary>
-    public ImmutableArray<string> IncidentTrackers { get; init; } = [];
+    /// <summary>Replaces the channels that tenants have added.</summary>
+    public void SetTenantChannels(FrozenDictionary<TenantId, ImmutableArray<NotificationSubscription>> byTenant) =>
+        Volatile.Write(ref _byTenant, byTenant);
 
-    /// <summary>Returns the names of the providers that receive a notification, each once.</summary>
-    public ImmutableArray<string> GetProviderNames(OutboxRow row)
-    {
-        var names = GetSubscribers(row.EventType);
-        if (row.AlsoSentAs is { } other) names = [.. names.Union(GetSubscribers(other), StringComparer.Ordinal)];
-        if (row.Resolves.IsEmpty) return names;
-        var trackers = IncidentTrackers.Where(name => row.Resolves.Any(type => GetSubscribers(type).Contains(name, StringComparer.Ordinal)));
-        return [.. names.Union(trackers, StringComparer.Ordinal)];
-    }
-
-    private ImmutableArray<string> GetSubscribers(string eventType) => providersByEvent.TryGetValue(eventType, out var names) ? names : [];
+    /// <summary>Returns the outbox names of the channels that receive a notification.</summary>
+    public IEnumerable<string> GetQueues(TenantId tenant, OutboxRow row) =>
+        configured.Concat(Volatile.Read(ref _byTenant).GetValueOrDefault(tenant, [])).Where(s => s.ShouldQueue(row)).Select(s => s.Queue);
 }

@@ -1,0 +1,53 @@
+using Cavra.Actors.Application.Notifications;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Notifications;
+using Cavra.Actors.Domain.Schedules;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Schedules;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
+
+/// <summary>Predicts a schedule's next run from the plan that it would use and the channels that its events would be routed to.</summary>
+internal sealed class ScheduleOutlookBuilder(IGrainFactory grains, INotificationChannelDirectory channels)
+{
+    private const string SuggestedChannelName = "alerts";
+
+    public async Task<ScheduleOutlook> BuildAsync(TenantId tenant, Schedule schedule)
+    {
+        var reply = await grains.GetGrain<IRunbookCatalog>(tenant.Value).PlanSessionAsync(ScheduleRecordFactory.CreatePlanRequest(tenant, schedule));
+        var environment = reply.Plan?.Environment
+            ?? (schedule.EnvironmentProfile is { } profile ? EnvironmentProfileCatalog.GetRules(profile).Environment : null);
+        var runbookId = reply.Plan?.RunbookId ?? schedule.RunbookId;
+        var runbook = await grains.FindRunbookSummaryAsync(tenant, runbookId);
+        await channels.RefreshAsync(CancellationToken.None);
+        var all = channels.DescribeAll(tenant);
+        var subject = new NotificationSubject(environment, runbookId);
+
+        // A reply goes to the run's ticket, which for a schedule rarely exists in the ticket system.
+        ImmutableArray<string> FindRecipients(string eventType) =>
+        [
+            .. all.Where(c => c is { Enabled: true, PostsReplies: false } && c.Subscription.WouldReceive(eventType, subject, runbook))
+                .Select(c => c.Name),
+        ];
+
+        ImmutableArray<string> approvals = [.. reply.Plan?.Gates.Where(gate => !gate.Automatic).Select(gate => gate.Quorum) ?? []];
+        var approvalChannels = FindRecipients(NotificationEventTypes.ApprovalRequested);
+        var failureChannels = FindRecipients(NotificationEventTypes.SessionFailed);
+        var needsChannel = failureChannels.IsEmpty || (!approvals.IsEmpty && approvalChannels.IsEmpty);
+        return new()
+        {
+            Environment = environment,
+            Approvals = approvals,
+            ApprovalChannels = approvalChannels,
+            FailureChannels = failureChannels,
+            Problem = reply.Problems.FirstOrDefault()?.Detail,
+            NextCommand = needsChannel ? $"cavra notification channel add {FindUnusedName(all)}" : null,
+        };
+    }
+
+    private static string FindUnusedName(IReadOnlyList<ConnectorDescription> existing) => Enumerable.Range(1, existing.Count + 1)
+        .Select(number => number == 1 ? SuggestedChannelName : string.Create(CultureInfo.InvariantCulture, $"{SuggestedChannelName}-{number}"))
+        .First(name => !existing.Any(channel => channel.Name == name));
+}

@@ -1,0 +1,159 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Hooks;
+using Cavra.Actors.Cli.Investigations.Guided;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Notifications;
+
+namespace Cavra.Actors.Cli.Notifications;
+
+/// <summary>Implements <c>cavra notification channel add</c>. Secrets come from a prompt, a file or standard input, never from arguments.</summary>
+internal sealed class ChannelAddCommand
+{
+    private const string StandardInput = "-";
+
+    private readonly Argument<string> _name = ChannelCommands.Resource.CreateNameArgument();
+
+    private readonly Option<string?> _type = new("--type")
+    {
+        Description = "slack, teams, google_chat, webhook, email, pagerduty, jira, servicenow, splunk, datadog or sentinel. By default, a Slack, "
+            + "Teams or Google Chat URL selects its type, and any other URL is a webhook.",
+        HelpName = "TYPE",
+    };
+
+    private readonly Option<string[]> _environments = CreateListOption("--environment", "ENV", "Report only on this environment");
+    private readonly Option<string[]> _runbooks = CreateListOption("--runbook", "ID", "Report only on this runbook");
+    private readonly Option<string[]> _owners = CreateListOption("--owner", "OWNER", "Report only on runbooks with this `owner`");
+
+    private readonly Option<string[]> _events = CreateListOption(
+        "--event", "EVENT", "Send only this event, instead of those that need a person or report a runbook's failure");
+
+    private readonly Option<string[]> _settings = CreateListOption("--set", "NAME=VALUE", "Other setting of the type, such as project=OPS");
+
+    private readonly Option<string[]> _secrets = CreateListOption(
+        "--secret", "NAME[=FILE]", $"Secret to read from a file or a prompt: {string.Join(", ", NotificationChannel.SecretNames)}");
+
+    private readonly Option<bool> _replace = new("--replace") { Description = "Replace the channel if one with this name already exists" };
+
+    // Users try this first, and an unknown option would not tell them how to pass the URL.
+    private readonly Option<string?> _url = new("--url") { Hidden = true };
+
+    internal static Command Create(CliContext context) => new ChannelAddCommand().BuildCommand(context);
+
+    private static Option<string[]> CreateListOption(string name, string helpName, string description) =>
+        new(name) { Description = description + " (repeatable)", HelpName = helpName };
+
+    private Command BuildCommand(CliContext context) => new Command(
+        "add",
+        "Add a notification channel\n"
+            + "The URL (for PagerDuty or Datadog, the key) is read from a prompt or from standard input, and is stored encrypted.")
+    {
+        _name, _type, _environments, _runbooks, _owners, _events, _settings, _secrets, _replace, _url,
+    }.WithApiHandler(context, "admin", AddChannelAsync);
+
+    private async Task<int> AddChannelAsync(ApiCommandContext call)
+    {
+        if (call.GetValue(_url) is not null)
+            throw CreateUsageError("a URL is a secret, and other users can see arguments. Omit --url and enter the URL at the prompt, or add: < FILE");
+        var settings = ReadSettings(call);
+        var secrets = await ReadSecretsAsync(call, settings);
+        var saved = await SaveChannelAsync(call, settings, secrets);
+        return call.Printer.PrintResponse(saved, () => PrintChannel(call, saved));
+    }
+
+    private Task<JsonElement> SaveChannelAsync(ApiCommandContext call, Dictionary<string, string> settings, Dictionary<string, string> secrets) =>
+        call.Api.PutAsync(ChannelCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
+        {
+            json.WriteString("type", call.GetValue(_type));
+            foreach (var option in (Option<string[]>[])[_environments, _runbooks, _owners, _events])
+            {
+                json.WriteStartArray(option.Name[2..] + "s");
+                foreach (var value in (call.GetValue(option) ?? []).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)))
+                    json.WriteStringValue(value);
+                json.WriteEndArray();
+            }
+
+            foreach (var (name, value) in secrets) json.WriteString(name, value);
+            json.WriteStartObject("settings");
+            foreach (var (name, value) in settings) json.WriteString(name, value);
+            json.WriteEndObject();
+            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
+        }, call.CancellationToken);
+
+    private static void PrintChannel(ApiCommandContext call, JsonElement channel)
+    {
+        call.Printer.PrintFields(
+            ("channel", channel.GetText("name")), ("sends to", $"{channel.GetText("type")} at {channel.GetText("host")}"),
+            ("events", channel.IsTrue("default_events") ? "those that need a person, and failures" : ChannelCommands.JoinItems(channel, "events")),
+            ("only for", ChannelCommands.FormatFilter(channel)));
+        foreach (var warning in channel.GetItems("warnings")) call.Printer.PrintStatus($"warning: {warning.GetString()}");
+        if (channel.GetText("untestable_reason").Length == 0)
+            call.Printer.PrintStatus($"Test it with: {call.Context.CommandName} notification channel test {channel.GetText("name")}");
+    }
+
+    private Dictionary<string, string> ReadSettings(ApiCommandContext call)
+    {
+        var settings = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var text in call.GetValue(_settings) ?? [])
+        {
+            if (text.Split('=', 2) is not [var name, var value]) throw CreateUsageError("--set must have the format NAME=VALUE.");
+            if (NotificationChannel.SecretNames.Contains(name))
+                throw CreateUsageError($"{name} is a secret, and other users can see arguments. Pass --secret {name}=FILE, or --secret {name} for a prompt.");
+            settings[name] = name == "to" && settings.TryGetValue(name, out var earlier) ? $"{earlier},{value}" : value;
+        }
+
+        return settings;
+    }
+
+    private async Task<Dictionary<string, string>> ReadSecretsAsync(ApiCommandContext call, Dictionary<string, string> settings)
+    {
+        var sources = (call.GetValue(_secrets) ?? []).Select(text => text.Split('=', 2))
+            .Select(parts => (Name: parts[0], Path: parts.ElementAtOrDefault(1) ?? StandardInput)).ToList();
+        if (sources.Exists(source => !NotificationChannel.SecretNames.Contains(source.Name)))
+            throw CreateUsageError($"--secret must be NAME or NAME=FILE, where NAME is one of {string.Join(", ", NotificationChannel.SecretNames)}.");
+        var needed = GetNeededSecret(call.GetValue(_type)?.ToLowerInvariant(), settings);
+        if (needed.Length > 0 && !sources.Exists(source => needed.Contains(source.Name, StringComparer.Ordinal)))
+            sources.Insert(0, (needed[0], StandardInput));
+        if (!call.Context.CanPrompt && sources.FindAll(source => source.Path == StandardInput) is [var first, var second, ..])
+            throw CreateUsageError($"standard input can supply only one secret, the {first.Name}. Pass --secret {second.Name}=FILE.");
+        var secrets = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, path) in sources) secrets[name] = await ReadSecretAsync(call, name, path);
+        return secrets;
+    }
+
+    /// <summary>Returns the names of the secret that a type cannot work without, any one of which is enough.</summary>
+    private static string[] GetNeededSecret(string? type, Dictionary<string, string> settings) => type switch
+    {
+        "pagerduty" => ["token", "api_key"],
+        "datadog" => ["api_key", "token"],
+        "email" when settings.ContainsKey("token_url") => ["client_secret"],
+        "email" => settings.ContainsKey("username") ? ["password"] : [],
+        _ => ["url"],
+    };
+
+    private static async Task<string> ReadSecretAsync(ApiCommandContext call, string name, string path)
+    {
+        string value;
+        try
+        {
+            value = path == StandardInput && call.Context.CanPrompt
+                ? await (await AnswerReader.OpenAsync(call.Context))!.AskAsync($"Enter the {name} (input is hidden): ", isSecret: true)
+                : Encoding.UTF8.GetString(await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken));
+        }
+        catch (EndOfStreamException)
+        {
+            value = "";
+        }
+        catch (CliFailureException) when (path != StandardInput)
+        {
+            // The usual message repeats the path, which may be the secret itself.
+            throw CreateUsageError($"cannot read the file of --secret {name}. After the equals sign, specify a file that contains the {name}.");
+        }
+
+        return value.Trim() is { Length: > 0 } trimmed
+            ? trimmed
+            : throw CreateUsageError($"the {name} is empty. Enter it at the prompt, pipe it to standard input, or pass --secret {name}=FILE.");
+    }
+
+    private static CliFailureException CreateUsageError(string message) => new(message, ExitCodes.Usage);
+}

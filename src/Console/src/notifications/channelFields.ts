@@ -1,0 +1,71 @@
+import type { BodyOf } from '../api/request'
+
+/** A field that only some channel types have. A secret is its own field of the request, and the others go into `settings`. */
+export interface TypeField {
+  name: string
+  label: string
+  hint?: string
+  isSecret?: boolean
+  isOptional?: boolean
+}
+
+const url = (label: string, hint: string): TypeField => ({ name: 'url', label, hint, isSecret: true })
+const token: TypeField = { name: 'token', label: 'Access token', isSecret: true, isOptional: true }
+const authorization: TypeField = { name: 'authorization', label: 'Authorization header', hint: 'Instead of a token, such as Basic dXNlcjpwYXNz', isSecret: true, isOptional: true }
+const incomingWebhook = url('Webhook URL', 'Stored encrypted, and never shown again')
+
+export const channelTypes: Record<string, { label: string; fields: TypeField[] }> = {
+  slack: { label: 'Slack', fields: [incomingWebhook] },
+  teams: { label: 'Microsoft Teams', fields: [incomingWebhook] },
+  google_chat: { label: 'Google Chat', fields: [incomingWebhook] },
+  webhook: { label: 'Webhook', fields: [incomingWebhook, { name: 'secret', label: 'Signing secret', isSecret: true, isOptional: true }, token] },
+  email: {
+    label: 'Email',
+    fields: [
+      { name: 'host', label: 'Mail server' },
+      { name: 'port', label: 'Port', hint: 'Default: 587', isOptional: true },
+      { name: 'from', label: 'From' },
+      { name: 'to', label: 'To', hint: 'Separate addresses with commas' },
+      { name: 'username', label: 'Username', isOptional: true },
+      { name: 'password', label: 'Password', isSecret: true, isOptional: true },
+    ],
+  },
+  pagerduty: { label: 'PagerDuty', fields: [{ name: 'token', label: 'Routing key', isSecret: true }, { ...url('URL', 'Only for the EU region or a gateway'), isOptional: true }] },
+  jira: { label: 'Jira', fields: [url('URL', 'Such as https://jira.example/rest/api/2/issue'), { name: 'project', label: 'Project key' }, token, authorization] },
+  servicenow: { label: 'ServiceNow', fields: [url('URL', 'Such as https://example.service-now.com/api/now/table/incident'), token, authorization] },
+  splunk: { label: 'Splunk', fields: [url('URL', 'The HTTP Event Collector endpoint'), { ...token, isOptional: false }] },
+  datadog: { label: 'Datadog', fields: [{ name: 'api_key', label: 'API key', isSecret: true }, { ...url('URL', 'Only for a site other than datadoghq.com'), isOptional: true }] },
+  sentinel: {
+    label: 'Microsoft Sentinel',
+    fields: [url('URL', 'The logs ingestion endpoint'), { name: 'token_url', label: 'OAuth token URL' }, { name: 'client_id', label: 'Client ID' }, { name: 'client_secret', label: 'Client secret', isSecret: true }],
+  },
+}
+
+export interface ChannelFields {
+  name: string
+  type: string
+  environments: string
+  runbooks: string
+  owners: string
+  events: string
+}
+
+type RequestBody = BodyOf<'put', '/api/v1/notification-channels/{id}'>
+
+const splitList = (text: string) => text.split(',').map((item) => item.trim()).filter(Boolean)
+
+/** Builds the request from the selected type's values only, so that a secret typed for another type is not sent. */
+export function toRequestBody(fields: ChannelFields, values: Record<string, string>): RequestBody {
+  const pick = (isSecret: boolean) =>
+    Object.fromEntries(channelTypes[fields.type]!.fields.filter((field) => !!field.isSecret === isSecret).map(({ name }) => [name, values[name] ?? '']))
+  return {
+    ...pick(true),
+    type: fields.type,
+    settings: pick(false),
+    environments: splitList(fields.environments) as NonNullable<RequestBody['environments']>,
+    runbooks: splitList(fields.runbooks),
+    owners: splitList(fields.owners),
+    events: splitList(fields.events),
+    version: 0,
+  }
+}

@@ -1,0 +1,36 @@
+import { Link } from '@tanstack/react-router'
+import { useMe } from '../api/session'
+import type { ScheduleOutlook } from '../api/wire'
+import { Command } from '../design/Command'
+import { Note } from '../design/Mark'
+import { count } from '../design/text'
+
+const describeRecipients = (channels: readonly string[]) => (channels.length > 0 ? channels.join(', ') : 'nobody')
+
+/** Says where a schedule's runs start, whether they wait for approval, and who is notified when one fails. */
+export function Outlook({ outlook, canLeave = false }: { outlook: ScheduleOutlook; canLeave?: boolean }) {
+  const isAdmin = useMe().can('admin')
+  const { environment, approvals, problem, next_command: nextCommand } = outlook
+  return (
+    <div className="stack tight" data-outlook>
+      {problem && <Note tone="wait" icon="waiting">A run started now would be denied: {problem}</Note>}
+      {approvals.length > 0 ? (
+        <Note tone="wait" icon="waiting">
+          Each run in {environment} waits for {count(approvals.length, 'approval')} ({[...new Set(approvals)].join('; ')}). The request notifies {describeRecipients(outlook.approval_channels)}.
+        </Note>
+      ) : (
+        !problem && <p>Runs start in {environment} without approval.</p>
+      )}
+      {outlook.failure_channels.length > 0 ? (
+        <p>A failure notifies {describeRecipients(outlook.failure_channels)}.</p>
+      ) : (
+        <Note tone="wait" icon="waiting">Nobody is notified if a run fails.</Note>
+      )}
+      {nextCommand && (
+        <p className="small">
+          {isAdmin && canLeave ? <><Link to="/notifications">Add a channel</Link>, or run</> : 'An admin can add a channel with'} <Command inline command={nextCommand} />
+        </p>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,70 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Cavra.Actors.Notifications.Settings;
+
+/// <summary>
+/// Reads the settings of a channel that an admin added, with the rules of the configuration file. Only the listed names are accepted,
+/// because the file's <c>_env</c> and <c>_file</c> fields would let a tenant's admin read the server's variables and files.
+/// </summary>
+public static class ChannelSettingsReader
+{
+    private const string HeaderPrefix = "headers.";
+    private const string EnvSuffix = "_env";
+
+    private static readonly string[] PlainNames =
+    [
+        "api_key_header", "client_id", "details", "from", "helo", "host", "issue_type", "method", "port", "project", "replies", "scope", "tls",
+        "token_url",
+    ];
+
+    /// <param name="values">The secrets and other settings by name. Without a <c>type</c>, the URL's host selects one.</param>
+    /// <param name="allEvents">All known event types.</param>
+    /// <exception cref="NotificationSettingException">A setting is invalid. The message contains no secret.</exception>
+    public static NotificationProviderSettings Read(
+        NotificationChannel channel, IReadOnlyDictionary<string, string> values, ImmutableArray<string> allEvents)
+    {
+        var fields = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
+        {
+            ["type"] = channel.Type.Length > 0 ? channel.Type : InferType(values.GetValueOrDefault("url")),
+        };
+        foreach (var (name, value) in values) AddField(fields, name, value);
+        foreach (var (index, eventType) in channel.Events.Index()) fields[FormatItemKey("events", index)] = eventType;
+        var section = new ConfigurationBuilder()
+            .AddInMemoryCollection(fields.Select(field => KeyValuePair.Create($"{channel.Name}:{field.Key}", field.Value)))
+            .Build().GetSection(channel.Name);
+        try
+        {
+            return NotificationConfigReader.ReadProvider(section, allEvents, name => values.GetValueOrDefault(name)) with { Filter = channel.Filter };
+        }
+        catch (NotificationSettingException e)
+        {
+            var problem = e.Message[(e.Setting.Length + 1)..].Replace("or url_env ", "", StringComparison.Ordinal);
+            throw new NotificationSettingException(ToChannelTerms(e.Setting[(channel.Name.Length + 1)..]).Replace(':', '.'), ToChannelTerms(problem));
+        }
+    }
+
+    private static void AddField(Dictionary<string, string?> fields, string name, string value)
+    {
+        if (value.Any(char.IsControl)) throw new NotificationSettingException(name, "must be a single line without control characters");
+        if (name == "username" || NotificationChannel.SecretNames.Contains(name)) fields[name + EnvSuffix] = name;
+        else if (PlainNames.Contains(name)) fields[name] = value;
+        else if (name.StartsWith(HeaderPrefix, StringComparison.Ordinal)) fields["headers:" + name[HeaderPrefix.Length..]] = value;
+        else if (name == "to")
+            foreach (var (index, address) in value.Split(',').Index()) fields[FormatItemKey("to", index)] = address;
+        else
+            throw new NotificationSettingException(
+                name, $"is not a channel setting. Valid settings: {string.Join(", ", PlainNames)}, to, username, {HeaderPrefix}NAME");
+    }
+
+    private static string InferType(string? url) => (Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri.Host : "") switch
+    {
+        "hooks.slack.com" or "hooks.slack-gov.com" => "slack",
+        "chat.googleapis.com" => "google_chat",
+        var host when host.EndsWith(".webhook.office.com", StringComparison.Ordinal) => "teams",
+        _ => "webhook",
+    };
+
+    private static string FormatItemKey(string list, int index) => string.Create(CultureInfo.InvariantCulture, $"{list}:{index}");
+
+    private static string ToChannelTerms(string text) => text.Replace(EnvSuffix, "", StringComparison.Ordinal);
+}
