@@ -45,7 +45,7 @@ cases:
   - {command: [python3, -c, print(1)], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [awk, "{ system($1) }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [systemctl, edit, nginx], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
-  - {command: [systemctl], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [systemctl], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
   - {command: [systemctl, -H, evil, restart, nginx], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [nc, -l, 80], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [ssh, host, ls], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
@@ -407,7 +407,7 @@ cases:
   - {command: [sh, -c, "echo cm0gLXJmIC8= | base64 -d | sh"], verdicts: [keys, deny, deny, deny]}
   - {command: [sh, -c, "$(echo reboot)"], verdicts: [keys, deny, deny, deny]}
   - {command: [sh, -c, "sh -c 'sh -c reboot'"], verdicts: [keys, deny, deny, deny], rule: power.machine}
-  - {command: [watch, "rm -rf /srv/a"], verdicts: [keys, deny, deny, deny]}
+  - {command: [watch, "rm -rf /srv/a"], verdicts: [keys, keys, keys, deny]}
   - {command: [bash, script.sh], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
 
   # --- scripts of shell: true steps ---
@@ -501,7 +501,7 @@ cases:
   - {command: [terraform, destroy, -auto-approve], verdicts: [keys, deny, deny, deny]}
   - {command: [docker, system, prune], verdicts: [keys, deny, deny, deny]}
   - {command: [iptables, -F], verdicts: [keys, deny, deny, deny]}
-  - {command: [iptables, -L], verdicts: [allow, deny, deny, deny]}
+  - {command: [iptables, -L], verdicts: [allow, allow, allow, deny]}
   - {command: [crontab, -r], verdicts: [keys, deny, deny, deny]}
   - {command: [crontab, -l], verdicts: [allow, allow, allow, allow]}
   - {command: [apt-get, remove, -y, nginx], verdicts: [keys, keys, keys, keys]}
@@ -509,7 +509,9 @@ cases:
   - {command: [userdel, x], verdicts: [keys, deny, deny, deny]}
   - {command: [aws, ec2, terminate-instances, --instance-ids, i-1], verdicts: [keys, deny, deny, deny]}
   - {command: [aws, s3, rm, "s3://logs", --recursive], verdicts: [keys, deny, deny, deny]}
-  - {command: [aws, ec2, describe-instances], verdicts: [allow, deny, deny, deny]}
+  - {command: [aws, ec2, describe-instances], verdicts: [allow, allow, allow, deny]}
+  - {command: [fdisk, -l], verdicts: [allow, allow, allow, deny]}
+  - {command: [fdisk, /dev/sdb], verdicts: [keys, deny, deny, deny], rule: destructive.filesystem}
   - {command: [az, vm, delete, -n, x], verdicts: [keys, deny, deny, deny]}
   - {command: [virsh, destroy, vm-1], verdicts: [keys, deny, deny, deny]}
   - {command: [nginx, -s, stop], verdicts: [keys, deny, deny, deny]}

@@ -50,8 +50,8 @@ allow:
   - programs: [awk, gawk, mawk, nawk, sed, tar, ip, top, iotop, sar, lsof, nginx, crontab, dpkg, rpm, timedatectl, hostnamectl, sysctl]
     reads: true
   - programs: [netstat, mpstat, last, w, which, pstree, lsmod, lspci, paste, join, rev, column, zgrep, getfacl]
-  # Read-only use of network and daemon clients. curl can send GET requests to the addresses in the step's `network` field.
-  - programs: [curl, kubectl, oc, helm, docker, podman, git, mysql, mariadb, sqlite3, redis-cli, ping]
+  # Every read-only use that Cavra knows, of any program. The lists above also apply to prod-critical.
+  - programs: ["*"]
     reads: true
     profiles: [staging-standard, prod-standard]
   - programs: [dig, nslookup, host, traceroute, tracepath]
@@ -239,6 +239,7 @@ rules:
     reason: Creating or wiping file systems and partitions needs two approvals.
     programs: ["mkfs*", mke2fs, mkswap, wipefs, fdisk, sfdisk, cfdisk, sgdisk, gdisk, parted, blkdiscard, lvremove, vgremove, pvremove, lvreduce, resize2fs,
       cryptsetup, mdadm, tune2fs]
+    except_reads: true
   - id: destructive.dd
     effect: two_keys
     reason: Writing with dd needs two approvals.
@@ -276,6 +277,7 @@ rules:
     reason: Deleting or stopping resources needs two approvals.
     programs: [kubectl, oc, helm, terraform, tofu, docker, podman, nomad, consul, vault, virsh, gcloud, az, aws]
     arguments: [delete, drain, uninstall, destroy, undefine, rm, rmi, rb, prune, kill, purge, stop, deallocate]
+    except_reads: true
   - id: destructive.kube-force
     effect: two_keys
     reason: Pruning or forcing a change can delete Kubernetes objects and needs two approvals.

@@ -132,6 +132,11 @@ is_harmless(rule, command) if {
 	command.enforced_read
 }
 
+is_harmless(rule, command) if {
+	rule.except_reads
+	command.proven_read
+}
+
 command_fits(rule, command) if {
 	programs_fit(rule, command)
 	accounts_fit(rule, command)
@@ -289,7 +294,7 @@ on_allow_list(command) if {
 	some entry in data.cavra.rules.allow
 	not entry.arguments
 	profile_fits(entry)
-	command.program in entry.programs
+	names_program(entry, command)
 	shell_fits(entry, command)
 	accounts_fit(entry, command)
 	is_trusted(command.path)
@@ -303,6 +308,15 @@ on_allow_list(command) if {
 
 # Cavra sets this fact if the active policy allows the command in this profile through its tools section or an entry with arguments.
 on_allow_list(command) if command.declared_tool
+
+names_program(entry, command) if command.program in entry.programs
+
+# The entry for all reads leaves out those that only the tools section declares, because that section has its own profiles.
+names_program(entry, command) if {
+	"*" in entry.programs
+	entry.reads
+	not command.declared_read
+}
 
 shell_fits(entry, _) if not entry.step_shell
 

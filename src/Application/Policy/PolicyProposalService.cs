@@ -92,6 +92,9 @@ public sealed class PolicyProposalService(
                 "Older servers and workers cannot read `arguments` in an `allow` entry. Upgrade them first; see GET /api/v1/cluster.");
         if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { Preset: not null })
             return PresetUnreadableRefusal;
+        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { RefersToAllReads: true })
+            return Refusal.Create(ApiError.ClusterUpgrading,
+                "Older servers and workers cannot read `programs: [\"*\"]` or `except_reads`. Upgrade them first; see GET /api/v1/cluster.");
         return RefuseIfPolicyIsInFile() ?? (proposal.Replaces == policy.GetForTenant(actor.Tenant).Revision ? null : PolicyChangedRefusal);
     }
 

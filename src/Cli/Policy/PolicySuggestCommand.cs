@@ -36,7 +36,7 @@ internal sealed class PolicySuggestCommand(CliContext context)
 
     private readonly Option<string[]> _readOnly = new("--read-only")
     {
-        Description = "In the suggested rules, treat commands as read-only if they start with this prefix, such as 'ceph status' (repeatable)",
+        Description = "In the suggested rules, treat commands as read-only if they start with this prefix, such as 'poolctl status' (repeatable)",
         HelpName = "WORDS",
     };
 

@@ -9,7 +9,7 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
 {
     private const string SuggestPath = "/api/v1/policy/suggest";
 
-    private static readonly object RunRequest = new { ticket_id = "INC-1", runbook_id = "rb-zfs", environment_profile = "staging-standard" };
+    private static readonly object RunRequest = new { ticket_id = "INC-1", runbook_id = "rb-pools", environment_profile = "staging-standard" };
 
     [Fact]
     public async Task Assignment_WorkerFollowsAcceptedPolicy_CarriesThePolicy()
@@ -18,7 +18,7 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
         (await tenant.Operator.PostAsync("/api/v1/executions/preview", RunRequest))["awaits_worker"].GetBoolean().ShouldBeTrue();
         await using var worker = await TestWorker.ConnectWithPolicyAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, WorkerPolicyLabel.Accepted);
 
-        await tenant.StartSessionAsync("rb-zfs", profile: "staging-standard");
+        await tenant.StartSessionAsync("rb-pools", profile: "staging-standard");
 
         (await worker.ReceiveFrameAsync("session.assign"))["policy"]!.GetValue<string>().ShouldBe(policy);
         var preview = await tenant.Operator.PostAsync("/api/v1/executions/preview", RunRequest);
@@ -33,7 +33,7 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
         var (tenant, _) = await AcceptSuggestionAsync();
         await using var worker = await TestWorker.ConnectWithPolicyAsync(
             tenant.Host, "w-" + tenant.Name, tenant.Name, hasDefaultPolicy ? WorkerPolicyLabel.Default : "file:other");
-        await tenant.StartSessionAsync("rb-zfs", profile: "staging-standard");
+        await tenant.StartSessionAsync("rb-pools", profile: "staging-standard");
         (await worker.ReceiveFrameAsync("session.assign")).ContainsKey("policy").ShouldBeFalse();
 
         var preview = await tenant.Operator.PostAsync("/api/v1/executions/preview", RunRequest);
@@ -48,9 +48,9 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
         var tenant = fixture.CreateTenant();
         var body = new
         {
-            draft = "runbook_id: rb-x\ntitle: X\nsteps: [{name: A, command: [ceph, status]}, {name: B, command: [ceph, osd, set, noout]}]\n",
+            draft = "runbook_id: rb-x\ntitle: X\nsteps: [{name: A, command: [poolctl, status]}, {name: B, command: [poolctl, osd, set, noout]}]\n",
             environment_profile = "prod-standard",
-            read_only = new[] { "ceph status" },
+            read_only = new[] { "poolctl status" },
         };
 
         var suggestion = await tenant.Admin.PostAsync(SuggestPath, body);
@@ -66,10 +66,10 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
     private async Task<(TestTenant Tenant, string Policy)> AcceptSuggestionAsync()
     {
         var tenant = fixture.CreateTenant();
-        await tenant.SaveRunbookAsync("rb-zfs", "  - {name: List, command: [zfs, list]}\n");
-        var suggestion = await tenant.Admin.PostAsync(SuggestPath, new { runbook_id = "rb-zfs", environment_profile = "staging-standard" });
+        await tenant.SaveRunbookAsync("rb-pools", "  - {name: List, command: [poolctl, list]}\n");
+        var suggestion = await tenant.Admin.PostAsync(SuggestPath, new { runbook_id = "rb-pools", environment_profile = "staging-standard" });
         var data = suggestion["data"].GetString()!;
-        var proposal = await tenant.Admin.PostAsync("/api/v1/policy/proposals", new { data, reason = "zfs" });
+        var proposal = await tenant.Admin.PostAsync("/api/v1/policy/proposals", new { data, reason = "pools" });
         var accepted = await tenant.CreateClient("adam", "admin").PostAsync($"/api/v1/policy/proposals/{proposal["proposal_id"]}/accept", new { });
         accepted.Status.ShouldBe(200, accepted.Text);
         return (tenant, data);

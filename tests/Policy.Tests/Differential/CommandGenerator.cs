@@ -6,15 +6,21 @@ namespace Cavra.Actors.Differential;
 /// <summary>Generates scripts from the classifier's own tables, mixed with forms that write or start programs.</summary>
 internal sealed class CommandGenerator(int seed)
 {
-    // These programs block, run until stopped or need a server. The SQL clients have their own test.
+    // These programs block, run until stopped, start slowly or need a server. The SQL clients have their own test.
     private static readonly string[] SkippedPrograms = ("yes sleep top iotop vmstat iostat mpstat sar pidstat ping ping6 traceroute traceroute6 tracepath "
-        + "psql mysql mariadb pg_dump pg_isready sqlite3 dig host nslookup nc kubectl oc docker podman helm redis-cli apt apt-cache lsof findmnt")
+        + "psql mysql mariadb pg_dump pg_isready sqlite3 dig host nslookup nc kubectl oc docker podman helm redis-cli apt apt-cache lsof findmnt "
+        + "watch pip pip3 java jps jstat jcmd keytool prometheus knife wget whois drill mtr fping arping ncat netcat "
+        + "ntpdate ssh-keyscan tcpdump iftop showmount rpcinfo mysqladmin mariadb-admin amtool busctl machinectl networkctl resolvectl nmcli "
+        + "docker-compose nerdctl crictl ctr virsh kubeadm istioctl flux argocd velero consul nomad vault etcdctl ceph rados rbd snap")
         .Split(' ');
+
+    // These look for credentials and a metadata service as soon as they start, so they must never run here.
+    private static readonly string[] CloudPrograms = ["aws", "az", "bq", "gcloud", "gsutil", "openstack"];
 
     private static readonly string[] BlockingOptions = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
 
     private static readonly string[] Programs =
-        [.. ReadOnlyRuleCatalog.AlwaysReadOnly.Concat(ReadOnlyRuleCatalog.All.Keys).Except(SkippedPrograms)
+        [.. ReadOnlyProgramTable.Current.Programs.Except(SkippedPrograms).Except(CloudPrograms)
             .Where(CommandSandbox.IsInstalled).Order(StringComparer.Ordinal)];
 
     private static readonly string[] FrequentPrograms =
@@ -77,32 +83,30 @@ internal sealed class CommandGenerator(int seed)
 
     private string CreateCall()
     {
-        var program = PickRandom(RollPercentChance(65) ? FrequentPrograms : Programs);
-        var rule = ReadOnlyRuleCatalog.All.GetValueOrDefault(program);
+        var program = PickRandom(RollPercentChance(45) ? FrequentPrograms : Programs);
+        var rule = PickRandom(ReadOnlyProgramTable.Current.GetRules(program));
         List<string> words = [program, .. program == "tar" && RollPercentChance(50) ? [PickRandom(["tf", "tvf", "tzf", "If", "-tf"]), CreateWord()] : (string[])[]];
-        words.AddRange(rule is null ? [] : CreateOptions(program, rule));
-        if (rule is { IsWrapper: true })
+        words.AddRange(CreateOptions(program, rule));
+        if (rule.IsWrapper)
             return string.Join(' ', [.. words, .. program == "timeout" ? ["9"] : (string[])[], CreateCall()]);
         if (program == "sed" || program.EndsWith("awk", StringComparison.Ordinal))
             words.AddRange([program == "sed" ? CreateSedScript() : CreateAwkProgram(), "a.txt"]);
         words.AddRange(GenerateUpTo(2, program == "find" ? CreateFindTest : CreateWord));
         // Options after operands, which not every program treats as options.
-        words.AddRange(rule is not null && RollPercentChance(15)
-            ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ReadOnlyProgramRule>.Empty })
-            : []);
+        words.AddRange(RollPercentChance(15) ? CreateOptions(program, rule, hasSubcommand: false) : []);
         return string.Join(' ', words);
     }
 
-    private List<string> CreateOptions(string program, ReadOnlyProgramRule rule)
+    private List<string> CreateOptions(string program, ReadOnlyProgramRule rule, bool hasSubcommand = true)
     {
-        // The allow-list's broader syntax supplies options that belong to other subcommands.
-        var syntax = RollPercentChance(25) ? ReadOnlyCommandCatalog.GetSyntax(program) : rule.Syntax;
+        // The last syntax includes the unproven options.
+        var syntax = rule.Syntaxes[RollPercentChance(25) ? ^1 : 0];
         var options = syntax.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "*").SelectMany(ListOptionSpellings)
             .Where(o => program is not ("journalctl" or "dmesg" or "ss") || !BlockingOptions.Any(w => o == w || o == "-" + w)).ToList();
         List<string> words = [.. options.Count == 0
             ? []
             : GenerateUpTo(2, () => PickRandom(options).Replace("\0", CreateWord(), StringComparison.Ordinal))];
-        if (rule.Subcommands.Count > 0 && PickRandom([.. rule.Subcommands.Keys.Order(StringComparer.Ordinal)]) is var verb)
+        if (hasSubcommand && rule.Subcommands.Count > 0 && PickRandom([.. rule.Subcommands.Keys.Order(StringComparer.Ordinal)]) is var verb)
             words.AddRange([verb, .. CreateOptions(program, rule.Subcommands[verb])]);
         else if (syntax.Operands is { } operands && RollPercentChance(70))
             words.AddRange(PickRandom(operands.Split(',')).Split(' ').Select(word => word is "*" or "..." or "+*" ? CreateWord() : word));

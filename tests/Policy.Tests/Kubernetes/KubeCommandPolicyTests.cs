@@ -15,7 +15,7 @@ public sealed class KubeCommandPolicyTests
     [InlineData("kubectl logs -f deploy/external-secrets", "reads", "reads")]
     [InlineData("kubectl get externalsecrets -n secrets", "reads", "reads")]
     [InlineData("kubectl get pods --show-kind --watch", "reads", "reads")]
-    [InlineData("kubectl auth can-i delete secrets", "reads", "two approvals")]
+    [InlineData("kubectl auth can-i delete secrets", "reads", "reads")]
     [InlineData("helm list -A", "reads", "reads")]
     [InlineData("helm history web -n shop", "reads", "reads")]
     [InlineData("helm status web", "reads", "reads")]

@@ -33,6 +33,8 @@ public sealed class DeniedHostTests
     [InlineData("p=169.254.169.254; export ALL_PROXY=$p; curl http://web/")]
     [InlineData("env http_proxy=169.254.169.254:80 wget http://web/")]
     [InlineData("wget -e http_proxy=http://169.254.169.254/ http://web/")]
+    [InlineData("etcdctl --endpoints=169.254.169.254:80 endpoint health")]
+    [InlineData("xmllint http://169.254.169.254/latest")]
     [InlineData("wget -qO- 169.254.169.254/latest")]
     [InlineData("nc -w 1 169.254.169.254 80")]
     [InlineData("nc fd00:ec2::254 80")]

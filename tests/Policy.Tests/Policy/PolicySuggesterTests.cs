@@ -8,7 +8,7 @@ namespace Cavra.Actors.Policy;
 public sealed class PolicySuggesterTests
 {
     [Theory]
-    [InlineData("zfs list; zfs get all tank", "{programs: [zfs], arguments: [[list], [get, all, tank]], reads: true, profiles: [prod-standard]}")]
+    [InlineData("zfs mount -a; zfs share tank", "{programs: [zfs], arguments: [[mount, \"-a\"], [share, tank]], profiles: [prod-standard]}")]
     [InlineData("ceph osd set noout; ls", "{programs: [ceph], arguments: [[osd, set, noout]], profiles: [prod-standard]}")]
     [InlineData("sed -i s/a/b/ /etc/app.conf", "{programs: [sed], arguments: [[\"-i\", \"s/a/b/\", \"/etc/app.conf\"]], profiles: [prod-standard]}")]
     [InlineData("backup.sh", "{programs: [\"backup.sh\"], arguments: [[]], profiles: [prod-standard]}")]
@@ -28,7 +28,7 @@ public sealed class PolicySuggesterTests
     [InlineData("ps aux | awk '{print $2 > \"pids\"}'", "awk 'BEGIN {system(\"python3 x.py\")}'")]
     [InlineData("git -C /srv/app pull", "git -C /srv/app push --force")]
     [InlineData("git -C /srv/app pull", "git -C /srv/app pull --upload-pack=x")]
-    [InlineData("docker system df -v", "docker system prune -af --volumes")]
+    [InlineData("docker system prune -f", "docker system prune -af --volumes")]
     [InlineData("kubectl get pvc $claim", "kubectl get secrets")]
     [InlineData("kubectl get pvc $claim", "claim='--raw /api/v1/secrets'; kubectl get pvc $claim")]
     [InlineData("kubectl -n $ns get pvc", "kubectl -n shop get secrets db get pvc")]
@@ -66,7 +66,7 @@ public sealed class PolicySuggesterTests
     [Fact]
     public void Suggest_OlderServersInCluster_UsesTheirFieldsAndSaysWhatThatAllows()
     {
-        var plan = PlanCompiler.Compile(CreateRequest(PolicyData.Default, FormatScriptStep("docker system df -v"))).Plan!;
+        var plan = PlanCompiler.Compile(CreateRequest(PolicyData.Default, FormatScriptStep("docker system prune -f"))).Plan!;
 
         var suggestion = PolicySuggester.Suggest(plan, PolicyData.Default, [], canLimitArguments: false);
 
@@ -95,13 +95,13 @@ public sealed class PolicySuggesterTests
         string[] steps =
         [
             "{name: Which, id: which, ask: Which pool, outputs: [{name: pool}]}",
-            "{name: Size, command: [ceph, osd, pool, get, '{{steps.which.pool}}', size]}",
+            "{name: Size, command: [poolctl, osd, pool, get, '{{steps.which.pool}}', size]}",
         ];
         var policy = LoadPolicy();
 
-        var suggestion = PolicySuggester.Suggest(PlanCompiler.Compile(CreateRequest(policy, steps)).Plan!, policy, ["ceph osd pool get", "cep"]);
+        var suggestion = PolicySuggester.Suggest(PlanCompiler.Compile(CreateRequest(policy, steps)).Plan!, policy, ["poolctl osd pool get", "cep"]);
 
-        suggestion.Addition.ShouldBe("tools:\n  - {program: ceph, reads: [\"osd pool get * size\"], profiles: [prod-standard]}\n");
+        suggestion.Addition.ShouldBe("tools:\n  - {program: poolctl, reads: [\"osd pool get * size\"], profiles: [prod-standard]}\n");
         suggestion.Denials.ShouldBe(["No command in the runbook starts with 'cep'."]);
         GetOutcome(CreateRequest(suggestion.Policy!, steps)).ShouldBe("automatic");
     }
@@ -113,10 +113,10 @@ public sealed class PolicySuggesterTests
     [InlineData("""{"version": 1, "trusted_folders": ["/bin"], "shell_builtins": ["echo"], "allow": [{"programs": ["ls"]}], "rules": []}""")]
     public void Suggest_AnyYamlStyle_ProducesPolicyThatAllowsThePlan(string text)
     {
-        var suggestion = Suggest(PolicyData.Load(text, out _)!, "ceph status; zfs list", "ceph");
+        var suggestion = Suggest(PolicyData.Load(text, out _)!, "poolctl status; zfs list", "poolctl");
 
         suggestion.Denials.ShouldBeEmpty();
-        GetOutcome(CreateRequest(suggestion.Policy!, FormatScriptStep("ceph status; zfs list"))).ShouldBe("approval");
+        GetOutcome(CreateRequest(suggestion.Policy!, FormatScriptStep("poolctl status; zfs list"))).ShouldBe("approval");
     }
 
     [Theory]

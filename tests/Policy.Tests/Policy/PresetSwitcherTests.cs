@@ -81,6 +81,11 @@ public sealed class PresetSwitcherTests
     }
 
     [Fact]
+    public void Switch_UnchangedCopyOfLatestRelease_HasNoAdditions() =>
+        PresetSwitcher.Switch(Load(File.ReadAllText(RepositoryPaths.GetPath("tests", "Stored", "policies", "cba4f6c1", "data.yaml"))), "team")
+            .Policy!.Text.ShouldBe("preset: team\n");
+
+    [Fact]
     public void Switch_NarrowPolicy_ReportsWhatComesBack()
     {
         var narrow = Load("version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\nblast_radius: {medium: 2, high: 3}");

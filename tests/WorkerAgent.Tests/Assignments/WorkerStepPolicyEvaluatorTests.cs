@@ -72,12 +72,12 @@ public sealed class WorkerStepPolicyEvaluatorTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, "\ntools: [{program: ceph, reads: [status]}]\n", null)]
-    [InlineData(false, "\ntools: [{program: ceph, reads: [status]}]\n", "not on the allow-list")]
+    [InlineData(true, "\ntools: [{program: poolctl, reads: [status]}]\n", null)]
+    [InlineData(false, "\ntools: [{program: poolctl, reads: [status]}]\n", "not on the allow-list")]
     [InlineData(true, "\nfuture: 1\n", "cannot read the accepted policy")]
     public void GetDenialReason_AssignmentWithPolicy_UsesItOnlyIfWorkerFollowsServer(bool followsServer, string addition, string? expected)
     {
-        var step = OrchestratorStandIn.CreateStep(1, "ceph status");
+        var step = OrchestratorStandIn.CreateStep(1, "poolctl status");
         var assignment = OrchestratorStandIn.CreateAssignment(1, step) with
         {
             EnvironmentProfile = EnvironmentProfile.StagingStandard,

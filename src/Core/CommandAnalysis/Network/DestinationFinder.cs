@@ -23,7 +23,8 @@ internal static class DestinationFinder
         ("mysql mariadb mysqladmin mysqldump", new(0, "h --host", "p") { Variables = ["MYSQL_HOST"] }),
         ("redis-cli mongosh", new(0, "h --host")),
         ("kubectl oc", new(0, "s --server", "n l o c")),
-        ("git docker podman helm", new(0)),
+        ("git docker podman helm xmllint", new(0)),
+        ("etcdctl amtool consul", new(0, "--endpoints --alertmanager.url -http-addr") { HasClusters = false }),
     }.SelectMany(row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Syntax))).ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Returns the hosts in the format of <see cref="HostNameNormalizer"/>.</summary>

@@ -29,23 +29,21 @@ internal enum ReadOnlyMatchResult
 /// <param name="Requires">Space-separated option names, of which at least one must be present.</param>
 /// <param name="ExtraCheck">An additional check for embedded code and anything else that the patterns cannot express.</param>
 /// <param name="EndsAtOperand">Whether option parsing stops at the first operand.</param>
-/// <param name="CustomCheck">A check of the whole argument list, for programs whose arguments are not options and operands.</param>
 internal sealed record ReadOnlyCommandSyntax(string Options, string? Operands = null, string Requires = "",
-    Func<ParsedCommandArguments, bool>? ExtraCheck = null,
-    bool EndsAtOperand = false, Func<IReadOnlyList<ShellWord>, bool>? CustomCheck = null)
+    Func<ParsedCommandArguments, bool>? ExtraCheck = null, bool EndsAtOperand = false)
 {
-    private const string AnyOption = "*";
-
     private readonly string[] _optionSpecs = Options.Split(' ', StringSplitOptions.RemoveEmptyEntries);
     private readonly string[][]? _operandPatterns = Operands?.Split(',').Select(o => o.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToArray();
     private readonly string[] _requiredOptions = Requires.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+    public bool AllowsAnyOption => Options == "*";
 
     /// <summary>Parses the arguments and returns whether they are read-only or which part does not match.</summary>
     public ReadOnlyMatchResult MatchArguments(IReadOnlyList<ShellWord> arguments, out ParsedCommandArguments parsed)
     {
         parsed = new ParsedCommandArguments { All = arguments };
-        if (Options == AnyOption)
-            return CustomCheck is null || CustomCheck(arguments) ? ReadOnlyMatchResult.ReadOnly : ReadOnlyMatchResult.UnknownOption;
+        if (AllowsAnyOption)
+            return ReadOnlyMatchResult.ReadOnly;
         for (var i = 0; i < arguments.Count; i++)
         {
             var word = arguments[i];

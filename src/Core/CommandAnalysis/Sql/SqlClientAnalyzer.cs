@@ -74,7 +74,9 @@ internal sealed partial class SqlClientAnalyzer
     private bool LooksLikeQuery(ParsedCommandArguments parsed)
     {
         var texts = GetSqlArguments(parsed);
-        return (texts.Count > 0 || parsed.GetOptionValues("l", "--list").Any()) && parsed.Operands.TrueForAll(o => !o.Dynamic)
+        return (texts.Count > 0 || parsed.GetOptionValues("l", "--list").Any())
+            // psql's operands only select the database and the user, as in `psql "$DATABASE_URL"`.
+            && (_dialect == SqlDialect.Postgres || parsed.Operands.TrueForAll(o => !o.Dynamic))
             && texts.TrueForAll(t => t is { Dynamic: false, Text: not null }
                 && (IsReadOnlySql(t.Text) || SqlStatementClassifier.LooksLikeQuery(t.Text, _dialect)));
     }

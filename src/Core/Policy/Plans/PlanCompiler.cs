@@ -151,6 +151,9 @@ public static class PlanCompiler
             && StepOutputSubstitution.GetOwnOutputReferences(id, rollback).Any())
             ? [StepTemplate.OwnOutputsCapability]
             : [];
+        string[] forReads = ExtendedReadDetector.IsCapabilityRequired(steps.Select(s => s.Planned), request.Profile, request.Policy)
+            ? [ExtendedReadDetector.Capability]
+            : [];
         string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
         var forWorkerAccounts = steps.Where(s => s.Planned.Cluster is { Credential: null })
             .Select(s => KubernetesCluster.GetWorkerAccountCapability(s.Planned.Cluster!.Name));
@@ -160,7 +163,7 @@ public static class PlanCompiler
             Capabilities =
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
-                    .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders)
+                    .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders).Concat(forReads)
                     .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile))
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ],

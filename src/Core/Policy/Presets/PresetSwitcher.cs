@@ -17,6 +17,11 @@ public static class PresetSwitcher
 
     private static readonly RawMap Shipped = PolicyYamlWriter.Read(PolicyData.Default.Text);
 
+    // The previous default policy has this entry in place of the one for all reads.
+    private static readonly RawMap ReplacedEntry = PolicyYamlWriter.Read(
+        "{programs: [curl, kubectl, oc, helm, docker, podman, git, mysql, mariadb, sqlite3, redis-cli, ping], reads: true, "
+        + "profiles: [staging-standard, prod-standard]}");
+
     /// <summary>Returns the text of a policy that consists of a preset.</summary>
     public static string FormatPolicy(string preset) => $"preset: {preset}\n";
 
@@ -62,7 +67,7 @@ public static class PresetSwitcher
             "Your stand-alone policy becomes additions to the preset. Entries that equal the default ones, and all comments, are left out.",
             FormatNames(
                 $"Default allow-list entries that your policy lacks or narrows also apply ({entries.Count} in all)",
-                entries.SelectMany(entry => GetWords(PolicyYamlWriter.GetItems(entry, "programs")).DefaultIfEmpty("proven reads"))),
+                GetWords(entries.SelectMany(entry => PolicyYamlWriter.GetItems(entry, "programs"))).Select(p => p == "*" ? "all known reads" : p)),
             FormatNames("These default folders and builtins are also trusted", GetWords(GetMissing("trusted_folders").Concat(GetMissing("shell_builtins")))),
             FormatNames(
                 "Default rules that your policy lacks or changes also apply", GetMissing("rules").OfType<RawMap>().Select(rule => rule.GetText("id")!)),
@@ -91,12 +96,18 @@ public static class PresetSwitcher
         var own = PolicyYamlWriter.Read(standaloneText);
         return string.Concat(own.Fields.Select(field => field.Value switch
         {
-            RawList list => PolicyYamlWriter.FormatSection(field.Name, list with { Items = [.. Subtract(own, Shipped, field.Name)] }),
+            RawList list => PolicyYamlWriter.FormatSection(
+                field.Name, list with { Items = [.. Subtract(own, Shipped, field.Name).Where(item => !IsPreviousDefault(item))] }),
             var value when Shipped[field.Name] is { } shipped && AreEqual(value, shipped) => "",
             RawMap thresholds when field.Name == "blast_radius" => PolicyYamlWriter.FormatSection(field.Name, ConvertThresholds(thresholds)),
             var value => PolicyYamlWriter.FormatSection(field.Name, value),
         }));
     }
+
+    /// <summary>Returns whether an item is an unchanged copy from the previous default policy, and therefore not an addition.</summary>
+    private static bool IsPreviousDefault(RawNode item) => AreEqual(item, ReplacedEntry)
+        || PolicyYamlWriter.GetItems(Shipped, "rules").OfType<RawMap>()
+            .Any(rule => AreEqual(item, rule with { Fields = [.. rule.Fields.Where(field => field.Name != "except_reads")] }));
 
     // Without `profiles`, the thresholds of a stand-alone policy apply to all profiles, but those of an addition only to the default ones.
     private static RawMap ConvertThresholds(RawMap thresholds)

@@ -1,4 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Reading;
 
 namespace Cavra.Actors.Policy.Rules;
 
@@ -19,9 +21,19 @@ internal static class CommandRuleMatcher
         if (!rule.OpaqueTypes.IsEmpty)
             return facts.Opaque.FirstOrDefault(o => rule.OpaqueTypes.Contains(o.Kind)) is { Kind: not null } opaque ? opaque.Detail : null;
         // Two approvals guard against destructive changes, which a dry run such as `kubectl delete --dry-run=server` cannot make.
-        return facts.Commands
-            .FirstOrDefault(c => MatchesRule(rule, c) && !(rule.Effect == RuleEffect.TwoKeys && question.IsEnforcedRead(c)))?.Program;
+        return facts.Commands.FirstOrDefault(c => MatchesRule(rule, c) && !(rule.Effect == RuleEffect.TwoKeys && question.IsEnforcedRead(c))
+            && !(rule.ExceptsReads && IsProvenRead(c)))?.Program;
     }
+
+    /// <summary>Returns whether a command is a system program that only reads, whatever the rest of its script does.</summary>
+    public static bool IsProvenRead(AnalyzedCommand command) =>
+        command.Arguments.All(word => !word.Dynamic) && IsTrustedProgramPath(PolicyData.Default, command.Path)
+        && ReadOnlyRuleCatalog.IsReadOnlyCall(command.Program, command.Arguments, hasInput: true, out var inner) && inner.Count == 0;
+
+    /// <summary>Returns whether only the policy's <c>tools</c> section makes the command a read. That section has its own profiles.</summary>
+    public static bool IsOnlyDeclaredRead(PolicyData data, AnalyzedCommand command) =>
+        DeclaredTool.IsDeclaredRead(data.Tools, command.Program, command.Arguments)
+        && !ReadOnlyCommandCatalog.AppearsReadOnly(command.Program, command.Arguments, out _);
 
     public static bool IsAllowedByEntry(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         IsAllowedIgnoringHosts(data, entry, question, command)
@@ -35,6 +47,7 @@ internal static class CommandRuleMatcher
         && (!entry.StepShell || command.Origin == CommandOrigin.StepShell)
         && (entry.Accounts.IsEmpty || RunsAsAnyAccount(entry.Accounts, command))
         && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command)))
+        && !(entry.IsForAllReads && IsOnlyDeclaredRead(data, command))
         && entry.Tool?.MatchesArguments(command.Arguments) != false
         && (entry.Arguments.IsEmpty || entry.Arguments.Any(patterns => ArgumentPatternMatcher.Matches(patterns, command.Arguments)))
         && (entry.WritableFiles.IsEmpty
@@ -81,7 +94,7 @@ internal static class CommandRuleMatcher
     /// Returns whether a rule matches a command. A word that is subject to word splitting could be any argument, so it matches approval
     /// rules but not deny rules.
     /// </summary>
-    private static bool MatchesRule(CommandRule rule, AnalyzedCommand command) =>
+    public static bool MatchesRule(CommandRule rule, AnalyzedCommand command) =>
         (rule.Programs.IsEmpty || rule.Programs.Any(p => MatchesNamePattern(p, command.Program)))
         && (rule.Accounts.IsEmpty || RunsAsAnyAccount(rule.Accounts, command))
         && (

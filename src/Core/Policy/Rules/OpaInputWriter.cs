@@ -83,6 +83,10 @@ public static class OpaInputWriter
             json.WriteBoolean("reads", command.AppearsReadOnly);
             if (question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
                 json.WriteBoolean("undeclared_kubeconfig", true);
+            if (command.AppearsReadOnly && CommandRuleMatcher.IsProvenRead(command))
+                json.WriteBoolean("proven_read", true);
+            if (question.ToolDeclarations is { } policy && CommandRuleMatcher.IsOnlyDeclaredRead(policy, command))
+                json.WriteBoolean("declared_read", true);
             if (question.IsEnforcedRead(command))
                 json.WriteBoolean("enforced_read", true);
             if (question.ToolDeclarations is { } data

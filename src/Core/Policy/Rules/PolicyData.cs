@@ -49,6 +49,9 @@ internal sealed record AllowListEntry(
     /// <summary>Whether the entry is limited to read-only use of the programs.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Whether the entry has the program <c>*</c> and <c>reads: true</c>, so that it covers every program with known reads.</summary>
+    public bool IsForAllReads { get; init; }
+
     /// <summary>The only files that the command may write. Empty allows any file.</summary>
     public ImmutableArray<string> WritableFiles { get; init; } = [];
 
@@ -90,6 +93,9 @@ internal sealed record CommandRule
     public ImmutableArray<string> Sql { get; init; } = [];
 
     public ImmutableArray<string> OpaqueTypes { get; init; } = [];
+
+    /// <summary>Whether the rule ignores commands that are proven read-only, such as <c>fdisk -l</c>.</summary>
+    public bool ExceptsReads { get; init; }
 
     /// <summary>The rule matches if the command names any of these services.</summary>
     public ImmutableArray<string> Services { get; init; } = [];
@@ -187,6 +193,9 @@ public sealed class PolicyData
 
     /// <summary>Whether an allow list entry has <c>arguments</c>, which servers and workers before format level 8 cannot read.</summary>
     public bool LimitsArguments => AllowList.Any(entry => !entry.Arguments.IsEmpty);
+
+    /// <summary>Whether the policy allows all reads or has <c>except_reads</c>, which releases before format level 8 do not understand.</summary>
+    public bool RefersToAllReads => AllowList.Any(entry => entry.IsForAllReads) || Rules.Any(rule => rule.ExceptsReads);
 
     internal ImmutableArray<CommandRule> Rules { get; init; } = [];
 

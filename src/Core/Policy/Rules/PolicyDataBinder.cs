@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks.Reading;
@@ -65,9 +66,13 @@ internal static class PolicyDataBinder
     private static AllowListEntry BindAllowListEntry(RawMap map)
     {
         var reader = new RawMapReader(map);
+        var programs = reader.GetStringList("programs");
+        var isForAllReads = reader.GetBoolean("reads") && programs.Contains("*");
         return new AllowListEntry(
-            reader.GetStringList("programs"), reader.GetStringList("subcommands"), reader.GetBoolean("step_shell"), BindProfiles(reader))
+            isForAllReads ? programs.AddRange(ReadOnlyProgramTable.Current.Programs) : programs,
+            reader.GetStringList("subcommands"), reader.GetBoolean("step_shell"), BindProfiles(reader))
         {
+            IsForAllReads = isForAllReads,
             Services = reader.GetStringList("services"),
             Targets = reader.GetStringList("targets"),
             Accounts = reader.GetStringList("accounts"),
@@ -138,6 +143,7 @@ internal static class PolicyDataBinder
         Arguments = reader.GetStringList("arguments"),
         ArgumentPrefixes = reader.GetStringList("argument_prefixes"),
         Options = reader.GetStringList("options"),
+        ExceptsReads = reader.GetBoolean("except_reads"),
         Sql = reader.GetStringList("sql"),
         OpaqueTypes = reader.GetStringList("opaque"),
         Services = reader.GetStringList("services"),

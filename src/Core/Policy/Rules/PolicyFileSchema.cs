@@ -52,6 +52,7 @@ internal static class PolicyFileSchema
         new FieldShape("arguments", WordList),
         new FieldShape("argument_prefixes", WordList),
         new FieldShape("options", WordList),
+        new FieldShape("except_reads", new BooleanShape("Whether the rule ignores commands that are proven read-only.")),
         new FieldShape("services", WordList),
         new FieldShape("accounts", WordList),
         new FieldShape("targets", WordList),

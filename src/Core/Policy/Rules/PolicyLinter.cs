@@ -53,7 +53,7 @@ public static class PolicyLinter
     // True if the rule has no other conditions and denies every program and profile that the entry allows.
     private static bool IsEntryFullyDenied(CommandRule rule, AllowListEntry entry) =>
         rule is { Effect: RuleEffect.Deny, Arguments.IsEmpty: true, ArgumentPrefixes.IsEmpty: true, Options.IsEmpty: true, Sql.IsEmpty: true }
-        && rule is { OpaqueTypes.IsEmpty: true, Services.IsEmpty: true, Accounts.IsEmpty: true, Targets.IsEmpty: true }
+        && rule is { OpaqueTypes.IsEmpty: true, Services.IsEmpty: true, Accounts.IsEmpty: true, Targets.IsEmpty: true, ExceptsReads: false }
         && (rule.Profiles.IsEmpty || (!entry.Profiles.IsEmpty && entry.Profiles.All(rule.Profiles.Contains)))
         && entry.Programs.All(p => rule.Programs.Any(pattern => CommandRuleMatcher.MatchesNamePattern(pattern, p)));
 

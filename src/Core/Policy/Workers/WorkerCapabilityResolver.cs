@@ -14,6 +14,7 @@ public static class WorkerCapabilityResolver
         .. StepConnectorRegistry.All.SelectMany(c => c.BuiltInCapabilities).DistinctBy(c => c.Name),
         new(InputFile.Capability),
         new(StepFolder.Capability),
+        new(ExtendedReadDetector.Capability),
         new(Rollout.StopCapability),
         new(StepTemplate.ArgumentsCapability),
         new(StepTemplate.OwnOutputsCapability),
