@@ -510,6 +510,10 @@ cases:
   - {command: [aws, ec2, terminate-instances, --instance-ids, i-1], verdicts: [keys, deny, deny, deny]}
   - {command: [aws, s3, rm, "s3://logs", --recursive], verdicts: [keys, deny, deny, deny]}
   - {command: [aws, ec2, describe-instances], verdicts: [allow, allow, allow, deny]}
+  - {command: [taskset, -cp, 1], verdicts: [allow, allow, allow, deny]}
+  - {command: [taskset, -c, 1, -p], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [ntpdate, -q, ntp-1], verdicts: [allow, allow, allow, deny]}
+  - {command: [ntpdate, ntp-1, -q], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [fdisk, -l], verdicts: [allow, allow, allow, deny]}
   - {command: [fdisk, /dev/sdb], verdicts: [keys, deny, deny, deny], rule: destructive.filesystem}
   - {command: [az, vm, delete, -n, x], verdicts: [keys, deny, deny, deny]}
