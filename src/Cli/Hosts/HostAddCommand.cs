@@ -1,13 +1,20 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary>Implements <c>cavra host add</c>, which adds a host to the inventory.</summary>
+/// <summary>Implements <c>cavra host add</c>, which adds hosts to the inventory.</summary>
 internal sealed class HostAddCommand
 {
-    private readonly Argument<string> _name = HostCommands.Resource.CreateNameArgument();
+    private const int MaxHosts = 100;
+
+    private readonly Argument<string[]> _names = new("HOST")
+    {
+        Description = "Names of the hosts. To give an address, write NAME=ADDRESS or NAME=ADDRESS:PORT.",
+        Arity = ArgumentArity.OneOrMore,
+    };
 
     private readonly Option<string?> _address = new("--address")
     {
@@ -80,54 +87,104 @@ internal sealed class HostAddCommand
     };
     private readonly Option<bool> _replace = new("--replace") { Description = "Replace the host if one with this name already exists" };
 
+    private readonly Option<string?> _keyFile = new("--key-file")
+    {
+        Description = "SSH private key to log in with. It is saved as a credential of the environment.",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Trust the fetched host keys without prompting" };
+
     internal static Command Create(CliContext context) => new HostAddCommand().BuildCommand(context);
 
     private Command BuildCommand(CliContext context)
     {
         _method.AcceptOnlyFromAmong("sudo", "doas");
         _environment.Required = true;
-        var command = new Command("add", "Add an SSH host to the inventory")
+        var command = new Command(
+            "add",
+            "Add SSH hosts to the inventory\n"
+                + "With several hosts, NAME=ADDRESS, --key-file or --yes, the command also fetches the host keys, asks you once to confirm them, "
+                + "and tests each login.")
         {
-            _name, _address, _port, _user, _key, _certificate, _loginFrom, _keyExchange, _method, _password, _hostKeys, _labels, _environment, _jump,
-            _loginProfile, _replace,
+            _names, _address, _port, _user, _key, _certificate, _loginFrom, _keyExchange, _method, _password, _hostKeys, _labels, _environment, _jump,
+            _loginProfile, _replace, _keyFile, _yes,
         };
-        return command.WithApiHandler(context, "admin", AddHostAsync);
+        return command.WithApiHandler(context, "admin", AddHostsAsync);
     }
 
-    private async Task<int> AddHostAsync(ApiCommandContext call)
+    private async Task<int> AddHostsAsync(ApiCommandContext call)
     {
-        var pairs = (call.GetValue(_labels) ?? []).Select(l => l.Split('=', 2)).ToList();
-        if (pairs.Find(p => p.Length < 2) is { } invalidLabel)
-            throw new CliFailureException($"--label {invalidLabel[0]} must have the format KEY=VALUE, such as role=web.", ExitCodes.Usage);
-        var stored = await SaveHostAsync(call, call.GetValue(_name), json =>
-        {
-            json.WriteString("address", call.GetValue(_address) ?? call.GetValue(_name));
-            json.WriteNumber("port", call.GetValue(_port) ?? 22);
-            json.WriteString("user", call.GetValue(_user));
-            json.WriteString("environment", call.GetValue(_environment));
-            json.WriteString("jump_host", call.GetValue(_jump));
-            json.WriteString("key_credential", call.GetValue(_key));
-            // Send these fields only when set, because a server on the previous release rejects unknown fields.
-            if (call.GetValue(_certificate)) json.WriteBoolean("certificate", true);
-            if (call.GetValue(_loginFrom) is { } networks) json.WriteString("login_from", networks);
-            if (call.GetValue(_keyExchange) is { } algorithms) json.WriteString("key_exchange", algorithms);
-            if (call.GetValue(_loginProfile)) json.WriteBoolean("login_profile", true);
-            if (call.GetValue(_method) is { } becomeMethod) json.WriteString("become_method", becomeMethod);
-            if (call.GetValue(_password) is { } credentialId) json.WriteString("become_credential", credentialId);
-            json.WriteStartArray("host_keys");
-            foreach (var hostKey in call.GetValue(_hostKeys) ?? []) json.WriteStringValue(hostKey);
-            json.WriteEndArray();
-            json.WriteStartObject("labels");
-            foreach (var pair in pairs.DistinctBy(p => p[0], StringComparer.Ordinal)) json.WriteString(pair[0], pair[1]);
-            json.WriteEndObject();
-            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
-        });
+        if (call.GetValue(_names) is not [var name] || name.Contains('=', StringComparison.Ordinal) || call.GetValue(_keyFile) is not null
+            || call.GetValue(_yes))
+            return await SetUpHostsAsync(call);
+        var settings = CreateSettings(call, new(name, call.GetValue(_address) ?? name, call.GetValue(_port) ?? 22), call.GetValue(_key));
+        if (!call.GetValue(_replace)) settings["version"] = 0;
+        var stored = await SaveHostAsync(call, name, settings);
         if (call.Printer.IsJson) call.Printer.PrintJson(stored);
         else HostCommands.PrintHost(call, stored);
         if (!stored.GetItems("host_keys").Any())
             call.Printer.PrintStatus($"Steps cannot connect until you save a host key: {CliExecutable.Name} host scan {stored.GetText("name")}");
         return ExitCodes.Ok;
     }
+
+    private async Task<int> SetUpHostsAsync(ApiCommandContext call)
+    {
+        var names = call.GetValue(_names);
+        if (names.Length > MaxHosts)
+            throw new CliFailureException($"specify at most {MaxHosts} hosts. For more, use `{CliExecutable.Name} host import`.", ExitCodes.Usage);
+        if (call.GetValue(_address) is not null && (names.Length > 1 || names[0].Contains('=', StringComparison.Ordinal)))
+            throw new CliFailureException("--address is for a single plain name. Write each host as NAME=ADDRESS instead.", ExitCodes.Usage);
+        if (call.GetValue(_keyFile) is not null && (call.GetValue(_key) is not null || call.GetValue(_certificate)))
+            throw new CliFailureException("specify only one of --key-file, --key and --certificate.", ExitCodes.Usage);
+        var endpoints = names.Select(n => HostEndpoint.Parse(n, call.GetValue(_user)!, call.GetValue(_address), call.GetValue(_port) ?? 22)).ToList();
+        if (endpoints.GroupBy(e => e.Name, StringComparer.Ordinal).FirstOrDefault(same => same.Count() > 1) is { } repeated)
+            throw new CliFailureException($"{repeated.Key} is listed twice.", ExitCodes.Usage);
+        using var key = call.GetValue(_keyFile) is { } path ? await SshKeyFile.ReadAsync(call.Context, path) : null;
+        var setup = new HostSetup(call, endpoint => CreateSettings(call, endpoint, key?.CredentialId ?? call.GetValue(_key)))
+        {
+            Key = key,
+            ShouldReplace = call.GetValue(_replace),
+            IsConfirmed = call.GetValue(_yes),
+        };
+        return await setup.RunAsync(endpoints);
+    }
+
+    private JsonObject CreateSettings(ApiCommandContext call, HostEndpoint endpoint, string? keyCredential)
+    {
+        var labels = new JsonObject();
+        foreach (var label in call.GetValue(_labels) ?? [])
+        {
+            if (label.Split('=', 2) is not [var key, var value])
+                throw new CliFailureException($"--label {label} must have the format KEY=VALUE, such as role=web.", ExitCodes.Usage);
+            labels[key] ??= value;
+        }
+
+        var settings = new JsonObject
+        {
+            ["address"] = endpoint.Address,
+            ["port"] = endpoint.Port,
+            ["user"] = call.GetValue(_user),
+            ["environment"] = call.GetValue(_environment),
+            ["jump_host"] = call.GetValue(_jump),
+            ["key_credential"] = keyCredential,
+        };
+        // Send these fields only when set, because a server on the previous release rejects unknown fields.
+        if (call.GetValue(_certificate)) settings["certificate"] = true;
+        if (call.GetValue(_loginFrom) is { } networks) settings["login_from"] = networks;
+        if (call.GetValue(_keyExchange) is { } algorithms) settings["key_exchange"] = algorithms;
+        if (call.GetValue(_loginProfile)) settings["login_profile"] = true;
+        if (call.GetValue(_method) is { } becomeMethod) settings["become_method"] = becomeMethod;
+        if (call.GetValue(_password) is { } credentialId) settings["become_credential"] = credentialId;
+        settings["host_keys"] = new JsonArray([.. (call.GetValue(_hostKeys) ?? []).Select(key => JsonValue.Create(key))]);
+        settings["labels"] = labels;
+        return settings;
+    }
+
+    internal static Task<JsonElement> SaveHostAsync(ApiCommandContext call, string name, JsonObject settings) => SaveHostAsync(call, name, json =>
+    {
+        foreach (var property in settings.ToJsonElement().EnumerateObject()) property.WriteTo(json);
+    });
 
     internal static Task<JsonElement> SaveHostAsync(ApiCommandContext call, string name, Action<Utf8JsonWriter> writeProperties) =>
         call.Api.PutAsync(HostCommands.Resource.GetResourcePath(name), writeProperties, call.CancellationToken);

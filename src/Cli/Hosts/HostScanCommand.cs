@@ -47,7 +47,7 @@ internal static class HostScanCommand
         foreach (var key in stored.Except(keys, StringComparer.Ordinal)) call.Printer.PrintLine($"gone    {FormatFingerprint(key)}");
     }
 
-    private static string FormatFingerprint(string key) => $"{key.Split(' ')[0]} {InventoryHost.ComputeKeyFingerprint(key)}";
+    internal static string FormatFingerprint(string key) => $"{key.Split(' ')[0]} {InventoryHost.ComputeKeyFingerprint(key)}";
 
     private static async Task<bool> PromptToSaveKeysAsync(CliContext context, ApiCommandContext call, string name, bool keysChanged)
     {

@@ -16,7 +16,8 @@ public sealed partial class GuideCommandTests(DefaultInstallationFixture fixture
     /// </summary>
     private static readonly string[] SkippedCommands =
     [
-        "up", "demo hosts", "demo history", "host scan", "notification resend ID", "evidence verify evidence-42.zip --key", "run files 42",
+        "up", "demo hosts", "demo history", "host scan", "host add web-1", "notification resend ID",
+        "evidence verify evidence-42.zip --key", "run files 42",
         "runbook import site.yml", "runbook import awx.json", "break-glass", "approve 42 --step 5 --as admin",
         "run start rb-host-health", "run start rb-shop-backup", "schedule add check-web",
     ];

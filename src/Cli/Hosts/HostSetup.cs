@@ -1,0 +1,163 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Hosts;
+
+/// <summary>
+/// Takes hosts from names to a tested login: fetches their keys, asks once, saves them and tests each. Nothing is saved before the
+/// confirmation, and repeating the command continues where it stopped.
+/// </summary>
+/// <param name="createSettings">Returns the request that saves a host.</param>
+internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonObject> createSettings)
+{
+    private const int MaxParallelHosts = 8;
+
+    internal SshKeyFile? Key { get; init; }
+
+    internal bool ShouldReplace { get; init; }
+
+    internal bool IsConfirmed { get; init; }
+
+    internal async Task<int> RunAsync(IReadOnlyList<HostEndpoint> endpoints)
+    {
+        var hosts = endpoints.Select(endpoint => new PendingHost(endpoint, createSettings(endpoint))).ToList();
+        foreach (var host in hosts) await ReadStoredAsync(host);
+        await ForEachAsync(hosts.Where(h => h.Keys.Count == 0), ScanAsync);
+        await ConfirmKeysAsync(hosts.FindAll(h => h.IsScanned));
+        if (Key is not null && hosts.Find(h => h.Result is null) is { } first) await Key.StoreAsync(call, (string)first.Settings["environment"]!);
+        foreach (var host in hosts.Where(h => h.Result is null)) await SaveAsync(host);
+        if (hosts.Exists(h => h.Result is null)) call.Printer.PrintStatus("testing the login from a worker...");
+        await ForEachAsync(hosts.FindAll(h => h.Result is null), async host =>
+            host.Result = await new HostLoginTester(call, host.Endpoint.Name, (string)host.Settings["user"]!).TestAsync());
+        PrintResults(hosts);
+        return hosts.TrueForAll(h => h.Result!.Status is HostSetupResult.Ok or HostSetupResult.Untested) ? ExitCodes.Ok : ExitCodes.Failed;
+    }
+
+    private Task ForEachAsync(IEnumerable<PendingHost> hosts, Func<PendingHost, Task> action) => Parallel.ForEachAsync(
+        hosts, new ParallelOptions { MaxDegreeOfParallelism = MaxParallelHosts, CancellationToken = call.CancellationToken },
+        async (host, _) => await action(host));
+
+    private async Task ReadStoredAsync(PendingHost host)
+    {
+        var name = host.Endpoint.Name;
+        try
+        {
+            host.Stored = await call.Api.GetAsync(HostCommands.Resource.GetResourcePath(name), call.CancellationToken);
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.NotFound)
+        {
+            return;
+        }
+
+        if (ShouldReplace) return;
+        var stored = JsonObject.Create(host.Stored)!;
+        var differences = host.Settings.Where(s => (s.Key != "host_keys" || host.Keys.Count > 0) && !JsonNode.DeepEquals(s.Value, stored[s.Key]));
+        if (string.Join(", ", differences.Select(s => s.Key)) is { Length: > 0 } fields)
+            throw new CliFailureException($"{name} is already in the inventory with other settings ({fields}), so nothing was saved. "
+                + $"Add --replace to overwrite it, or change it with: {CliExecutable.Name} host edit {name}");
+        host.Keys = host.StoredKeys;
+        host.IsSaved = host.Keys.Count > 0;
+    }
+
+    private async Task ScanAsync(PendingHost host)
+    {
+        if (host.Settings["jump_host"] is not null) return;
+        try
+        {
+            host.Keys = await SshKeyScanner.ScanHostKeysAsync(call.Context, host.Endpoint.Address, host.Endpoint.Port);
+            host.IsScanned = !host.Keys.ToHashSet(StringComparer.Ordinal).SetEquals(host.StoredKeys);
+        }
+        catch (CliFailureException error)
+        {
+            host.Result = new(HostSetupResult.NotAdded, $"{error.Message.TrimEnd().TrimEnd('.')}. To give its address, write "
+                + $"{host.Endpoint.Name}=ADDRESS:PORT. If only workers can reach it, pass its key with --host-key.");
+        }
+    }
+
+    private async Task ConfirmKeysAsync(List<PendingHost> hosts)
+    {
+        if (hosts.Count == 0) return;
+        Action<string> print = call.Printer.IsJson ? call.Printer.PrintStatus : call.Printer.PrintLine;
+        foreach (var host in hosts)
+        {
+            print($"{host.Endpoint.Name} ({host.Endpoint.Address} port {host.Endpoint.Port})");
+            foreach (var key in host.Keys) print("  " + HostScanCommand.FormatFingerprint(key));
+            if (host.StoredKeys.Count > 0) print("  These keys differ from the saved keys. Another machine may be impersonating this host.");
+        }
+
+        if (IsConfirmed) return;
+        print("To verify the fingerprints, run this on each host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub");
+        if (!call.Context.CanPrompt || call.Printer.IsJson)
+            throw new CliFailureException("nothing was saved. Verify the fingerprints, then repeat the command with --yes.", ExitCodes.Usage);
+        await call.Context.Out.WriteAsync("Trust these host keys? Type yes: ");
+        await call.Context.Out.FlushAsync();
+        if ((await call.Context.In.ReadLineAsync(call.CancellationToken))?.Trim() != "yes") throw new CliFailureException("nothing was saved.");
+    }
+
+    private async Task SaveAsync(PendingHost host)
+    {
+        if (host.IsSaved) return;
+        var name = host.Endpoint.Name;
+        host.Settings["host_keys"] = new JsonArray([.. host.Keys.Select(key => JsonValue.Create(key))]);
+        // The version that was read prevents a concurrent change from being overwritten.
+        host.Settings["version"] = host.Stored.GetInt64OrNull("version") ?? 0;
+        try
+        {
+            host.Stored = await HostAddCommand.SaveHostAsync(call, name, host.Settings);
+        }
+        catch (CliFailureException error)
+        {
+            host.Result = new(HostSetupResult.NotAdded, error.Message.ReplaceLineEndings(" "));
+            return;
+        }
+
+        if (host.Keys.Count == 0)
+            host.Result = new(HostSetupResult.Failed, $"added without a host key, because it is behind {(string?)host.Settings["jump_host"]}. "
+                + $"Run ssh-keyscan there, then: {CliExecutable.Name} host edit {name} --host-key KEY");
+    }
+
+    private void PrintResults(List<PendingHost> hosts)
+    {
+        if (call.Printer.IsJson)
+        {
+            call.Printer.PrintJson(new JsonObject { ["items"] = new JsonArray([.. hosts.Select(ToJson)]) }.ToJsonElement());
+            return;
+        }
+
+        var width = hosts.Max(h => h.Endpoint.Name.Length);
+        foreach (var host in hosts)
+            call.Printer.PrintLine($"{host.Endpoint.Name.PadRight(width)}  {host.Result!.Status.Replace('_', ' ')}: {host.Result.Detail}");
+    }
+
+    private static JsonObject ToJson(PendingHost host) => new()
+    {
+        ["name"] = host.Endpoint.Name,
+        ["status"] = host.Result!.Status,
+        ["detail"] = host.Result.Detail,
+        ["session_id"] = host.Result.SessionId,
+        ["host"] = host.Stored.ValueKind == JsonValueKind.Object ? JsonObject.Create(host.Stored) : null,
+    };
+
+    private sealed class PendingHost(HostEndpoint endpoint, JsonObject settings)
+    {
+        public HostEndpoint Endpoint => endpoint;
+
+        public JsonObject Settings { get; } = settings;
+
+        public IReadOnlyList<string> Keys { get; set; } = [.. settings["host_keys"]!.AsArray().Select(key => (string)key!)];
+
+        /// <summary>The inventory's entry, or an undefined element if there is none.</summary>
+        public JsonElement Stored { get; set; }
+
+        public List<string> StoredKeys => [.. Stored.GetItems("host_keys").Select(ApiJsonExtensions.ToDisplayString)];
+
+        /// <summary>Whether <see cref="Keys"/> came from the network and are not trusted yet.</summary>
+        public bool IsScanned { get; set; }
+
+        public bool IsSaved { get; set; }
+
+        public HostSetupResult? Result { get; set; }
+    }
+}
