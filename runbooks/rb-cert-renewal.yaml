@@ -24,31 +24,30 @@ worker_requirements: {capabilities: [openssl], network_segment: any}
 
 prechecks:
   - name: Create a sample CA
+    auto_approve_threshold: 0 # The step affects only sample data, so it needs no approval outside prod.
     command: [openssl, req, -x509, -newkey, ec, -pkeyopt, "ec_paramgen_curve:P-256", -nodes, -keyout, ca.key, -out, ca.crt, -subj, /CN=Sample CA, -days, 365]
-    confidence_score: 0.99
 
   - name: Create a certificate that expires tomorrow
+    auto_approve_threshold: 0
     command: [openssl, req, -x509, -CA, ca.crt, -CAkey, ca.key, -newkey, ec, -pkeyopt, "ec_paramgen_curve:P-256", -nodes, -keyout, service.key, -out, service.crt,
               -subj, "/CN={{inputs.common_name}}", -days, 1]
-    confidence_score: 0.99
 
   # `-checkend` exits with 1 if the certificate expires within the given time. Exit code 0 means that no renewal is needed, which stops the run.
   - name: Check that renewal is due
     command: [openssl, x509, -in, service.crt, -noout, -enddate, -checkend, "{{inputs.renew_before_s}}"]
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 1, stdout_matches: "will expire"}
 
   - name: Back up the old certificate
+    auto_approve_threshold: 0
     command: [openssl, x509, -in, service.crt, -out, service.crt.old]
     idempotent: true
-    confidence_score: 0.99
 
 steps:
   - name: Issue a new certificate
+    auto_approve_threshold: 0
     command: [openssl, req, -x509, -CA, ca.crt, -CAkey, ca.key, -new, -key, service.key, -out, renewed.crt, -subj, "/CN={{inputs.common_name}}", -days, "{{inputs.days}}"]
     blast_radius: low
-    confidence_score: 0.98
     requires_rollback: true
     rollback:
       # Restore the old certificate, so that anything that reads renewed.crt gets a working one.
@@ -59,7 +58,6 @@ steps:
     command: [openssl, verify, -CAfile, ca.crt, renewed.crt]
     blast_radius: low
     idempotent: true
-    confidence_score: 0.99
     rollback:
       command: ["true"]
     expect: {exit_code: 0, stdout_matches: "OK"}
@@ -78,11 +76,9 @@ postchecks:
   - name: Verify the new expiration date
     command: [openssl, x509, -in, service.crt, -noout, -checkend, "{{inputs.renew_before_s}}"]
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "will not expire"}
 
   - name: Show the installed certificate
     command: [openssl, x509, -in, service.crt, -noout, -subject, -issuer, -dates]
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "Sample CA"}

@@ -10,12 +10,10 @@ steps:
   - name: Show uptime and load
     command: [uptime]
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   # The sandbox's root directory is in memory, so check /usr, which is on the worker's disk.
   - name: Show free disk space
     command: [df, -h, /usr]
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}

@@ -25,15 +25,12 @@ steps:
       # Rollbacks run in reverse order: the old configuration is restored first, and then the service restarts.
       - name: Back up the configuration
         command: [cp, -p, /etc/web/web.conf, /etc/web/web.conf.before]
-        confidence_score: 0.99
         rollback: {command: [service, web, restart]}
       - name: Update the setting
         command: [sed, -i, "s|^{{inputs.setting}} .*|{{inputs.setting}} = {{inputs.value}}|", /etc/web/web.conf]
-        confidence_score: 0.99
         rollback: {command: [cp, -p, /etc/web/web.conf.before, /etc/web/web.conf]}
       - name: Restart the service
         command: [service, web, restart]
         timeout: 2m
-        confidence_score: 0.99
         on_failure: rollback
         rollback: {command: ["true"]}

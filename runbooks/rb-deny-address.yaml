@@ -13,7 +13,6 @@ hosts: "{{inputs.balancer}}"
 steps:
   - name: Add the IP address to the deny list
     command: [sed, -i, "$a deny {{inputs.address}};", /etc/lb/deny]
-    confidence_score: 0.99
     rollback: {command: [sed, -i, "/^deny {{inputs.address}};$/d", /etc/lb/deny], conditions: [failure, manual]}
 
 postchecks:

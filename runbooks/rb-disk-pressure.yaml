@@ -17,7 +17,7 @@ worker_requirements: {capabilities: [shell], network_segment: any}
 
 prechecks:
   - name: Create the scratch volume
-    shell: true
+    auto_approve_threshold: 0 # The step affects only sample data, so it needs no approval outside prod.
     command: |
       set -eu
       mkdir -p volume/log
@@ -28,11 +28,9 @@ prechecks:
       echo "made $(du -sk volume | cut -f 1) KiB in $(find volume -type f | wc -l) files"
     timeout: 30s
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "made [0-9]+ KiB in 4 files"}
 
   - name: Check disk usage
-    shell: true
     command: |
       set -eu
       used=$(du -sk volume | cut -f 1)
@@ -41,30 +39,25 @@ prechecks:
       # Nothing to do is a finding too: then the run stops here.
       test "$used" -gt {{inputs.limit_kib}} && echo "pressure: over the limit"
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "over the limit"}
 
 steps:
   - name: Find the largest files
-    shell: true
     command: find volume -type f -printf '%s %p\n' | sort -rn | head -n 5
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "debug.dump"}
 
   - name: Compress rotated logs
-    shell: true
+    auto_approve_threshold: 0
     command: |
       set -eu
       gzip -f volume/log/app.log.1 volume/log/app.log.2
       ls -l volume/log
     timeout: 60s
     blast_radius: low
-    confidence_score: 0.97
     auto_approve_threshold: 0.95
     requires_rollback: true
     rollback:
-      shell: true
       # Only files that were already compressed need to be restored.
       command: for file in volume/log/*.gz; do test ! -e "$file" || gunzip -f "$file"; done
       conditions: [failure, manual]
@@ -72,7 +65,6 @@ steps:
 
   # Critical steps always require approval. The dump is first copied outside the volume so that the step can be rolled back.
   - name: Empty the debug dump
-    shell: true
     command: |
       set -eu
       cp volume/debug.dump kept.dump
@@ -82,19 +74,16 @@ steps:
     critical: true
     requires_rollback: true
     rollback:
-      shell: true
       command: test ! -e kept.dump || cp kept.dump volume/debug.dump
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "debug.dump has 0 bytes"}
 
 postchecks:
   - name: Verify disk usage
-    shell: true
     command: |
       set -eu
       used=$(du -sk volume | cut -f 1)
       echo "used $used KiB of {{inputs.limit_kib}} KiB"
       test "$used" -le {{inputs.limit_kib}} && echo "pressure: gone"
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "pressure: gone"}

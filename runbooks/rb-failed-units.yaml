@@ -9,25 +9,21 @@ steps:
   - name: Find failed units
     id: find
     connector: host
-    shell: true
     command: |
-      systemctl list-units --failed --plain --no-legend > failed 2>/dev/null || echo "this machine has no service manager to ask"
-      echo "failed: $(grep -c . failed)"
-      echo "first: $(head -n 1 failed | cut -d ' ' -f 1)"
+      failed=$(systemctl list-units --failed --plain --no-legend 2>/dev/null) || echo "this machine has no service manager to ask"
+      echo "failed: $(echo "$failed" | grep -c .)"
+      echo "first: $(echo "$failed" | head -n 1 | cut -d ' ' -f 1)"
     outputs:
       - {name: count, pattern: '^failed: (\d+)'}
       - {name: unit, pattern: '^first: ([A-Za-z0-9@._-]*)'}
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: Show status and logs of the first failed unit
     when: int(steps.find.count) > 0
     connector: host
-    shell: true
     command: |
       systemctl status --no-pager --lines 0 {{steps.find.unit}}
       journalctl --no-pager -o short-iso -n 40 -u {{steps.find.unit}}
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}

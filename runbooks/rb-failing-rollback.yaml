@@ -9,31 +9,26 @@ worker_requirements: {capabilities: [shell], network_segment: any}
 
 prechecks:
   - name: Write the initial setting
-    shell: true
+    auto_approve_threshold: 0 # The step affects only sample data, so it needs no approval outside prod.
     command: echo "version=1" > setting && cat setting
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "version=1"}
 
 steps:
   - name: Change the setting
-    shell: true
+    auto_approve_threshold: 0
     command: echo "version=2" > setting && cat setting
     blast_radius: low
-    confidence_score: 0.97
     requires_rollback: true
     rollback:
-      shell: true
       command: echo "version=1" > setting && grep -x "version=1" setting
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "version=2"}
 
   - name: Start with the new setting (fails on purpose)
-    shell: true
     command: |
       echo "starting with $(cat setting)"
       grep -q -x "version=1" setting || { echo "cannot read this version" >&2; exit 1; }
     blast_radius: low
-    confidence_score: 0.97
     requires_rollback: true
     on_failure: rollback
     rollback:
@@ -42,5 +37,4 @@ steps:
 
 postchecks:
   - name: Verify the change (never reached)
-    command: ["false"]
-    confidence_score: 0.99
+    command: grep -x "version=2" setting

@@ -16,12 +16,10 @@ prechecks:
     command: [df, -h, "{{inputs.folder}}"]
     lock: false
     idempotent: true
-    confidence_score: 0.99
 
 steps:
   # Each log is compressed to a temporary file on another disk, which then overwrites the original.
   - name: Compress old logs
-    shell: true
     command: |
       set -eu
       cd {{inputs.folder}}
@@ -34,9 +32,7 @@ steps:
       df -h .
     blast_radius: medium
     timeout: 10m
-    confidence_score: 0.99
     rollback:
-      shell: true
       command: |
         set -eu
         cd {{inputs.folder}}
@@ -50,8 +46,6 @@ steps:
 
 postchecks:
   - name: Verify that usage is below 90%
-    shell: true
     command: test "$(df --output=pcent {{inputs.folder}} | tail -n 1 | tr -dc 0-9)" -lt 90
     lock: false
     idempotent: true
-    confidence_score: 0.99

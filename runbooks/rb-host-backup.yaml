@@ -19,10 +19,8 @@ steps:
     command: [tar, -czf, "/var/backups/{{inputs.folder}}.tgz", -C, /etc, "{{inputs.folder}}"]
     timeout: 30m
     keep: ["{{inputs.folder}}.tgz"]
-    confidence_score: 0.99
     rollback: {command: [rm, -f, "/var/backups/{{inputs.folder}}.tgz"]}
   - name: Delete the archive from the host
     become: root
     command: [rm, -f, "/var/backups/{{inputs.folder}}.tgz"]
-    confidence_score: 0.99
     rollback: {command: ["true"]}

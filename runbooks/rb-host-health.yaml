@@ -8,34 +8,27 @@ environments: [dev, staging, prod]
 steps:
   - name: Show disk usage
     connector: host
-    shell: true
     command: df -hP -x tmpfs -x devtmpfs -x squashfs -x overlay
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: Show load, memory and top processes
     connector: host
-    shell: true
     command: |
       uptime
       free -h
       ps -eo pid,pcpu,pmem,etime,comm --sort=-pcpu | head -n 11
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: List failed units
     connector: host
-    shell: true
     command: systemctl list-units --failed --no-pager 2>/dev/null || echo "this machine has no service manager to ask"
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: Show recent logs
     connector: host
-    shell: true
     command: |
       lines=$(journalctl --quiet -n 20 --no-pager -o short-iso 2>/dev/null)
       if [ -n "$lines" ]; then
@@ -46,5 +39,4 @@ steps:
         done
       fi
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}

@@ -14,7 +14,6 @@ rollout: {at_once: 20, stop_after: 100}
 
 steps:
   - name: Read the system log
-    shell: true
     command: |
       newest=$(journalctl --system --quiet --no-pager --output=short-iso --utc --lines=1 2>/dev/null)
       if [ -n "$newest" ]; then
@@ -37,4 +36,3 @@ steps:
       if [ -z "$read" ]; then echo "this account may read no log of logins: neither the journal nor a file" >&2; exit 1; fi
     timeout: 5m
     idempotent: true
-    confidence_score: 0.99

@@ -18,7 +18,6 @@ prechecks:
 steps:
   - name: Stop scheduling pods on the node
     command: [kubectl, cordon, "{{inputs.node}}"]
-    confidence_score: 0.99
     preview: auto
     rollback: auto
   - name: Evict the pods

@@ -20,7 +20,6 @@ steps:
   - name: Restart the pods
     command: [kubectl, rollout, restart, "deployment/{{inputs.deployment}}"]
     blast_radius: medium
-    confidence_score: 0.99
     rollback: auto
 
 postchecks:

@@ -16,7 +16,6 @@ namespace: "{{inputs.namespace}}"
 steps:
   - name: Scale the deployment
     command: [kubectl, scale, "deployment/{{inputs.deployment}}", "--replicas={{inputs.replicas}}"]
-    confidence_score: 0.99
     preview: auto
     rollback: auto
 

@@ -20,5 +20,4 @@ steps:
   - name: Disable the account
     become: root
     command: [chage, --expiredate, "0", "{{inputs.account}}"]
-    confidence_score: 0.99
     rollback: {command: [chage, --expiredate, "-1", "{{inputs.account}}"]}

@@ -17,11 +17,9 @@ steps:
     become: root
     command: [cp, -p, /etc/motd, /etc/motd.before]
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [rm, -f, /etc/motd.before], conditions: [failure, manual]}
 
   - name: Install the notice
     become: root
     command: [install, -m, "644", "{{inputs.notice}}", /etc/motd]
-    confidence_score: 0.99
     rollback: {command: [cp, -p, /etc/motd.before, /etc/motd], conditions: [failure, manual]}

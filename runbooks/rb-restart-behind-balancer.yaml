@@ -14,40 +14,32 @@ inputs:
 prechecks:
   - name: Check that another server is available
     hosts: "{{inputs.balancer}}"
-    shell: true
     command: |
       cd /etc/lb/backends && grep -l ready * | grep -vxF {{inputs.server}}
     lock: false
     idempotent: true
-    confidence_score: 0.99
 
 steps:
   - name: Remove from the load balancer
     hosts: "{{inputs.balancer}}"
-    shell: true
     command: echo drained > /etc/lb/backends/{{inputs.server}}
-    confidence_score: 0.99
-    rollback: {shell: true, command: "echo ready > /etc/lb/backends/{{inputs.server}}", conditions: [failure, manual]}
+    rollback: {command: "echo ready > /etc/lb/backends/{{inputs.server}}", conditions: [failure, manual]}
 
   - name: Restart the service
     hosts: "{{inputs.server}}"
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
     timeout: 2m
-    confidence_score: 0.99
     rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
 
   - name: Check service status
     hosts: "{{inputs.server}}"
     command: [service, "{{inputs.service}}", status]
     idempotent: true
-    confidence_score: 0.99
     on_failure: rollback
 
   - name: Add back to the load balancer
     hosts: "{{inputs.balancer}}"
-    shell: true
     command: echo ready > /etc/lb/backends/{{inputs.server}}
     idempotent: true
-    confidence_score: 0.99
     on_failure: rollback

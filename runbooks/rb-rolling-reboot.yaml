@@ -22,7 +22,6 @@ steps:
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/ready/drained/, "/etc/lb/backends/{{host.name}}"]
         on_failure: pause
-        confidence_score: 0.99
         rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"], conditions: [manual]}
 
       - name: Install patches
@@ -37,7 +36,6 @@ steps:
       - name: Create a reboot marker
         command: [touch, /dev/shm/restarts]
         on_failure: pause
-        confidence_score: 0.99
         rollback: {command: [rm, -f, /dev/shm/restarts], conditions: [manual]}
 
       - name: Reboot
@@ -52,7 +50,6 @@ steps:
         # Retries for more than five minutes, to cover both the shutdown delay and the boot time.
         retry: {max_attempts: 10, backoff: 30s}
         on_failure: pause
-        confidence_score: 0.99
 
       - name: Check service status
         command: [service, web, status]
@@ -63,5 +60,4 @@ steps:
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]
         on_failure: pause
-        confidence_score: 0.99
         rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"], conditions: [manual]}

@@ -18,14 +18,12 @@ prechecks:
     rollout: {at_once: 10, stop_after: 100%}
     lock: false
     idempotent: true
-    confidence_score: 0.99
 
 steps:
   - name: Restart the service
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
     timeout: 2m
-    confidence_score: 0.99
     rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
 
 postchecks:
@@ -34,4 +32,3 @@ postchecks:
     rollout: {at_once: 10, stop_after: 100%}
     lock: false
     idempotent: true
-    confidence_score: 0.99

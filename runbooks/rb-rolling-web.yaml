@@ -23,12 +23,10 @@ steps:
       - name: Remove from the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/ready/drained/, "/etc/lb/backends/{{host.name}}"]
-        confidence_score: 0.99
         rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]}
       - name: Restart
         command: [service, web, restart]
         timeout: 1m
-        confidence_score: 0.99
         rollback: {command: [service, web, start]}
       - name: Check service status
         command: [service, web, status]
@@ -37,5 +35,4 @@ steps:
       - name: Add back to the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]
-        confidence_score: 0.99
         rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]}

@@ -14,13 +14,10 @@ rollout: {at_once: 1, stop_after: 1}
 
 steps:
   - name: Write a test file
-    shell: true
     command: |
       set -eu
       date > drill
       test "$(hostname)" != {{inputs.fails_on}}
-    confidence_score: 0.99
     rollback:
-      shell: true
       command: mv drill drill.rolled-back && echo "taken back on $(hostname)"
       conditions: [failure, manual]

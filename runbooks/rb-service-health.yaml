@@ -16,5 +16,4 @@ steps:
     command: [curl, --insecure, --silent, --show-error, --fail, --max-time, "10", --output, /dev/null, --write-out, "%{http_code} after %{time_total} s\n", "{{inputs.url}}"]
     lock: false
     idempotent: true
-    confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}

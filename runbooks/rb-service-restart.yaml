@@ -16,18 +16,17 @@ worker_requirements: {capabilities: [shell, openssl], network_segment: any}
 
 prechecks:
   - name: Set up the sample service
-    shell: true
+    auto_approve_threshold: 0 # The step affects only sample data, so it needs no approval outside prod.
     command: |
       set -eu
       openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout service.key -out service.crt -subj /CN=sample-service -days 2
       # The fault: a version of TLS that its clients no longer speak.
       echo "-tls1_2" > service.options
       : > service.log
-    confidence_score: 0.99
     expect: {exit_code: 0}
 
   - name: Confirm that the health check fails
-    shell: true
+    auto_approve_threshold: 0
     command: |
       openssl s_server -accept 127.0.0.1:{{inputs.port}} -cert service.crt -key service.key -www $(cat service.options) >> service.log 2>&1 &
       service=$!
@@ -43,29 +42,25 @@ prechecks:
       exit "$found"
     timeout: 60s
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "health: bad"}
 
 steps:
   - name: Fix the TLS setting
-    shell: true
+    auto_approve_threshold: 0
     command: |
       set -eu
       cat service.options > service.options.old
       echo "-tls1_3" > service.options
       echo "was $(cat service.options.old), is $(cat service.options)"
     blast_radius: low
-    confidence_score: 0.97
     requires_rollback: true
     rollback:
-      shell: true
       command: test ! -e service.options.old || cat service.options.old > service.options
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "is -tls1_3"}
 
   # Stops the old process and waits for it to exit. The new process then has 10 seconds to respond.
   - name: Restart the service
-    shell: true
     command: |
       set -u
       openssl s_server -accept 127.0.0.1:{{inputs.port}} -cert service.crt -key service.key -www $(cat service.options.old) >> service.log 2>&1 &
@@ -94,7 +89,6 @@ steps:
     targets: ["service:sample"]
     requires_rollback: true
     rollback:
-      shell: true
       command: test ! -e service.options.old || cat service.options.old > service.options
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "health: good"}
@@ -103,4 +97,3 @@ postchecks:
   - name: Show the service log
     command: [tail, -n, 20, service.log]
     idempotent: true
-    confidence_score: 0.99

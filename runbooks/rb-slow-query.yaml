@@ -23,7 +23,7 @@ worker_requirements: {capabilities: [shell, postgres], network_segment: any}
 prechecks:
   # The connection's application name contains a random marker, so later steps find only this query.
   - name: Start a runaway query
-    shell: true
+    auto_approve_threshold: 0 # The step affects only sample data, so it needs no approval outside prod.
     command: |
       set -u
       openssl rand -hex 8 > mark
@@ -31,11 +31,9 @@ prechecks:
       test $? -eq 124 && echo "the client was killed, its query was not"
     writable: ["{{inputs.socket_dir}}"]
     timeout: 30s
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "its query was not"}
 
   - name: Confirm that the query is running
-    shell: true
     command: |
       set -eu
       export PGAPPNAME="runaway $(cat mark)"
@@ -43,7 +41,6 @@ prechecks:
     writable: ["{{inputs.socket_dir}}"]
     timeout: 30s
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "^1\\s*$"}
 
 steps:
@@ -55,12 +52,10 @@ steps:
     writable: ["{{inputs.socket_dir}}"]
     timeout: 30s
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "pg_sleep"}
 
   # Critical steps always require approval. A terminated query cannot be restored, so there is no rollback.
   - name: Terminate the query
-    shell: true
     command: |
       set -eu
       export PGAPPNAME="runaway $(cat mark)"
@@ -75,7 +70,6 @@ steps:
 
 postchecks:
   - name: Verify that the query has stopped
-    shell: true
     command: |
       set -eu
       export PGAPPNAME="runaway $(cat mark)"
@@ -83,5 +77,4 @@ postchecks:
     writable: ["{{inputs.socket_dir}}"]
     timeout: 30s
     idempotent: true
-    confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "^0\\s*$"}

@@ -19,6 +19,5 @@ steps:
     # Approvers see this diff for each host. If a host's diff changes after approval, the step does not run on that host.
     preview: {command: [web.yml, --check, --diff, -e, "web_root={{inputs.root}}"]}
     timeout: 10m
-    confidence_score: 0.99
     on_failure: rollback
     rollback: {command: [web.yml]}

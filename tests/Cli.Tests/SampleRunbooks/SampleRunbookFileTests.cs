@@ -53,13 +53,16 @@ public sealed class SampleRunbookFileTests
 
     [Theory]
     [MemberData(nameof(SampleNames))]
-    public void Compile_SampleInDev_RequiresApprovalOnlyForCriticalOrTwoKeySteps(string name)
+    public void Compile_SampleInDev_RequiresApprovalOnlyForCriticalStepsAndChangesToTargets(string name)
     {
         var plan = CompileSample(name, EnvironmentProfile.DevFlex).Plan!;
 
         var manualGates = plan.Gates.Where(g => !g.Automatic).ToList();
         var reasons = string.Join("; ", plan.Gates.SelectMany(g => g.Rules).Select(r => r.Reason));
-        manualGates.ShouldAllBe(g => g.StepNumbers.Any(n => plan.Steps[n - 1].Critical || plan.Steps[n - 1].Decision.TwoKey), reasons);
+        var steps = LoadSample(name).Runbook!.EnumerateAllSteps().Select(s => s.Step).ToList();
+        steps.ShouldAllBe(s => s.ConfidenceScore == 0);
+        if (!steps.Exists(s => (!s.Hosts.IsEmpty || s.Cluster is not null) && (s.Rollback is not null || s.Irreversible)))
+            manualGates.ShouldAllBe(g => g.StepNumbers.Any(n => plan.Steps[n - 1].Critical || plan.Steps[n - 1].Decision.TwoKey), reasons);
         plan.Steps.Where(s => s.Critical).ShouldAllBe(s => manualGates.Exists(g => g.StepNumbers.Contains(s.Number)));
         manualGates.Where(g => g.Quorum != "1 of approver").ShouldAllBe(g => g.StepNumbers.Any(n => plan.Steps[n - 1].Decision.TwoKey));
     }

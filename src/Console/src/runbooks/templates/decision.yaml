@@ -2,15 +2,12 @@ runbook_id: rb-new-decision
 title: Delete old files if there are any
 owner: sre
 environments: [dev, staging, prod]
-# You set confidence_score yourself (0 to 1). In dev and staging, 0.95 or higher can approve a step automatically.
 prechecks:
   - name: Count old files
     id: count
-    shell: true
     command: find /tmp -maxdepth 1 -mtime +7 | wc -l
     outputs: [{name: files, pattern: "([0-9]+)"}]
     idempotent: true
-    confidence_score: 0.99
 steps:
   # Requires approval. Skipped when no old files were found.
   - name: Delete old files

@@ -14,6 +14,5 @@ steps:
     blast_radius: medium
     timeout: 2m
     rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
-# You set confidence_score yourself (0 to 1). In dev and staging, 0.95 or higher can approve a step automatically.
 postchecks:
-  - {name: Check the service status, command: [service, "{{inputs.service}}", status], idempotent: true, confidence_score: 0.99}
+  - {name: Check the service status, command: [service, "{{inputs.service}}", status], idempotent: true}
