@@ -55,7 +55,6 @@ steps:
       ls -l volume/log
     timeout: 60s
     blast_radius: low
-    auto_approve_threshold: 0.95
     requires_rollback: true
     rollback:
       # Only files that were already compressed need to be restored.

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Cli.Parsing;
@@ -29,6 +30,7 @@ internal static class TypoSuggester
             ? call.GetValue(argument)
             : ConnectionOptions.FindValue(call.Parsed, "--runbook") ?? ConnectionOptions.FindValue(call.Parsed, "--use");
         if (typed is null) return null;
+        typed = RunbookIds.Normalize(typed);
         try
         {
             var runbooks = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/runbooks?limit=200");

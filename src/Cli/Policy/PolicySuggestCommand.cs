@@ -89,7 +89,8 @@ internal sealed class PolicySuggestCommand(CliContext context)
     private async Task<JsonElement> RequestSuggestionAsync(ApiCommandContext call)
     {
         var runbook = call.GetValue(_runbook);
-        var isFile = runbook is not null && (runbook.AsSpan().ContainsAny('.', '/') || File.Exists(Path.GetFullPath(runbook, context.CurrentDirectory)));
+        var isFile = runbook is not null && (runbook.Contains('/', StringComparison.Ordinal)
+            || Path.GetExtension(runbook) is ".yaml" or ".yml" or ".json" or ".md" || File.Exists(Path.GetFullPath(runbook, context.CurrentDirectory)));
         var draft = isFile ? await PolicyCommands.ReadTextFileAsync(context, runbook!, call.CancellationToken) : null;
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, isFile ? null : runbook, call.GetValue(_input) ?? []);
         return await call.Api.PostAsync(ApiPath, json =>

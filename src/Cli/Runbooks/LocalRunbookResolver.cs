@@ -51,8 +51,8 @@ internal sealed class LocalRunbookResolver(
         while (pending.TryDequeue(out var id))
         {
             if (!seen.Add(id)) continue;
-            var localFile = specifiedFiles.FirstOrDefault(f => f.GetDeclaredId() == id)
-                ?? (_serverRunbookIds.Contains(id) ? null : readSiblingFiles(file).FirstOrDefault(f => f.GetDeclaredId() == id));
+            var localFile = specifiedFiles.FirstOrDefault(f => f.GetId() == id)
+                ?? (_serverRunbookIds.Contains(id) ? null : readSiblingFiles(file).FirstOrDefault(f => f.GetId() == id));
             needsLocalLoad |= localFile is not null || !_serverRunbookIds.Contains(id);
             if (localFile is null) continue;
             _files[id] = localFile;

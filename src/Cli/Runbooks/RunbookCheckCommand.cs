@@ -69,7 +69,7 @@ internal static class RunbookCheckCommand
         {
             printer.PrintLine(
                 $"{file.Path} is not a runbook. Use it with `{CliExecutable.Name} investigate TICKET --with {file.Path}`, or add `runbook:` "
-                + "with an `id` to its front matter.");
+                + "to its front matter.");
             return true;
         }
 
@@ -77,7 +77,7 @@ internal static class RunbookCheckCommand
         var problems = loaded.Problems;
         foreach (var problem in problems)
             printer.PrintLine($"{file.Path}:{problem.Line}:{problem.Column}: {problem.Message}");
-        var id = file.GetDeclaredId() ?? "it";
+        var id = file.GetId() ?? "it";
         var onlyOpenPoints = problems.Count > 0 && problems.All(p => p.Code == ImportOpenPoints.ErrorCode);
         printer.PrintLine($"{file.Path}: {(problems.Count == 0 ? $"valid, {id}" : onlyOpenPoints ? $"fix the unresolved items ({problems.Count}) before saving {id}" : "not a valid runbook")}");
         // Warn about commands without a host. They run on the worker, but the author most likely meant a specific machine.

@@ -81,11 +81,19 @@ internal static class RunbookCommands
     private static Command CreateApplyCommand(CliContext context)
     {
         var files = CreateFilesArgument();
-        var command = new Command("apply", "Upload runbooks to the server, creating a new version of each runbook that has changed") { files };
+        var replace = new Option<bool>("--replace")
+        {
+            Description = "Let a file without runbook_id replace a runbook of the same name that was saved from elsewhere",
+        };
+        var command = new Command("apply", "Upload runbooks to the server, creating a new version of each runbook that has changed")
+        {
+            files, replace,
+        };
         if (!ManagedCliLauncher.IsManagedProcess) return command.WithApiOptions(context).DelegateToManagedCli();
         return command.WithApiHandler(context, "admin", async call =>
         {
             var documents = RunbookFile.SortByDependencies([.. call.GetValue(files).Select(file => RunbookFile.Read(context, file))]);
+            RunbookFile.RejectCollidingNames(documents);
             // Save nothing if any of the runbooks has unresolved open points.
             if (documents.SelectMany(d => d.GetOpenPoints()).ToList() is { Count: > 0 } openPoints)
             {
@@ -95,7 +103,8 @@ internal static class RunbookCommands
 
             foreach (var document in documents)
             {
-                var saved = await RunbookFile.UploadAsync(call.Api, document, new(context, call.Printer), call.CancellationToken);
+                var saved = await RunbookFile.UploadAsync(
+                    call.Api, document, new(context, call.Printer), call.GetValue(replace), call.CancellationToken);
                 RunbookRefreshCommand.PrintSaveResult(call, saved);
                 await RunbookPolicySummaryPrinter.PrintPolicySummaryAsync(call, document);
             }

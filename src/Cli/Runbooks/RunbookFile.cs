@@ -4,8 +4,10 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -14,6 +16,9 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
 {
     /// <summary>The full path of the directory that contains the file.</summary>
     internal required string Folder { get; init; }
+
+    /// <summary>The ID that the file's name gives the runbook if it declares none. Null for standard input.</summary>
+    internal string? DefaultId { get; private init; }
 
     // The API's maximum request body size.
     private const int MaxBytes = 1 << 20;
@@ -26,6 +31,9 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     {
         if (Directory.Exists(System.IO.Path.GetFullPath(path, context.CurrentDirectory))) path = System.IO.Path.Combine(path, SkillFileName);
         var fullPath = System.IO.Path.GetFullPath(path, context.CurrentDirectory);
+        if (path == "-" && !File.Exists(fullPath)) fullPath = "/dev/stdin";
+        var isStream = fullPath is "/dev/stdin" || fullPath.StartsWith("/dev/fd/", StringComparison.Ordinal)
+            || fullPath.StartsWith("/proc/", StringComparison.Ordinal);
         try
         {
             var length = new FileInfo(fullPath).Length;
@@ -35,6 +43,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
                 fullPath.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
             {
                 Folder = System.IO.Path.GetDirectoryName(fullPath)!,
+                DefaultId = isStream ? null : RunbookIds.FromFilePath(fullPath),
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -74,7 +83,27 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         .Select(p => $"{Path}:{p.Line}:{p.Column}: {p.Message}");
 
     /// <summary>Parses and validates the runbook with the same loader as the server.</summary>
-    internal RunbookLoadResult LoadRunbook(IUsedRunbookResolver resolver) => RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, resolver);
+    internal RunbookLoadResult LoadRunbook(IUsedRunbookResolver resolver) =>
+        RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, resolver, DefaultId);
+
+    /// <summary>Validates the runbook on the server.</summary>
+    internal Task<JsonElement> ValidateAsync(ApiClient api, CancellationToken cancellationToken) => api.SendAsync(
+        HttpMethod.Post, "/api/v1/runbooks/validate" + (IsNamedByFile ? "?id=" + DefaultId : ""), ToHttpContent(), cancellationToken);
+
+    /// <summary>Throws if a file's name gives it the ID of another of the files, before either is saved.</summary>
+    internal static void RejectCollidingNames(IEnumerable<RunbookFile> files)
+    {
+        var sameId = files.DistinctBy(f => f.FullPath, StringComparer.Ordinal).GroupBy(f => f.GetId(), StringComparer.Ordinal)
+            .FirstOrDefault(group => group.Key is not null && group.Count() > 1 && group.Any(f => f.IsNamedByFile));
+        if (sameId is not null)
+            throw new CliFailureException(
+                $"{ApiError.RunbookIdTaken}: {string.Join(" and ", sameId.Select(f => f.Path))} would have the same ID, {sameId.Key}. "
+                    + "Rename a file, or give it a runbook_id of its own. Nothing was saved.");
+    }
+
+    private string FullPath => System.IO.Path.Combine(Folder, System.IO.Path.GetFileName(Path));
+
+    private bool IsNamedByFile => DefaultId is not null && RunbookLoader.FindMissingId(Encoding.UTF8.GetString(Bytes), Format) is not null;
 
     /// <summary>Reads the other YAML and JSON files in this file's directory, sorted by name. Unreadable files are skipped.</summary>
     internal IReadOnlyList<RunbookFile> ReadSiblingFiles(CliContext context)
@@ -114,28 +143,31 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         RunbookLoader.ReadPlaybookDirectories(Encoding.UTF8.GetString(Bytes), Format, folderPath);
 
     internal static async Task<JsonElement> UploadAsync(
-        ApiClient api, RunbookFile file, RunbookRequirementsInstaller requirements, CancellationToken cancellationToken)
+        ApiClient api, RunbookFile file, RunbookRequirementsInstaller requirements, bool shouldReplace, CancellationToken cancellationToken)
     {
         if (file.GetIdForUpload() is not { Length: > 0 } id)
             throw await file.CreateMissingIdErrorAsync(api, cancellationToken);
-        var folderQuery = await RunbookFolderUploader.UploadFoldersAsync(api, file, requirements, cancellationToken);
-        return await api.SendAsync(
-            HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{folderQuery}", file.ToHttpContent(), cancellationToken);
+        var query = await RunbookFolderUploader.UploadFoldersAsync(api, file, requirements, cancellationToken);
+        if (file.IsNamedByFile)
+            query += $"{(query.Length == 0 ? '?' : '&')}file={Uri.EscapeDataString(NamingFileLocator.Locate(file.FullPath))}"
+                + (shouldReplace ? "&replace=true" : "");
+        return await api.SendAsync(HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{query}", file.ToHttpContent(), cancellationToken);
     }
 
-    /// <summary>Returns the runbook ID declared in the document, in any format, or null if it cannot be read.</summary>
-    internal string? GetDeclaredId() => RunbookLoader.ReadRunbookId(Encoding.UTF8.GetString(Bytes), Format);
+    /// <summary>Returns the ID that the document declares or that its file name gives it, or null if the document cannot be read.</summary>
+    internal string? GetId() => RunbookLoader.ReadRunbookId(Encoding.UTF8.GetString(Bytes), Format) ?? (IsNamedByFile ? DefaultId : null);
 
     /// <summary>
     /// Returns the ID to use in the request URL, or an empty string if none is found. The server verifies that it matches the document.
     /// </summary>
     private string GetIdForUpload()
     {
-        if (IsJson) return ReadIdFromJson();
+        if (IsNamedByFile) return DefaultId!;
+        if (IsJson) return RunbookIds.Normalize(ReadIdFromJson());
         // The pattern finds the ID even if the YAML has syntax errors. Flow-style YAML, such as JSON, needs the parser.
         return !IsMarkdown && YamlIdRegex().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match
-            ? match.Groups["id"].Value
-            : GetDeclaredId() ?? "";
+            ? RunbookIds.Normalize(match.Groups["id"].Value)
+            : GetId() ?? "";
     }
 
     /// <summary>
@@ -143,7 +175,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     /// </summary>
     private async Task<CliFailureException> CreateMissingIdErrorAsync(ApiClient api, CancellationToken cancellationToken)
     {
-        var validation = IsJson ? default : await api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", ToHttpContent(), cancellationToken);
+        var validation = IsJson ? default : await ValidateAsync(api, cancellationToken);
         var problems = validation.GetItems("problems")
             .Select(p => $"{Path}:{p.GetText("line")}:{p.GetText("column")}: {p.GetText("message")}").ToList();
         return new CliFailureException(

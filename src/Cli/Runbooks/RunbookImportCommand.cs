@@ -4,6 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Importers;
 using Cavra.Actors.Importers.Ansible;
 using Cavra.Actors.Importers.Awx;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -36,15 +37,16 @@ internal static partial class RunbookImportCommand
         command.SetAction(parsed =>
         {
             var path = parsed.GetValue(file)!;
-            if (parsed.GetValue(id) is { } runbookId && !RunbookIdRegex().IsMatch(runbookId))
+            var runbookId = RunbookIds.Normalize(parsed.GetValue(id));
+            if (runbookId is not null && !RunbookIdRegex().IsMatch(runbookId))
                 throw new CliFailureException(
-                    $"{runbookId} is not a valid runbook ID. Use rb- followed by letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
+                    $"{runbookId} is not a valid runbook ID. Use letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
             var text = Encoding.UTF8.GetString(ReadSourceFile(context, path));
             var location = parsed.GetValue(connector) is null ? null : LocatePlaybook(context.CurrentDirectory, path, parsed.GetValue(target));
             if (location is null
                 && TranslateImportErrors(path, () => AwxExportImporter.ImportIfExport(path, text, context.Time.GetUtcNow())) is { } folder)
-                return ImportedFolderWriter.WriteFilesAndPrintNextSteps(context, path, folder, parsed.GetValue(target), parsed.GetValue(id));
-            var imported = TranslateImportErrors(path, () => ImportedRunbook.FromSourceFile(path, text, parsed.GetValue(id), location));
+                return ImportedFolderWriter.WriteFilesAndPrintNextSteps(context, path, folder, parsed.GetValue(target), runbookId);
+            var imported = TranslateImportErrors(path, () => ImportedRunbook.FromSourceFile(path, text, runbookId, location));
             if (parsed.GetValue(target) is { } name)
                 WriteNewFile(context, name, imported.Text);
             else

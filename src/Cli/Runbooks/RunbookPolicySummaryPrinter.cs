@@ -16,7 +16,7 @@ internal static class RunbookPolicySummaryPrinter
 
     internal static async Task PrintPolicySummaryAsync(ApiCommandContext call, RunbookFile file)
     {
-        if (call.Printer.IsJson || file.GetDeclaredId() is not { } id)
+        if (call.Printer.IsJson || file.GetId() is not { } id)
             return;
         foreach (var environment in Environments)
         {
@@ -67,6 +67,7 @@ internal static class RunbookPolicySummaryPrinter
         {
             json.WriteString("ticket_id", $"PLAN-{id}");
             json.WriteString(field, value);
+            json.WriteString("runbook_id", id);
             json.WriteString("draft", file.Bytes);
         }, null, call.CancellationToken);
     }

@@ -94,11 +94,11 @@ internal static class RunbookValidateCommand
     {
         var resolver = new LocalRunbookResolver(call, specifiedFiles, f => f.ReadSiblingFiles(context));
         if (!await resolver.ResolveReferencesAsync(file))
-            return await call.Api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", file.ToHttpContent(), call.CancellationToken);
+            return await file.ValidateAsync(call.Api, call.CancellationToken);
         var loaded = file.LoadRunbook(resolver);
         var filesToApply = string.Join(' ', resolver.DiscoveredFiles.Select(f => f.Path).Prepend(file.Path));
         return BuildValidationResult(loaded, resolver.DiscoveredFiles.Select(f =>
-            $"{f.GetDeclaredId()} is not saved yet, so its steps were read from {f.Path}. To save the runbooks together: {CliExecutable.Name} runbook apply "
+            $"{f.GetId()} is not saved yet, so its steps were read from {f.Path}. To save the runbooks together: {CliExecutable.Name} runbook apply "
                 + $"{filesToApply}").Concat(file.GetWarnings()));
     }
 

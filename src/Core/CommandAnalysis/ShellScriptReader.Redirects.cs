@@ -95,13 +95,14 @@ internal sealed partial class ShellScriptReader
             }
 
             var logStart = _state.DependencyLog.Length;
-            document.Document.Body.Add(new ShellScriptReader(body, _state, offset: _offset + start).ReadExpandedText());
+            var recordsTemplates = _isOutermost && _state.UnsafeContextDepth == 0;
+            document.Document.Body.Add(new ShellScriptReader(body, _state, offset: _offset + start).ReadExpandedText(recordsTemplates));
             document.Document.Dependencies = _state.GetDependenciesSince(logStart);
         }
     }
 
     /// <summary>Reads text that expands as if it were double-quoted, to find the commands in its substitutions.</summary>
-    private ShellWord ReadExpandedText()
+    private ShellWord ReadExpandedText(bool recordsTemplates)
     {
         var word = new ShellWordBuilder();
         while (_position < _text.Length)
@@ -119,8 +120,16 @@ internal sealed partial class ShellScriptReader
             {
                 ReadBackquotes(word, quoted: true);
             }
+            else if (_text.AsSpan(_position).StartsWith("\\{", StringComparison.Ordinal))
+            {
+                // The backslash would escape the reference that replaces a template, so a template here is not recorded.
+                word.Text.Append(_text, _position, 2);
+                _position += 2;
+            }
             else
             {
+                if (recordsTemplates && _state.TemplateContexts.ContainsKey(_offset + _position))
+                    _state.TemplateContexts[_offset + _position] = ShellQuotingContext.HereDocument;
                 word.Text.Append(_text[_position++]);
             }
         }

@@ -80,7 +80,7 @@ internal sealed class HereDocument
 /// <summary>The quoting context of a template within a shell script.</summary>
 internal enum ShellQuotingContext
 {
-    /// <summary>Any other context, such as a comment, here-document, backquotes or parameter expansion.</summary>
+    /// <summary>Any other context, such as a comment, quoted here-document, backquotes or parameter expansion.</summary>
     Other,
 
     /// <summary>Outside quotes, where a word is expected.</summary>
@@ -94,6 +94,9 @@ internal enum ShellQuotingContext
 
     /// <summary>Inside <c>$((...))</c> or bash's <c>((...))</c>, where the shell evaluates arithmetic.</summary>
     Arithmetic,
+
+    /// <summary>In the plain text of a here-document whose delimiter is not quoted.</summary>
+    HereDocument,
 }
 
 /// <summary>The result of parsing a shell script.</summary>

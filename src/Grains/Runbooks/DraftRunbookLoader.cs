@@ -11,9 +11,9 @@ namespace Cavra.Actors.Grains.Runbooks;
 /// </summary>
 internal static class DraftRunbookLoader
 {
-    internal static CatalogEntry? LoadDraft(string text, IUsedRunbookResolver usable, DateTimeOffset now, out Refusal? refusal)
+    internal static CatalogEntry? LoadDraft(string text, string? id, IUsedRunbookResolver usable, DateTimeOffset now, out Refusal? refusal)
     {
-        var loaded = RunbookLoader.Load(text, RunbookFormat.Yaml, usable);
+        var loaded = RunbookLoader.Load(text, RunbookFormat.Yaml, usable, id ?? RunbookIds.Unnamed);
         if (loaded.Runbook is not { } runbook)
         {
             refusal = Refusal.Create(

@@ -36,15 +36,15 @@ internal sealed partial class RunbookCatalogGrain
     {
         if (request.Command is not null) return await Planner.PlanCommandAsync(request, RegistryStamp);
         var (entry, refusal) = request.Draft is { } draft
-            ? await LoadDraftAsync(draft)
+            ? await LoadDraftAsync(draft, request.RunbookId)
             : (FindStoredEntry(request.RunbookId, request.TicketId, out var missing), missing);
         return entry is null ? new() { Problems = [refusal!] } : await Planner.PlanRunbookAsync(request, entry, RegistryStamp);
     }
 
-    private async Task<(CatalogEntry? Entry, Refusal? Refusal)> LoadDraftAsync(string draft)
+    private async Task<(CatalogEntry? Entry, Refusal? Refusal)> LoadDraftAsync(string draft, string? id)
     {
         var (usable, now) = (Usable, time.GetUtcNow());
-        var (entry, invalid) = await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, usable, now, out var refusal), refusal));
+        var (entry, invalid) = await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, id, usable, now, out var refusal), refusal));
         if (entry is null) return (null, invalid);
         var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
         if (folderRefusal is not null) return (null, folderRefusal);

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -35,8 +36,8 @@ internal sealed partial class RunbookCatalogGrain
         }
 
         foreach (var duplicates in commitFiles.Where(f => f.Id is not null).GroupBy(f => f.Id, StringComparer.Ordinal).Where(g => g.Count() > 1))
-            problems.Add(
-                new(duplicates.Last().File.Path, 1, 1, $"Duplicate runbook_id {duplicates.Key}: it is also used in {duplicates.First().File.Path}."));
+            problems.Add(new(duplicates.Last().File.Path, 1, 1, $"Duplicate runbook_id {duplicates.Key}: it is also used in {duplicates.First().File.Path}."
+                + (duplicates.Any(f => f.IsNamedByFile) ? " A file without runbook_id takes its ID from its name, so rename it or add one." : "")));
         if (problems.Count > 0) return new([.. problems.OrderBy(p => p.Path, StringComparer.Ordinal).Take(FileProblem.MaxPerCommit)], null);
 
         AuditEntry CreateAuditEntry(string action, string target, string? detail) =>
@@ -77,17 +78,21 @@ internal sealed partial class RunbookCatalogGrain
         if (commitFile.IsUnchanged) return [];
         var file = commitFile.File;
         FileProblem CreateFileProblem(string message) => new(file.Path, 1, 1, message);
-        var loaded = RunbookLoader.Load(file.Text, RunbookLoader.GetFormatForContentType(file.ContentType), pending.Usable);
+        var loaded = RunbookLoader.Load(file.Text, RunbookLoader.GetFormatForContentType(file.ContentType), pending.Usable, commitFile.Id);
         if (loaded.Runbook is not { } runbook)
             return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
-        if (format is not null && loaded.RequiredFormat.Level > format.Level)
-            return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level).Detail)];
+        // A server of an earlier release would not recognize a file without an ID, and would archive its runbook at the next sync.
+        var required = commitFile.IsNamedByFile ? new(FormatLevel.Eighth, "A file without runbook_id") : loaded.RequiredFormat;
+        if (format is not null && required.Level > format.Level)
+            return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(required, format.Level).Detail)];
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, file.Folders);
         if (folderRefusal is not null) return [CreateFileProblem(folderRefusal.Detail)];
         var current = FindLatestDocument(runbook.RunbookId);
         if (current?.Origin is { } other && other.Source != command.Source && RefuseIfSynced(current) is not null)
             return [CreateFileProblem($"{runbook.RunbookId} is already synced from {other.Path} in repository {other.Source}.")];
         var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
+        if (commitFile.IsNamedByFile && NamingFileRules.CheckSyncedFile(command.Source, file.Path, digest, current) is { } collision)
+            return [CreateFileProblem(collision)];
         var isUnchanged = current?.Digest == digest && current.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
         if (isUnchanged && IsSignatureCurrent(current!, command)) return [];
         pending.AddVersion(new(
@@ -113,6 +118,8 @@ internal sealed partial class RunbookCatalogGrain
     /// <param name="IsUnchanged">Whether the file is unchanged and can be skipped, which avoids parsing every file of a large repository.</param>
     private sealed record CommitFile(RepositoryRunbook File, string? Id, IReadOnlyList<string> Uses, bool IsUnchanged)
     {
+        public bool IsNamedByFile { get; private init; }
+
         public static CommitFile FromRepositoryFile(RepositoryRunbook file, CatalogEntry? stored)
         {
             var isSame = stored is not null
@@ -120,7 +127,9 @@ internal sealed partial class RunbookCatalogGrain
             // A runbook that uses other runbooks is always reloaded, because those may have changed.
             if (isSame && stored!.Runbook.Uses.IsEmpty) return new(file, stored.Document.RunbookId, [], IsUnchanged: true);
             var format = RunbookLoader.GetFormatForContentType(file.ContentType);
-            return new(file, RunbookLoader.ReadRunbookId(file.Text, format), RunbookLoader.ReadUsedRunbookIds(file.Text, format), IsUnchanged: false);
+            var declaredId = RunbookLoader.ReadRunbookId(file.Text, format);
+            var uses = RunbookLoader.ReadUsedRunbookIds(file.Text, format);
+            return new(file, declaredId ?? RunbookIds.FromFilePath(file.Path), uses, IsUnchanged: false) { IsNamedByFile = declaredId is null };
         }
     }
 }

@@ -68,18 +68,18 @@ internal sealed partial class RunbookCatalogGrain(
 
     public Task<ImmutableArray<RunbookProblem>> ValidateRunbookAsync(string text, string contentType) =>
         Task.FromResult<ImmutableArray<RunbookProblem>>(
-            [.. RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable).Problems]);
+            [.. RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable, RunbookIds.Unnamed).Problems]);
 
     public Task<RunbookCheck> AnalyzeRunbookAsync(string text, string contentType)
     {
-        var loaded = RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable);
+        var loaded = RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable, RunbookIds.Unnamed);
         ImmutableArray<string> needs = loaded.Runbook is { } runbook ? [.. WorkerCapabilityResolver.GetRequiredCapabilities(runbook)] : [];
         return Task.FromResult(new RunbookCheck([.. loaded.Problems], needs) { Lines = loaded.StepLines });
     }
 
     public async Task<PutRunbookReply> SaveRunbookAsync(PutRunbook command)
     {
-        var loaded = RunbookLoader.Load(command.Text, RunbookLoader.GetFormatForContentType(command.ContentType), Usable);
+        var loaded = RunbookLoader.Load(command.Text, RunbookLoader.GetFormatForContentType(command.ContentType), Usable, command.RunbookId);
         if (loaded.Runbook is not { } runbook)
             return CreateRefusedReply([.. loaded.Problems], null);
         if (runbook.RunbookId != command.RunbookId)
@@ -97,9 +97,9 @@ internal sealed partial class RunbookCatalogGrain(
                 ? "The runbook does not exist yet. Omit If-Match to create it."
                 : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
         var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
-        if (current?.Digest == digest) return CreateStoredReply(current, isNew: false, isUnchanged: true);
-        var syncRefusal = RefuseIfSynced(current);
-        if (syncRefusal is not null) return CreateRefusedReply([], syncRefusal);
+        var takesOver = command.ShouldReplace && command.NamingFile != current?.NamingFile;
+        if (current?.Digest == digest && !takesOver) return CreateStoredReply(current, isNew: false, isUnchanged: true);
+        if ((RefuseIfSynced(current) ?? NamingFileRules.CheckUpload(command, current)) is { } conflict) return CreateRefusedReply([], conflict);
         if (format is not null && loaded.RequiredFormat.Level > format.Level)
             return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
         return await StoreNewVersionAsync(command, runbook, digest, current);
@@ -119,6 +119,7 @@ internal sealed partial class RunbookCatalogGrain(
             command.Actor.Subject)
         {
             AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(runbook, current, RegistryStamp),
+            NamingFile = NamingFileRules.SelectForNewVersion(command, current),
         };
         var audit = new AuditEntry(
             now,

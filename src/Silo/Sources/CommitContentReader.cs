@@ -133,7 +133,8 @@ internal sealed class CommitContentReader(
 
     // The loader's quick check misses YAML that is indented or in flow style.
     private static bool IsRunbook(string text, RunbookFormat format) => RunbookLoader.IsRunbook(text, format)
-        || (format == RunbookFormat.Yaml && text.Contains("runbook_id", StringComparison.Ordinal) && RunbookLoader.ReadRunbookId(text) is not null);
+        || (format == RunbookFormat.Yaml && text.Contains("runbook_id", StringComparison.Ordinal) && RunbookLoader.ReadRunbookId(text) is not null)
+        || UnnamedRunbookDetector.IsRunbook(text, format);
 
     /// <summary>Detects a runbook that is unrecognizable only because of its encoding or whitespace. Returns null for other files.</summary>
     private static string? DescribeMalformedRunbook(byte[] bytes, string text, RunbookFormat format)
@@ -141,7 +142,7 @@ internal sealed class CommitContentReader(
         if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
         {
             var decoded = (bytes[0] == 0xFF ? Encoding.Unicode : Encoding.BigEndianUnicode).GetString(bytes);
-            return RunbookLoader.IsRunbook(decoded, format) ? "The file is encoded as UTF-16. Save it as UTF-8." : null;
+            return IsRunbook(decoded, format) ? "The file is encoded as UTF-16. Save it as UTF-8." : null;
         }
 
         return format == RunbookFormat.Markdown && RunbookLoader.IsRunbook(text.TrimStart('\uFEFF').TrimStart(), format)

@@ -19,6 +19,24 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
+    public async Task Sync_FilesWithoutId_AreNamedAfterTheFileAndReplaceNothingElse()
+    {
+        const string Short = "steps: [{command: uptime}]\n";
+        var tenant = CreateTenant();
+        await tenant.Admin.PutAsync("/api/v1/runbooks/mine", "steps: [{command: df}]", "application/yaml");
+        await _git.CommitAndPushAsync(("runbooks/web/restart.yaml", Short), ("runbooks/all.yml", "steps: [{use: restart}]\n"),
+            ("runbooks/page.md", "---\nrunbook:\n---\n```sh\nfree\n```\n"), ("runbooks/pipeline.yml", "steps: [{label: Test, command: make}]\n"));
+
+        (await AddAndSyncSourceAsync(tenant))["state"].GetProperty("problem").ToString().ShouldBe("");
+        (await ListRunbookIdsAsync(tenant)).ShouldBe(["rb-all", "rb-mine", "rb-page", "rb-restart"]);
+
+        await _git.CommitAndPushAsync(("runbooks/db/restart.yaml", Short), ("runbooks/mine.yaml", Short));
+        var problems = (await tenant.Operator.PostAsync(SourcePath + "/look", new { }))["state"].GetProperty("problem").ToString();
+        problems.ShouldContain("Duplicate runbook_id rb-restart");
+        problems.ShouldContain("already saved a runbook with that ID");
+    }
+
+    [Fact]
     public async Task Sync_Commit_IsAppliedAtomically()
     {
         var tenant = CreateTenant();

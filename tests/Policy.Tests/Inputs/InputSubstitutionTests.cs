@@ -82,7 +82,7 @@ public sealed class InputSubstitutionTests
     [Theory]
     [InlineData("echo '{{inputs.x}}'")]
     [InlineData("echo # {{inputs.x}}")]
-    [InlineData("cat <<EOF\n{{inputs.x}}\nEOF")]
+    [InlineData("cat <<'EOF'\n{{inputs.x}}\nEOF")]
     [InlineData("echo $(( {{inputs.x}} + 1 ))")]
     [InlineData("echo `echo {{inputs.x}}`")]
     [InlineData("echo ${y:-{{inputs.x}}}")]

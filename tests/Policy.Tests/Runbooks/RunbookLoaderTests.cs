@@ -110,7 +110,7 @@ public sealed class RunbookLoaderTests
     }
 
     [Theory]
-    [InlineData("echo hello", "", "list of arguments")]
+    [InlineData("echo hello", "shell: false", "list of arguments")]
     [InlineData("[echo, hello]", "shell: true", "a string, not a list")]
     [InlineData("[]", "", "at least 1 entry")]
     [InlineData("[\"\"]", "", "name is empty")]
@@ -158,8 +158,6 @@ public sealed class RunbookLoaderTests
         problems
             .Select(p => (p.Line, p.Path))
             .ShouldBe([
-                (1, "title"),
-                (1, "runbook_id"),
                 (2, "titel"),
                 (4, "steps[0].command"),
                 (5, "steps[0].comand"),

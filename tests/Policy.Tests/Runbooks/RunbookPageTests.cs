@@ -20,7 +20,7 @@ public sealed class RunbookPageTests
             ## Top-level fields
 
             These fields appear at the top level of a runbook file. Required fields are **bold**. A dotted name such as `match.service` is a nested
-            field. A bold nested field is required only if you set its parent. Step settings such as `hosts`, `targets` and `rollout` can also
+            field. A bold nested field is required only if you set its parent. Step settings such as `hosts`, `become` and `rollout` can also
             appear at the top level, where they set the defaults for all steps.
 
 
@@ -47,7 +47,7 @@ public sealed class RunbookPageTests
         var name = field.Required ? $"**`{path}{field.Name}`**" : $"`{path}{field.Name}`";
         // The description of a command is worded as a validation error.
         var description = field.Name == "command"
-            ? "The command to run, as a list of arguments. To run a script instead, provide a string and set `shell: true`."
+            ? "The command to run: a script, or a list of arguments that no shell parses."
             : field.Shape.Description.Replace("|", "\\|", StringComparison.Ordinal);
         page.Append(CultureInfo.InvariantCulture, $"| {name} | {DescribeType(field.Shape)} | {description} |\n");
         foreach (var inner in GetNestedFields(field.Shape))

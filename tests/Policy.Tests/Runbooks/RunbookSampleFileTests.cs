@@ -60,7 +60,7 @@ public sealed class RunbookSampleFileTests
 
     [Theory]
     [InlineData("""{"runbook_id":"rb-a","title":"T"}""")]
-    [InlineData("""{"runbook_id":"a","title":"T","steps":[{"name":"S","command":["ls"]}]}""")]
+    [InlineData("""{"runbook_id":"a b","title":"T","steps":[{"name":"S","command":["ls"]}]}""")]
     [InlineData("""{"runbook_id":"rb-a","title":5,"steps":[{"name":"S","command":["ls"]}]}""")]
     [InlineData("""{"runbook_id":"rb-a","title":"T","steps":[{"name":"S","command":["ls"],"timeout":60}]}""")]
     [InlineData("""{"runbook_id":"rb-a","title":"T","steps":[{"name":"S","command":["ls"],"timeout":"soon"}]}""")]
@@ -78,6 +78,10 @@ public sealed class RunbookSampleFileTests
         RunbookLoader.Load(json, RunbookFormat.Json).Problems.ShouldNotBeEmpty();
         GetSchemaErrors(json).ShouldNotBeEmpty();
     }
+
+    [Fact]
+    public void Schema_ShortRunbook_IsValid() =>
+        GetSchemaErrors("""{"hosts":"role=web","become":"root","steps":[{"command":"uptime"},{"use":"other"}]}""").ShouldBeEmpty();
 
     [Fact]
     public void Schema_RunbookWithUseStep_IsValid() =>

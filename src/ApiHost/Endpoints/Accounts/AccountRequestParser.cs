@@ -2,6 +2,7 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
@@ -28,7 +29,8 @@ internal static class AccountRequestParser
                 ?? [Application.Accounts.Roles.Operator],
             Runbooks = RemoveDuplicates(body.ReadNameList(
                 "runbooks", "Allowed runbook IDs or patterns such as rb-disk-* (default: all runbooks)",
-                    ServiceAccountRules.MaxRunbooks, ServiceAccountRules.MaxRunbookPatternLength)) ?? [],
+                    ServiceAccountRules.MaxRunbooks, ServiceAccountRules.MaxRunbookPatternLength)
+                ?.Select(id => RunbookIds.Normalize(id)).ToList()) ?? [],
             Environments = [.. body.ReadEnumList<TargetEnvironment>("environments",
                 "Allowed environments (default: all)", 10, 20, "each").Distinct().Order()],
             ExpiresAt = body.ReadTimestamp("expires_at", "When the account expires (default: never)"),

@@ -33,7 +33,7 @@ internal static class PlanRequestReader
             Actor = actor,
             TicketId = ticket ?? GeneratedTicket.ForRun(Guid.NewGuid()),
             IsTicketGenerated = ticket is null,
-            RunbookId = runbookId,
+            RunbookId = RunbookIds.Normalize(runbookId),
             EnvironmentProfile = profile ?? default,
             DerivesProfile = profile is null,
             Environment = ReadEnvironment(body, profile),

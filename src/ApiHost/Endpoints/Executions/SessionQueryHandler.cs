@@ -7,6 +7,7 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -166,7 +167,7 @@ internal sealed class SessionQueryHandler(
         WorkerId = query.ReadText("worker_id") is { } worker ? new WorkerId(worker) : null,
         RequestedBy = query.ReadText("requested_by"),
         Source = query.GetEnum<SessionSource>("source"),
-        RunbookId = query.ReadText("runbook_id"),
+        RunbookId = query.ReadText("runbook_id") is var id && id == AdHocCommand.RunbookId ? id : RunbookIds.Normalize(id),
         ParentId = query.GetInteger("parent_id", null, 1, long.MaxValue) is { } parent ? new SessionId(parent) : null,
         Host = query.ReadText("host"),
         Until = query.GetTimestamp("until"),

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
@@ -65,7 +66,7 @@ internal static class HookBodyReader
         Name = body.ReadName("name", "The rule name", Hook.MaxNameLength, required: true) ?? "",
         When = body.ReadObjectList("when", "Conditions that an alert must meet. All of them must match", ReadCondition),
         Ticket = body.ReadString("ticket", "The ticket ID for the run", MaxTextLength, required: true) ?? "",
-        Runbook = body.ReadString("runbook", "The runbook ID (default: the runbook that matches the ticket)", MaxTextLength),
+        Runbook = RunbookIds.Normalize(body.ReadString("runbook", "The runbook ID (default: the runbook that matches the ticket)", MaxTextLength)),
         EnvironmentProfile = body.ReadString("environment_profile", "The environment profile", MaxTextLength),
         Inputs = body.ReadElement("inputs", InputsShape) is { } inputs
             ? inputs.EnumerateObject().ToImmutableSortedDictionary(i => i.Name, i => i.Value.Clone(), StringComparer.Ordinal)

@@ -92,7 +92,7 @@ internal sealed partial class AdHocCommandEndpoints(
         var command = ReadCommand(body) with { Then = followUps };
         if (command.Then.Length >= AdHocCommand.MaxCommandsPerSession)
             body.Fail("then", $"must have at most {AdHocCommand.MaxCommandsPerSession - 1} items");
-        var runbookId = body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength);
+        var runbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength));
         if (string.IsNullOrWhiteSpace(command.Text) == runbookId is null) body.Fail("command",
             "is required unless 'runbook_id' is set; specify only one of the two");
         if (runbookId is not null && (command.Cluster ?? command.Namespace) is not null)

@@ -8,7 +8,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>The body of a request for a policy suggestion.</summary>
 /// <param name="Command">The command to allow. For a runbook or a page, its text is empty, and it gives the default target of the page's blocks.</param>
-internal sealed record PolicySuggestionRequest(PlanRequest Plan, AdHocCommand Command, List<string> ReadOnlyCommands, int? InvestigationId, string? BlockId)
+internal sealed record PolicySuggestionRequest(
+    PlanRequest Plan, AdHocCommand Command, List<string> ReadOnlyCommands, int? InvestigationId, string? BlockId)
 {
     private const int MaxReadOnlyCommands = 200;
     private const int MaxHosts = 100;
@@ -24,7 +25,7 @@ internal sealed record PolicySuggestionRequest(PlanRequest Plan, AdHocCommand Co
         {
             Actor = actor,
             TicketId = "POLICY-SUGGEST",
-            RunbookId = body.ReadName("runbook_id", "The ID of a saved runbook. Required unless draft or command is set", MaxIdLength),
+            RunbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The ID of a saved runbook. Required unless draft or command is set", MaxIdLength)),
             Draft = body.ReadString("draft", "The source of an unsaved runbook, or any Markdown page", RunbookProposal.MaxSourceLength),
             EnvironmentProfile = profile ?? default,
             InputsJson = PlanRequestReader.ReadInputs(body),

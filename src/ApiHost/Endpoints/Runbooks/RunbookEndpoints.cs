@@ -71,8 +71,10 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                         new("folder",
                             "A folder that the steps use, in the format PATH:SHA256. First upload the folder as an archive with POST /api/v1/input-files. Repeat this parameter for each folder",
                             Schema: QueryParameterDoc.StringListSchema),
+                        new("file", "The location of the file whose name is the ID. A runbook that was saved from elsewhere is then not replaced"),
+                        new("replace", "Set to true to let the file replace such a runbook", Schema: QueryParameterDoc.BooleanSchema),
                     ],
-                    ErrorCodes = [ApiError.VersionConflict, ApiError.FolderMissing],
+                    ErrorCodes = [ApiError.VersionConflict, ApiError.FolderMissing, ApiError.RunbookIdTaken],
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);
@@ -84,6 +86,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                 Body = RequestBodyDoc.External,
                 BodyMediaTypes = RunbookMediaTypes,
                 BodyExample = ExampleBody,
+                QueryParameters = [new("id", "The ID that the runbook gets if the document has none")],
                 ResponseExample = """{"valid":false,"problems":[{"line":3,"column":1,"path":"steps","message":"is required"}],"warnings":[],"remarks":[],"lines":[]}""",
             }
         );
@@ -93,7 +96,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
     {
         var query = new QueryParameterReader(context);
         var (limit, cursor, text, retired) = (query.Limit, query.Cursor, query.ReadText("text"), query.GetBoolean("retired"));
-        var ids = query.GetValues("id", MaxIds);
+        var ids = query.GetValues("id", MaxIds).Select(id => RunbookIds.Normalize(id)).ToImmutableArray();
         var order = query.ReadText("order");
         if (order is not (null or "id" or "best")) query.Fail<string>("order", "must be id or best");
         if (!await query.ValidateOrWriteProblemAsync()) return;
@@ -170,6 +173,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             .ToLookup(f => f.Path, f => f.Digest, StringComparer.Ordinal);
         if (folders.Any(f => f.Key.Length == 0 || f.Count() > 1 || !InputFile.IsValidDigest(f.First())))
             query.Fail<string>("folder", "must have the format PATH:SHA256, with no duplicate paths");
+        var (file, shouldReplace) = (query.ReadText("file"), query.GetBoolean("replace"));
         if (!await query.ValidateOrWriteProblemAsync() || await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType) is not { } text)
             return;
         var command = new PutRunbook(
@@ -177,6 +181,8 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             ReadIfMatchHeader(context), RequestTrace.GetOrCreate(context).TraceId)
         {
             Folders = folders.ToImmutableSortedDictionary(f => f.Key, f => f.First(), StringComparer.Ordinal),
+            NamingFile = file,
+            ShouldReplace = shouldReplace && file is not null,
         };
         var reply = await GetCatalogGrain(context).SaveRunbookAsync(command);
         if (reply.Problems.Length > 0)
@@ -191,6 +197,11 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             return;
         }
 
+        await WriteSavedRunbookAsync(context, reply, text);
+    }
+
+    private async Task WriteSavedRunbookAsync(HttpContext context, PutRunbookReply reply, string text)
+    {
         var document = reply.Document!;
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
@@ -233,6 +244,9 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         var mediaType = GetNormalizedMediaType(context);
         var checkResult = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.AnalyzeRunbookAsync(text, mediaType));
         var (problems, requirements) = checkResult;
+        if (string.IsNullOrEmpty(context.Request.Query["id"])
+            && RunbookLoader.FindMissingId(text, RunbookLoader.GetFormatForContentType(mediaType)) is { } missingId)
+            problems = problems.Insert(0, missingId);
         var warnings = problems.IsEmpty
             ? await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
                 grains, AuthenticatedCaller.FromContext(context).Actor.Tenant, requirements)
@@ -291,7 +305,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         return header.Count == 0 ? null : header.ToString().Trim().Trim('"');
     }
 
-    private static string GetRunbookId(HttpContext context) => context.Request.RouteValues["id"] as string ?? "";
+    private static string GetRunbookId(HttpContext context) => RunbookIds.Normalize(context.Request.RouteValues["id"] as string) ?? "";
 
     private IRunbookCatalog GetCatalogGrain(HttpContext context) =>
         grains.GetGrain<IRunbookCatalog>(AuthenticatedCaller.FromContext(context).Actor.Tenant.Value);

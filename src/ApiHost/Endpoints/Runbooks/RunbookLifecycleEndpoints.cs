@@ -47,7 +47,7 @@ internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
 
     private async Task ChangeLifecycleAsync(HttpContext context, RunbookLife targetState, string? reason)
     {
-        var (actor, id) = (AuthenticatedCaller.GetActorWithIpAddress(context), context.Request.RouteValues["id"] as string ?? "");
+        var (actor, id) = (AuthenticatedCaller.GetActorWithIpAddress(context), RunbookIds.Normalize(context.Request.RouteValues["id"] as string) ?? "");
         var change = new ChangeRunbookLife(actor, id, targetState, string.IsNullOrWhiteSpace(reason)
             ? null
             : reason, RequestTrace.GetOrCreate(context).TraceId);

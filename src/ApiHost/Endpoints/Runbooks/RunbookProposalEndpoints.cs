@@ -65,7 +65,7 @@ internal sealed class RunbookProposalEndpoints(IGrainFactory grains, IProposalSt
     private static RunbookProposal ReadProposal(JsonBody body) => new()
     {
         ProposalId = "prop-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
-        RunbookId = body.ReadName("runbook_id", "The runbook ID", 200, required: true) ?? "",
+        RunbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The runbook ID", 200, required: true)) ?? "",
         Source = body.ReadString("source", "The runbook source, in YAML", RunbookProposal.MaxSourceLength, required: true) ?? "",
         Reason = body.ReadMaskedString("reason", "The reason for the proposal", MaxReasonLength, required: true) ?? "",
         ProposedBy = "",

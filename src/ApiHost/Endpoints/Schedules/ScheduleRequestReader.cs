@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Domain.Schedules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 
@@ -27,7 +28,7 @@ internal static class ScheduleRequestReader
         return new()
         {
             Name = name,
-            RunbookId = body.ReadName("runbook_id", "The runbook ID", MaxTextLength, required: !isPreview) ?? "",
+            RunbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The runbook ID", MaxTextLength, required: !isPreview)) ?? "",
             TicketId = PlanRequestReader.ReadTicket(body, "The ticket ID for scheduled runs (default: SCHEDULE-NAME)") ?? $"SCHEDULE-{name}",
             EnvironmentProfile = PlanRequestReader.ReadEnvironmentProfile(body),
             ValidationMode = PlanRequestReader.ReadValidationMode(body),

@@ -36,7 +36,7 @@ internal sealed class RunbookStatisticsEndpoints(
         var days = query.GetInteger("days", DefaultDays, 1, MaxDays)!.Value;
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var runbookId = context.Request.RouteValues["id"] as string ?? "";
+        var runbookId = RunbookIds.Normalize(context.Request.RouteValues["id"] as string) ?? "";
         if (await grains.GetGrain<IRunbookCatalog>(tenant.Value).GetRunbookAsync(runbookId, null) is null)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.RunbookNotFound, "The runbook was not found.");

@@ -55,7 +55,8 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
   const [goTo, setGoTo] = useState<Position>()
   const queries = useQueryClient()
   const me = useMe()
-  const check = useCheck(text)
+  // The address of a new runbook holds only a placeholder, so its text must declare an ID.
+  const check = useCheck(text, newest === undefined && id === 'rb-new' ? undefined : id)
   const own = idIn(text) ?? id
   const isValid = !check.checking && check.problems.length === 0
   const [profile, setProfile] = useState('dev')

@@ -10,7 +10,7 @@ export function PageTab({ id, text }: { id: string; text: RunbookText }) {
   const profiles = listEnvironments(partsOf(text))
   const [profile, setProfile] = useState(profiles.at(-1) ?? 'dev')
   const [at, setAt] = useState<number>()
-  const check = useCheck(text.source)
+  const check = useCheck(text.source, id)
   const plan = useDraftPlan(id, text.source, profile, true)
   return (
     <div className="page-and-plan">

@@ -114,7 +114,10 @@ export function suggest(
       .filter(begins)
       .slice(0, mostShown)
   if (place.kind === 'value' && place.path.at(-1) === 'use')
-    return runbooks.map((r) => ({ text: r.runbook_id, label: r.runbook_id, about: r.title })).filter(begins).slice(0, mostShown)
+    return runbooks
+      .map((r) => ({ text: r.runbook_id, label: r.runbook_id, about: r.title }))
+      .filter((s) => begins(s) || begins({ ...s, label: s.label.slice('rb-'.length) }))
+      .slice(0, mostShown)
   if (place.kind === 'value') return valuesOf(schema).map((v) => ({ text: v, label: v, about: '' })).filter(begins).slice(0, mostShown)
   return Object.entries(schema.properties ?? {})
     .filter(([name]) => !place.present.includes(name))

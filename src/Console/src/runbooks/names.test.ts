@@ -34,5 +34,5 @@ it('does not close a template twice', () => {
 })
 
 it('finds the runbooks that a text uses', () => {
-  expect(usedIn('- use: rb-a\n- {use: "rb-b", with: {}}')).toEqual(['rb-a', 'rb-b'])
+  expect(usedIn('- use: rb-a\n- {use: "b", with: {}}')).toEqual(['rb-a', 'rb-b'])
 })

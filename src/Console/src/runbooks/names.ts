@@ -1,4 +1,5 @@
 import type { Suggestion } from './complete'
+import { withPrefix } from './page'
 
 /** What is typed of a template's name, such as `steps.fi` behind `{{`; null outside of one. */
 export const templateAt = (text: string, caret: number): string | null => /\{\{ ?([\w.]*)$/.exec(text.slice(Math.max(0, caret - 200), caret))?.[1] ?? null
@@ -42,4 +43,4 @@ function foundBefore(text: string, caret: number, outputs: ReadonlyMap<string, r
 }
 
 /** The runbooks that a text uses, in its order. */
-export const usedIn = (text: string): string[] => [...text.matchAll(/\buse:\s*["']?(rb-[\w.-]+)/g)].map((m) => m[1]!)
+export const usedIn = (text: string): string[] => [...text.matchAll(/\buse:[ \t]*["']?(\w[\w.-]*)/g)].map((m) => withPrefix(m[1]!))

@@ -15,6 +15,7 @@ test('the id stands where each form has it', () => {
   expect(idIn('---\nrunbook: {owner: sre, id: rb-one, environments: [dev]}\n---\n# T\n')).toBe('rb-one')
   expect(idIn('---\nid: site\nrunbook:\n  owner: sre\n---\n# T\n')).toBeUndefined()
   expect(idIn('title: T\nrunbook_id: "rb-b"\n')).toBe('rb-b')
+  expect(idIn('runbook_id: b\n')).toBe('rb-b')
 })
 
 test('lines of the page count from the top of the file', () => {

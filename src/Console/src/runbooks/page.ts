@@ -18,8 +18,16 @@ export function bodyOf(text: string): { body: string; before: number } {
 const blockId = /^["']?runbook_id["']?\s*:\s*["']?([\w.-]+)/m
 const flowId = /[{,]\s*["']?runbook_id["']?\s*:\s*["']?([\w.-]+)/
 
+/** Returns the ID as the server stores it. Authors can omit the prefix. */
+export const withPrefix = (id: string): string => (id.startsWith('rb-') ? id : `rb-${id}`)
+
 /** The id that a runbook's text gives itself, in either form. */
 export function idIn(text: string): string | undefined {
+  const id = findDeclaredId(text)
+  return id && withPrefix(id)
+}
+
+function findDeclaredId(text: string): string | undefined {
   if (!isPage(text)) return (/^\s*\{/.test(text) ? flowId : blockId).exec(text)?.[1]
   const own = /^runbook:(.*(?:\n[ \t].*)*)/m.exec(front.exec(text)![0])?.[1] ?? ''
   return /(?:^|[{,\s])id:\s*["']?([\w.-]+)/.exec(own)?.[1]

@@ -16,16 +16,19 @@ interface Checked {
 
 const none: never[] = []
 
-/** The API's own check, once the typing pauses. */
-export function useCheck(text: string) {
+/**
+ * The API's own check, once the typing pauses.
+ * @param id The ID that the runbook gets if its text declares none.
+ */
+export function useCheck(text: string, id?: string) {
   const [asked, setAsked] = useState(text)
   useEffect(() => {
     const timer = setTimeout(() => setAsked(text), 350)
     return () => clearTimeout(timer)
   }, [text])
   const answer = useQuery({
-    queryKey: ['validate', asked],
-    queryFn: () => byExample<Checked>(post('/api/v1/runbooks/validate', asItIs(asked, typeOf(asked)))),
+    queryKey: ['validate', asked, id],
+    queryFn: () => byExample<Checked>(post('/api/v1/runbooks/validate', { ...asItIs(asked, typeOf(asked)), params: { query: id ? { id } : {} } })),
     gcTime: 0,
     // The steps of the page stay marked while one types.
     placeholderData: keepPreviousData,
@@ -43,8 +46,8 @@ export function useCheck(text: string) {
 /** What a run of a text would do, before anything of it is stored. */
 export const useDraftPlan = (id: string, text: string, profile: string, isWanted: boolean) =>
   useQuery({
-    queryKey: ['draft-plan', text, profile],
-    queryFn: ({ signal }) => previewOf({ ticket_id: `PLAN-${id}`, ...toRequestFields(profile), draft: text }, signal),
+    queryKey: ['draft-plan', id, text, profile],
+    queryFn: ({ signal }) => previewOf({ ticket_id: `PLAN-${id}`, runbook_id: id, ...toRequestFields(profile), draft: text }, signal),
     enabled: isWanted,
     placeholderData: keepPreviousData,
     retry: false,

@@ -50,9 +50,12 @@ public sealed record RunbookDocument(
     /// Whether this prod-only version was saved under a policy that gives it <c>prod-standard</c>. Other versions keep <c>prod-critical</c>.
     /// </summary>
     [Id(30), JsonIgnore] public bool AllowsStandardProfile { get; init; }
+
+    /// <summary>The uploaded file whose name is the runbook's ID; null if the ID has another source.</summary>
+    [Id(9)] public string? NamingFile { get; init; }
 }
 
-/// <summary>A request to save a runbook. <paramref name="RunbookId"/> comes from the URL path and must match the ID in the document.</summary>
+/// <summary>A request to save a runbook. <paramref name="RunbookId"/> comes from the URL path and must match any ID in the document.</summary>
 [GenerateSerializer, Alias("cavra.put-runbook"), Immutable]
 public sealed record PutRunbook(Actor Actor, string RunbookId, string Text, string ContentType, string? IfMatch, string? TraceId)
 {
@@ -66,6 +69,12 @@ public sealed record PutRunbook(Actor Actor, string RunbookId, string Text, stri
     /// The digests of previously uploaded archives, keyed by the folder paths that the steps refer to; null if there are none.
     /// </summary>
     [Id(7)] public ImmutableSortedDictionary<string, string>? Folders { get; init; }
+
+    /// <summary>The file from whose name the client derived the ID, or null. It cannot replace a runbook that came from elsewhere.</summary>
+    [Id(8)] public string? NamingFile { get; init; }
+
+    /// <summary>Whether <see cref="NamingFile"/> takes over the ID, regardless of where the current version came from.</summary>
+    [Id(9)] public bool ShouldReplace { get; init; }
 }
 
 /// <summary>An admin's acceptance of a runbook proposal.</summary>

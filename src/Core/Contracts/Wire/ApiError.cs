@@ -92,6 +92,7 @@ public sealed record ApiError
     public static readonly ApiError ReviewOpen = Declare("review_open", 409, "An earlier break-glass request must be reviewed first");
     public static readonly ApiError RollbackRunning = Declare("rollback_running", 409, "A rollback is in progress");
     public static readonly ApiError RunbookFollowsSource = Declare("runbook_follows_source", 409, "The runbook is managed in a repository");
+    public static readonly ApiError RunbookIdTaken = Declare("runbook_id_taken", 409, "The file's name is the ID of a different runbook");
     public static readonly ApiError RunbookRetired = Declare("runbook_retired", 409, "The runbook is archived");
     public static readonly ApiError RunbookUsed = Declare("runbook_used", 409, "The runbook has run history and cannot be deleted");
     public static readonly ApiError ScheduleRunning = Declare("schedule_running", 409, "The schedule has an active run");

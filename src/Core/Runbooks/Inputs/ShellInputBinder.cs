@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.Inputs;
 /// produce wrong arguments but never run a command.
 /// </summary>
 /// <remarks>
-/// Templates are rejected where a reference would not remain one word of data: in single quotes, comments, here-documents and backquotes.
+/// Templates are rejected where a reference would not remain one word of data: in single quotes, comments, backquotes and quoted here-documents.
 /// In code that the script passes to another interpreter, the value is quoted for that interpreter or rejected (see
 /// <see cref="CodeInjectionAnalyzer"/>). Shell arithmetic is allowed only on injection-safe inputs.
 /// </remarks>
@@ -39,7 +39,8 @@ internal static class ShellInputBinder
             return $"the shell would evaluate {InputTemplateParser.FormatTemplate(arithmeticInput.Name)} as an arithmetic expression; set `type: integer` on the input";
         var unquotable = inputs.FirstOrDefault(i => contexts[i.Index] is ShellQuotingContext.Other or ShellQuotingContext.SingleQuoted);
         if (unquotable is not null)
-            return $"{InputTemplateParser.FormatTemplate(unquotable.Name)} cannot be quoted safely in this position; put it outside quotes or inside double quotes";
+            return $"{InputTemplateParser.FormatTemplate(unquotable.Name)} cannot be quoted safely in this position; put it outside quotes or inside double quotes"
+                + (script.Contains("<<", StringComparison.Ordinal) ? ", or in the plain text of a here-document whose delimiter is not quoted" : "");
         return TemplateQuotingAnalyzer.AnalyzeScript(script, isSafeInput).Find(p => p.Problem is not null) is { } place
             ? $"{place.Problem}. {SafeInputClassifier.RestrictionHint}"
             : null;
@@ -100,7 +101,8 @@ internal static class ShellInputBinder
             text.Append(part switch
             {
                 TemplatePart.LiteralText literal => literal.Text,
-                TemplatePart.InputReference input when contexts[input.Index] == ShellQuotingContext.DoubleQuoted => $"${{{variables[next++]}}}",
+                TemplatePart.InputReference input
+                    when contexts[input.Index] is ShellQuotingContext.DoubleQuoted or ShellQuotingContext.HereDocument => $"${{{variables[next++]}}}",
                 TemplatePart.InputReference input when contexts[input.Index] == ShellQuotingContext.Arithmetic => $"(${{{variables[next++]}}})",
                 TemplatePart.InputReference => $"\"${{{variables[next++]}}}\"",
                 TemplatePart.UnknownTemplate unknown => unknown.Text,

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -52,6 +53,9 @@ public static partial class RunbookLoader
     /// <summary>The maximum document size, in UTF-8 bytes.</summary>
     public const int MaxBytes = RunbookDocumentLimits.MaxBytes;
 
+    private const string MissingIdMessage =
+        "The runbook has no ID, and no file name to take it from. Add a line such as `runbook_id: restart-web` (in Markdown, `id:` under `runbook:`).";
+
     /// <summary>
     /// Maps a content type to a runbook format. A type that names JSON or Markdown selects that format, and anything else is YAML.
     /// </summary>
@@ -63,10 +67,12 @@ public static partial class RunbookLoader
 
     /// <summary>Parses and validates a runbook document.</summary>
     /// <param name="usableRunbooks">Resolves the runbooks that the document uses. If null, a document that uses another runbook is rejected.</param>
-    public static RunbookLoadResult Load(string text, RunbookFormat format = RunbookFormat.Yaml, IUsedRunbookResolver? usableRunbooks = null)
+    /// <param name="defaultId">The ID of a document that declares none. If null, such a document is rejected.</param>
+    public static RunbookLoadResult Load(
+        string text, RunbookFormat format = RunbookFormat.Yaml, IUsedRunbookResolver? usableRunbooks = null, string? defaultId = null)
     {
         var problems = new RunbookProblemCollector();
-        if (ParseAndValidate(text, format, RunbookSchemaDefinition.Runbook, problems) is not var (runbook, rules, _))
+        if (ParseAndValidate(ParseTree(text, format, problems, defaultId), RunbookSchemaDefinition.Runbook, problems) is not var (runbook, rules, _))
             return new RunbookLoadResult(null, problems.ToSortedList());
         var composer = UsesOtherRunbooks(runbook)
             ? new RunbookComposer(runbook, usableRunbooks ?? EmptyRunbookResolver.Instance, rules.AddError)
@@ -92,20 +98,24 @@ public static partial class RunbookLoader
     public static RunbookLoadResult LoadStored(string canonicalJson)
     {
         var problems = new RunbookProblemCollector();
-        var parsed = ParseAndValidate(canonicalJson, RunbookFormat.Json, StoredRunbookSchemaDefinition.Runbook, problems);
+        var parsed = ParseAndValidate(ReadTree(canonicalJson, RunbookFormat.Json, problems), StoredRunbookSchemaDefinition.Runbook, problems);
         if (problems.HasProblems)
             return new RunbookLoadResult(null, problems.ToSortedList());
         var (runbook, _, fieldFormat) = parsed!.Value;
-        var formats = new[] { fieldFormat, AnsibleConnector.GetRequiredFormat(runbook), StepFolder.GetRequiredFormat(runbook) };
+        var formats = new[]
+        {
+            fieldFormat, AnsibleConnector.GetRequiredFormat(runbook), StepFolder.GetRequiredFormat(runbook),
+            HereDocumentTemplates.GetRequiredFormat(runbook),
+        };
         return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
     }
 
-    /// <summary>Validates a document without resolving the runbooks that it uses.</summary>
+    /// <summary>Validates a document, which needs no ID, without resolving the runbooks that it uses.</summary>
     public static IReadOnlyList<RunbookProblem> ValidateStandalone(string text, RunbookFormat format = RunbookFormat.Yaml)
     {
         var problems = new RunbookProblemCollector();
-        if (ParseAndValidate(text, format, RunbookSchemaDefinition.Runbook, problems) is var (runbook, rules, _) && !problems.HasProblems
-            && !UsesOtherRunbooks(runbook))
+        if (ParseAndValidate(ParseTree(text, format, problems, RunbookIds.Unnamed), RunbookSchemaDefinition.Runbook, problems)
+            is var (runbook, rules, _) && !problems.HasProblems && !UsesOtherRunbooks(runbook))
             ReloadFromCanonicalJson(runbook, null, rules, problems);
         return problems.ToSortedList();
     }
@@ -115,6 +125,12 @@ public static partial class RunbookLoader
     /// </summary>
     public static string? ReadRunbookId(string text, RunbookFormat format = RunbookFormat.Yaml) =>
         ParseTree(text, format, new RunbookProblemCollector()) is RawMap map ? new RawMapReader(map).GetString("runbook_id") : null;
+
+    /// <summary>Returns the problem of a readable document that declares no ID, or null.</summary>
+    public static RunbookProblem? FindMissingId(string text, RunbookFormat format) =>
+        ParseTree(text, format, new RunbookProblemCollector()) is RawMap map && map["runbook_id"] is null
+            ? new(map.Mark.Line, map.Mark.Column, "runbook_id", MissingIdMessage)
+            : null;
 
     /// <summary>Returns whether a file declares itself to be a runbook, valid or not. Used to skip the other files in a folder.</summary>
     public static bool IsRunbook(string text, RunbookFormat format) => format switch
@@ -177,18 +193,20 @@ public static partial class RunbookLoader
     }
 
     /// <summary>
-    /// Parses and validates a document. Returns the runbook, which may be incomplete, and the validator that maps paths to source
+    /// Validates a parsed document. Returns the runbook, which may be incomplete, and the validator that maps paths to source
     /// positions. Returns null if the root is not a mapping.
     /// </summary>
     private static (Runbook Runbook, RunbookValidator Rules, FormatLevelRequirement Newest)? ParseAndValidate(
-        string text, RunbookFormat format, ObjectShape shape, RunbookProblemCollector problems)
+        RawNode? root, ObjectShape shape, RunbookProblemCollector problems)
     {
-        if (ParseTree(text, format, problems) is not { } root)
+        if (root is null)
             return null;
         var shapeChecker = new ShapeValidator(problems);
         shapeChecker.ValidateNode(root, shape, "");
         if (root is not RawMap map)
             return null;
+        if (map["runbook_id"] is null && !problems.HasProblemAt("runbook_id"))
+            problems.Add(map.Mark, "runbook_id", MissingIdMessage);
         var runbook = RunbookBinder.BindRunbook(map);
         var rules = new RunbookValidator(problems, root, isStored: shape == StoredRunbookSchemaDefinition.Runbook);
         rules.ValidateEnvironmentValues(runbook);
@@ -232,7 +250,14 @@ public static partial class RunbookLoader
         return problems.HasProblems ? new RunbookLoadResult(null, problems.ToSortedList()) : stored;
     }
 
-    private static RawNode? ParseTree(string text, RunbookFormat format, RunbookProblemCollector problems)
+    private static RawNode? ParseTree(string text, RunbookFormat format, RunbookProblemCollector problems, string? defaultId = null) =>
+        ReadTree(text, format, problems) switch
+        {
+            RawMap map => ShortFormExpander.ExpandRunbook(map, defaultId),
+            var other => other,
+        };
+
+    private static RawNode? ReadTree(string text, RunbookFormat format, RunbookProblemCollector problems)
     {
         var size = Encoding.UTF8.GetByteCount(text);
         if (size > MaxBytes)

@@ -22,11 +22,11 @@ internal sealed partial class RunbookValidator
             if (node is RawList)
                 AddError(path, "With shell: true, the command must be a string, not a list.");
             else if (ValidateScript(command.Argv[0]) is { } problem)
-                AddError(path, $"Not safe with shell: true: {problem}.");
+                AddError(path, $"Not safe in a script: {problem}.");
         }
         else if (node is RawScalar)
         {
-            AddError(path, "The command must be a list of arguments. To run a string with /bin/sh -c, set shell: true.");
+            AddError(path, "This step cannot run a script, because of its connector or shell: false. Write the command as a list of arguments.");
         }
         else if (node is RawList { Items.Count: > 0 })
         {

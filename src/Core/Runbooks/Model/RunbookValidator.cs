@@ -31,6 +31,10 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
         _listInputs = [.. runbook.GetAllInputDeclarations().Where(i => i.Type == InputType.List).Select(i => i.Name)];
         if (runbook.Match is { TicketPrefix: null, Service: null })
             AddError("match", "The match section must specify ticket_prefix or service.");
+        if (runbook.RunbookId is ['r', 'b', '-'] or ['r', 'b', '-', '-' or '.' or '_', ..])
+            AddError("runbook_id", $"{ShapeValidator.QuoteForMessage(runbook.RunbookId)} is not valid: a letter or digit must follow rb-.");
+        if (FindNode("become") is not null && !runbook.EnumerateAllSteps().Any(s => s.Step is { Become: not null, Use: null }))
+            AddError("become", "'become' applies only to this runbook's own steps on hosts, and it has none. Add 'hosts', or remove 'become'.");
         ValidateInputs(runbook);
         ValidateArguments(runbook);
         ValidateTemplates("targets", new RawMapReader((RawMap)root).GetStringList("targets"));

@@ -19,7 +19,7 @@ internal static class StepFieldDefinitions
     public static readonly StepField[] All =
     [
         StepField.CreateStringField(
-            "name", new TextShape("A one-line name for the step.", 200), s => s.Name, (s, v) => s.Name = v) with { IsRequired = true },
+            "name", new TextShape("A one-line name for the step. Default: the start of its command.", 200), s => s.Name, (s, v) => s.Name = v),
         StepField.CreateStringField("description",
             new TextShape("The purpose of the step and what to check. Shown to approvers.", 2000, Multiline: true),
             s => s.Description, (s, v) => s.Description = v)
@@ -33,7 +33,7 @@ internal static class StepFieldDefinitions
         {
             IsRequired = true,
         },
-        StepField.CreateBooleanField("shell", "Whether the command is a script that runs with /bin/sh -c.",
+        StepField.CreateBooleanField("shell", "Whether the command is a script that runs with /bin/sh -c. Default: true for a string.",
             s => s.Command.Shell, (s, v) => s.Command = s.Command with { Shell = v }),
         new("timeout", StepFieldSchemas.TimeoutShape,
             (s, read) => s.Timeout = read.GetDuration("timeout") ?? s.Timeout, (json, s) => json.WriteDuration("timeout", s.Timeout)),
@@ -139,6 +139,7 @@ internal static class StepFieldDefinitions
         },
         StepField.CreateStringField("become", StepFieldSchemas.UserNameShape, s => s.Become, (s, v) => s.Become = v) with
         {
+            IsShared = true,
             MinFormatLevel = FormatLevel.Third,
             GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Become),
         },
@@ -240,8 +241,11 @@ internal static class StepFieldDefinitions
         foreach (var field in All)
             field.Read(step, reader);
         // Hosts use their own network settings, so the runbook-level destinations apply only to steps on the worker.
-        if (!reader.HasField("network") && StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true })
+        var isOnHosts = StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
+        if (isOnHosts && !reader.HasField("network"))
             step.Network = [];
+        if (!isOnHosts && !reader.HasField("become"))
+            step.Become = null;
         KubeStepFields.RemoveInapplicableDefaults(step, reader);
         return step;
     }

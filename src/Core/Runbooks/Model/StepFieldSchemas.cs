@@ -47,10 +47,10 @@ internal static class StepFieldSchemas
     public static TextShape CreateIdentifierShape(string description) =>
         new(description, 64, "^[A-Za-z_][A-Za-z0-9_]*$", "letters, digits and underscores");
 
-    public static readonly ValueShape CommandShape = new UnionShape("The command must be a list of arguments, or a script with shell: true.",
+    public static readonly ValueShape CommandShape = new UnionShape("The command must be a list of arguments or a script.",
         new ListShape("The program and its arguments, one per element. They are not interpreted by a shell.",
             new CommandArgumentShape("One argument.", 32 * 1024), 1, 256),
-        new TextShape("A script that runs with /bin/sh -c. Requires shell: true.", 32 * 1024, Multiline: true));
+        new TextShape("A script that runs with /bin/sh -c.", 32 * 1024, Multiline: true));
 
     public static StepCommand ReadCommand(RawMapReader reader) =>
         new()

@@ -70,12 +70,13 @@ internal static partial class MarkdownPlaceholderParser
         return result.Append(text, position, text.Length - position).ToString();
     }
 
-    /// <summary>Moves each template out of single quotes, where the shell would not expand the variable that holds its value.</summary>
+    /// <summary>Moves each template out of single quotes and quoted here-documents, where the shell would not expand its variable.</summary>
     public static string RequoteTemplates(string script)
     {
-        var templates = InputTemplateParser.Parse(script).OfType<TemplatePart.InputReference>().ToList();
-        if (templates.Count == 0 || ShebangInterpreter.FromScript(script) is { IsShell: false })
+        if (!InputTemplateParser.HasTemplate(script) || ShebangInterpreter.FromScript(script) is { IsShell: false })
             return script;
+        script = HereDocumentTemplates.UnquoteDelimiters(script);
+        var templates = InputTemplateParser.Parse(script).OfType<TemplatePart.InputReference>().ToList();
         var contexts = ShellScriptParser.GetQuotingContexts(script, templates.Select(t => t.Index));
         var result = new StringBuilder(script);
         foreach (var template in templates.Where(t => contexts[t.Index] == ShellQuotingContext.SingleQuoted).Reverse())

@@ -48,8 +48,11 @@ internal static class MarkdownRunbookParser
         if (!IsMarkdownDocument(text))
             return null;
         var frontMatter = text[FrontMatterDelimiter.Length..text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)];
-        return RunbookDialect.ReadYaml(frontMatter, new RunbookProblemCollector()) is RawMap site ? site["runbook"] : null;
+        return RunbookDialect.ReadYaml(frontMatter, new RunbookProblemCollector()) is RawMap site ? FindRunbookFields(site) : null;
     }
+
+    private static RawNode? FindRunbookFields(RawMap frontMatter) =>
+        frontMatter["runbook"] is RawScalar { Scalar: ScalarKind.Null } empty ? new RawMap(empty.Mark, []) : frontMatter["runbook"];
 
     /// <summary>
     /// Parses the Markdown body, ignoring the front matter, and returns it with its source text. Returns null if the document has too many
@@ -91,7 +94,7 @@ internal static class MarkdownRunbookParser
         var frontText = "\n" + text[(FrontMatterDelimiter.Length + 1)..(end + 1)];
         if (RunbookDialect.ReadYaml(frontText, problems) is not RawMap frontMatter)
             return problems.HasProblems ? null : ReportNotARunbook(problems);
-        if (frontMatter["runbook"] is not RawMap runbookFields)
+        if (FindRunbookFields(frontMatter) is not RawMap runbookFields)
             return ReportNotARunbook(problems);
         var lines = frontText.Count(c => c == '\n') + 1;
         var body = new string('\n', lines) + text[(end + FrontMatterDelimiter.Length + 2)..];
@@ -152,7 +155,7 @@ internal static class MarkdownRunbookParser
     private static RawNode? ReportNotARunbook(RunbookProblemCollector problems)
     {
         problems.Add(
-            SourcePosition.Start, "", "This Markdown file is not a runbook. Add `runbook:` with an `id`, such as rb-disk-full, to its front matter.");
+            SourcePosition.Start, "", "This Markdown file is not a runbook. Add `runbook:` to its front matter, between two `---` lines at the top.");
         return null;
     }
 

@@ -14,7 +14,7 @@ public static partial class MarkdownRunbookWarnings
     {
         if (!MarkdownRunbookParser.IsRunbook(document.Source) || RunbookLoader.LoadStored(document.CanonicalJson).Runbook is not { } stored)
             return [];
-        return FindDifference(stored, RunbookLoader.Load(document.Source, RunbookFormat.Markdown)) is { } difference
+        return FindDifference(stored, RunbookLoader.Load(document.Source, RunbookFormat.Markdown, defaultId: document.RunbookId)) is { } difference
             ? [$"{document.RunbookId} was saved by a Cavra release that parsed Markdown differently. This run uses the saved steps. {difference} Review "
                 + "the document with `cavra runbook check`, and save it again."]
             : [];

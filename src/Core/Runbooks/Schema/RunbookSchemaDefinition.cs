@@ -16,8 +16,8 @@ internal static class RunbookSchemaDefinition
 
     private const int MaxInputs = 64;
 
-    private const string RunbookIdPattern = "^rb-[A-Za-z0-9][A-Za-z0-9._-]*$";
-    private const string RunbookIdDescription = "rb- followed by letters, digits, dots, dashes or underscores";
+    private const string RunbookIdPattern = "^[A-Za-z0-9][A-Za-z0-9._-]*$";
+    private const string RunbookIdDescription = "a letter or digit followed by letters, digits, dots, dashes or underscores";
     private const string EnvironmentDescription = "dev, staging or prod";
 
     private static readonly ValueShape InputValue = new CommandArgumentShape("A value.", 32 * 1024);
@@ -126,10 +126,10 @@ internal static class RunbookSchemaDefinition
     [
         new FieldShape(
             "runbook_id",
-            new TextShape("A stable, unique ID.", 128, RunbookIdPattern, RunbookIdDescription),
-            true
+            new TextShape("A stable, unique ID. Cavra adds the prefix rb- if it is missing. Default: the file name.", RunbookIds.MaxLength,
+                RunbookIdPattern, RunbookIdDescription)
         ),
-        new FieldShape("title", new TextShape("A one-line title.", 200), true),
+        new FieldShape("title", new TextShape("A one-line title. Default: the words of the ID.", 200)),
         new FieldShape("description", new TextShape("A longer description of the runbook.", 8000, Multiline: true)),
         OpenPointsField,
         new FieldShape("owner", new TextShape("The group that owns the runbook.", 128)),

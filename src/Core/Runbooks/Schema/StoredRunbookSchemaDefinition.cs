@@ -24,7 +24,7 @@ internal static class StoredRunbookSchemaDefinition
     [
         .. RunbookSchemaDefinition.Step.Fields
             .Where(f => f.Name == ImportOpenPoints.Field || Array.Exists(StepFieldDefinitions.All, own => own.Name == f.Name))
-            .Select(WithLongName),
+            .Select(WithLongName).Select(RequireName),
         .. StepFieldDefinitions.All.Where(f => f.IsStoredOnly).Select(f => f.Schema),
     ]);
 
@@ -49,13 +49,16 @@ internal static class StoredRunbookSchemaDefinition
     [
         // Runbook-level credentials and network destinations are stored in each step.
         .. RunbookSchemaDefinition.Runbook.Fields.Where(f => f != RunbookSchemaDefinition.ValuesField && f.Name is not ("credentials" or "network"))
-            .Select(f =>
+            .Select(RequireName).Select(f =>
                 f.Shape is ListShape list && list.Item == RunbookSchemaDefinition.Step ? f with { Shape = list with { Item = Step } } : f),
         new FieldShape(
             EnvironmentValue.StoredField, new ListShape("Values by environment.", Value, 0, MaxArguments)) { MinFormatLevel = FormatLevel.Third },
         new FieldShape("arguments", new ListShape("The inputs of included runbooks.", Argument, 0, MaxArguments)),
         new FieldShape("uses", new ListShape("The included runbooks.", Use, 0, MaxUses)),
     ]);
+
+    private static FieldShape RequireName(FieldShape field) =>
+        field.Name is "runbook_id" or "title" or "name" ? field with { Required = true } : field;
 
     private static FieldShape WithLongName(FieldShape field) =>
         field is { Name: "id" or "name", Shape: TextShape { MaxLength: < MaxNameLength } text }

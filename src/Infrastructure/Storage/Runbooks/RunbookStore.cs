@@ -17,7 +17,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 {
     private const string SelectVersionsSql = """
         SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text,
-            v.allows_standard_profile
+            v.allows_standard_profile, v.naming_file
         FROM runbook_versions v
         """;
 
@@ -33,8 +33,8 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
     // The runbook's row is the fence, which keeps version numbers consecutive.
     private const string InsertVersionSql = """
         INSERT INTO runbook_versions (
-            tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, allows_standard_profile)
-        SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9, $11 FROM head h
+            tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, allows_standard_profile, naming_file)
+        SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9, $11, $12::text FROM head h
         RETURNING 1
         """;
 
@@ -153,7 +153,8 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
             document.CreatedAt.UtcDateTime,
             document.CreatedBy,
             CanonicalRunbookSerializer.GetFolderDigests(document.CanonicalJson).ToArray(),
-            document.AllowsStandardProfile
+            document.AllowsStandardProfile,
+            document.NamingFile
         );
         var nextParameter = command.Parameters.Count + 1;
         var (lockCte, acceptCte) = ProposalAcceptanceSqlBuilder.BuildAcceptanceCtes(acceptance, document, command.Parameters, ref nextParameter);
@@ -202,5 +203,6 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
     {
         Origin = row.GetStringOrNull(8) is { } origin ? JsonSerializer.Deserialize<RunbookOrigin>(origin, WireJson.Options) : null,
         AllowsStandardProfile = row.GetBoolean(9),
+        NamingFile = row.GetStringOrNull(10),
     };
 }

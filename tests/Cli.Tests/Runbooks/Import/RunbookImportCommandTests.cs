@@ -151,7 +151,7 @@ public sealed class RunbookImportCommandTests
 
         (await cli.RunAsync("runbook", "import", "large.yml")).ShouldBe(1);
         (await cli.RunAsync("runbook", "import", "absent.yml")).ShouldBe(2);
-        (await cli.RunAsync("runbook", "import", "good.yml", "--id", "x")).ShouldBe(2);
+        (await cli.RunAsync("runbook", "import", "good.yml", "--id", "x y")).ShouldBe(2);
 
         cli.Error.ShouldContain("import_too_large");
         cli.Error.ShouldContain("cannot read absent.yml");

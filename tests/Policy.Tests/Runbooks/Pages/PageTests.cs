@@ -104,8 +104,8 @@ public sealed class PageTests
     }
 
     [Theory]
-    [InlineData("# Only text\n", 1, "Add `runbook:` with an `id`")]
-    [InlineData("---\ntitle: x\n---\n# A\n", 1, "Add `runbook:` with an `id`")]
+    [InlineData("# Only text\n", 1, "Add `runbook:` to its front matter")]
+    [InlineData("---\ntitle: x\n---\n# A\n", 1, "Add `runbook:` to its front matter")]
     [InlineData("---\nrunbook:\n  id: rb-a\n  ownr: me\n---\n# A\n```sh\nls\n```\n", 4, "Did you mean owner?")]
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\nNothing to do.\n", 3, "The Markdown runbook has no steps")]
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# host: web-1\nls\n```\n", 7, "Did you mean hosts?")]

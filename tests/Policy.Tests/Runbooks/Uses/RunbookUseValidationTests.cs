@@ -26,7 +26,7 @@ public sealed class RunbookUseValidationTests
     [Theory]
     [InlineData("use: rb-restart-servr", "use", "Unknown runbook rb-restart-servr. Did you mean rb-restart-server?")]
     [InlineData("use: rb-nothing-like-it", "use", "Unknown runbook rb-nothing-like-it.")]
-    [InlineData("use: restart", "use", "must be rb-")]
+    [InlineData("use: re start", "use", "must be a letter or digit")]
     [InlineData("use: rb-test", "use", "A runbook cannot include itself: rb-test -> rb-test.")]
     [InlineData("use: rb-restart-server", "with.server", "rb-restart-server requires the input server.")]
     [InlineData("use: rb-restart-server\nwith: {servr: a, server: a}", "with.servr", "has no input servr. Did you mean server?")]

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -82,6 +83,7 @@ internal sealed class HookRuleEvaluator
         var ticket = RenderId("ticket", _ticket!, alert, groups, out error);
         if (ticket is null) return null;
         if (_runbook is not null && (runbook = RenderId("runbook", _runbook, alert, groups, out error)) is null) return null;
+        runbook = RunbookIds.Normalize(runbook);
         var profile = ResolveEnvironmentProfile(alert, groups, out error);
         if (error is not null) return null;
         var inputs = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);

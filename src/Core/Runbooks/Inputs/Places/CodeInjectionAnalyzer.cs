@@ -39,7 +39,7 @@ internal sealed class CodeInjectionAnalyzer(IReadOnlyList<TemplateOccurrence> pl
     {
         var outer = (_stdin, _isHereDocument);
         if (command.Document is { } document)
-            (_stdin, _isHereDocument) = (new ShellWord("", Dependencies: document.Dependencies), true);
+            (_stdin, _isHereDocument) = (ShellWord.Join(document.Body) with { Dependencies = document.Dependencies }, true);
         else if (command.Input is not null)
             (_stdin, _isHereDocument) = (command.Input, false);
         AnalyzeCommand(command.Words);
@@ -130,7 +130,7 @@ internal sealed class CodeInjectionAnalyzer(IReadOnlyList<TemplateOccurrence> pl
     private void AnalyzeStandardInput(InterpreterSyntax interpreter, string program)
     {
         var problem = $"{program} reads its program from standard input, which may include {{0}}. Pass the program as an argument";
-        if (_isHereDocument || interpreter.Language is CodeLanguage.Sql or CodeLanguage.BackslashSql)
+        if (_isHereDocument || (interpreter.Language is CodeLanguage.Sql or CodeLanguage.BackslashSql && !_flow!.HasInputInDocument))
             _flow!.RejectIfTainted(_stdin ?? default, problem);
         else
             _flow!.RejectAllTemplates(problem);

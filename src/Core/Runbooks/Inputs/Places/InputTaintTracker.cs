@@ -20,6 +20,7 @@ internal sealed class InputTaintTracker
     public InputTaintTracker(ParsedScript script, IReadOnlyList<TemplateOccurrence> places, InputTaintTracker? parent = null)
     {
         _places = places;
+        HasInputInDocument = parent?.HasInputInDocument ?? false;
         _tainted.UnionWith(parent?._tainted ?? []);
         foreach (var (name, value) in script.AssignedValues)
             TrackAssignment(name, value);
@@ -30,10 +31,16 @@ internal sealed class InputTaintTracker
         PropagateTaint();
     }
 
+    /// <summary>
+    /// Whether a here-document contains an input value. The document follows the commands that read it, so the parser does not track where
+    /// its text goes, and any pipe or computed word may contain it.
+    /// </summary>
+    public bool HasInputInDocument { get; init; }
+
     /// <summary>Rejects every template in the script if the computed word may contain an input value.</summary>
     public void RejectIfTainted(ShellWord word, string problem)
     {
-        if (ContainsUnsafeTemplate(word) || GetReferencedVariables(word).Any(_tainted.Contains))
+        if (ContainsUnsafeTemplate(word) || GetReferencedVariables(word).Any(_tainted.Contains) || (HasInputInDocument && word.Dynamic))
             RejectAllTemplates(problem);
     }
 

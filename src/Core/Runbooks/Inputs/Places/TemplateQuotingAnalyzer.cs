@@ -28,7 +28,8 @@ internal static class TemplateQuotingAnalyzer
             ShellScriptParser.SupportsBashSyntax(ShebangInterpreter.FromScript(script)?.Program));
         if (!TryPrepareTemplates(places, isSafeInput))
             return places;
-        var analyzer = new CodeInjectionAnalyzer(places, new InputTaintTracker(parsed, places));
+        var hasInputInDocument = HereDocumentTemplates.CountTemplates(script, isSafeInput) > 0;
+        var analyzer = new CodeInjectionAnalyzer(places, new InputTaintTracker(parsed, places) { HasInputInDocument = hasInputInDocument });
         foreach (var command in parsed.Commands)
             analyzer.AnalyzeCommand(command);
         return places;
