@@ -1,14 +1,14 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Schedules;
 
 /// <summary>Implements <c>cavra schedule add</c>, which creates or replaces a schedule.</summary>
 internal sealed class ScheduleAddCommand
 {
-    private const string SelectEnvironmentAdvice = "Select one with 'environment'.";
-
     private readonly Argument<string> _name = ScheduleCommands.Resource.CreateNameArgument();
     private readonly ScheduleTimingOptions _timing = new();
     private readonly Option<string> _runbook = new("--runbook") { Description = "Runbook to start", Required = true, HelpName = "ID" };
@@ -87,9 +87,11 @@ internal sealed class ScheduleAddCommand
         {
             stored = await SaveAsync(await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, call.GetValue(_runbook), "SCHEDULE-1"));
         }
-        catch (CliFailureException e) when (e.Message.Contains(SelectEnvironmentAdvice, StringComparison.Ordinal))
+        catch (CliFailureException e) when (e.Problem.GetText("errors.environment_profile") is var problem
+            && problem.Contains("several environments", StringComparison.Ordinal))
         {
-            throw new CliFailureException(e.Message.Replace(SelectEnvironmentAdvice, "Select one with --env.", StringComparison.Ordinal)) { Code = e.Code };
+            // The server reports this as a field error, but it has the same next steps as for a run.
+            throw new CliFailureException($"{ApiError.EnvironmentProfileNotDerivable}: {problem}") { Code = ApiError.EnvironmentProfileNotDerivable };
         }
 
         return ScheduleCommands.PrintSchedule(call, stored);

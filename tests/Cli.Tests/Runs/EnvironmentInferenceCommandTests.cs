@@ -101,6 +101,19 @@ public sealed class EnvironmentInferenceCommandTests
     }
 
     [Fact]
+    public async Task ScheduleAdd_SeveralEnvironmentsPossible_PrintsTheCommandWithOne()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
+            "PUT /api/v1/schedules/nightly",
+            """{"code":"validation_failed","errors":{"environment_profile":["rb-x supports several environments (staging, prod)."]}}""", 400);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("schedule", "add", "nightly", "--runbook", "rb-x", "--every", "1h")).ShouldBe(1);
+
+        cli.Error.ShouldContain("--every 1h --env staging\n");
+    }
+
+    [Fact]
     public async Task ScheduleAdd_OldServer_SendsTheProfileInstead()
     {
         const string Route = "PUT /api/v1/schedules/nightly";
