@@ -142,6 +142,13 @@ public static class CavraSiloExtensions
         return services.AddGrainRuntime(settings);
     }
 
+    private static void AddProposalStores(this IServiceCollection services)
+    {
+        services.AddStore(s => s.RunbookProposals);
+        services.AddStore(s => s.PolicyProposals);
+        services.AddStore(s => s.InitialPresets);
+    }
+
     private static void AddStores(this IServiceCollection services)
     {
         services.AddSingleton<ISessionJournal>(s => new CheckpointedJournal(
@@ -153,9 +160,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Approvals);
         services.AddStore(s => s.Workers);
         services.AddStore(s => s.Runbooks);
-        services.AddStore(s => s.RunbookProposals);
-        services.AddStore(s => s.PolicyProposals);
-        services.AddStore(s => s.InitialPresets);
+        services.AddProposalStores();
         services.AddStore(s => s.Comments);
         services.AddStore(s => s.Investigations);
         services.AddStore(s => s.FeatureFlags);

@@ -127,12 +127,13 @@ public sealed class WorkerStepPolicyEvaluatorTests : IDisposable
 
     [Theory]
     [InlineData(false, null, Verdict.RequireApproval, true)]
+    [InlineData(true, null, Verdict.RequireApproval, false)]
     [InlineData(true, "preset: team\nrules: [{id: own, effect: deny, reason: No., programs: [zfs]}]", Verdict.RequireApproval, true)]
     [InlineData(true, "preset: team\nallow: [{programs: [zfs]}]", Verdict.Allow, true)]
     public void GetDenialReason_UnknownProgramUnderTeamPreset_AllowsNoMoreThanAccepted(bool accepts, string? sent, Verdict planned, bool isRefused)
     {
         var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(null, TimeProvider.System), acceptsTeamPreset: accepts);
-        var step = OrchestratorStandIn.CreateStep(1, "zfs destroy tank") with
+        var step = OrchestratorStandIn.CreateStep(1, "zfs list") with
         {
             Decision = new PolicyDecision { Verdict = planned, Reason = "planned", Revision = "r1" },
         };

@@ -6,7 +6,7 @@ using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Presets;
 
 /// <summary>Switching to a preset keeps what a team added, and reports everything else that changes.</summary>
 public sealed class PresetSwitcherTests
