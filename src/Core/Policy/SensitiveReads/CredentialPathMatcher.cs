@@ -50,8 +50,8 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
             return false;
         if (path.Names is [.., var folder, "*"] ? KeyFolders.Contains(folder) : isRecursive && KeyFolders.Contains(path.Names.LastOrDefault()))
             return true;
-        return Array.Exists(_patterns,
-            pattern => MatchesFromRoot(path, pattern.Path, pattern.IsDirectory, isRecursive) || MatchesAnywhere(path, pattern.Path, isRecursive));
+        return Array.Exists(_patterns, pattern => MatchesFromRoot(path, pattern.Path, pattern.IsDirectory, isRecursive)
+            || MatchesAnywhere(path, pattern.Path, pattern.IsDirectory, isRecursive));
     }
 
     private static bool MatchesFromRoot(PathPattern path, PathPattern pattern, bool isDirectory, bool isRecursive)
@@ -63,20 +63,19 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
             : pattern.Names is [['.', ..], ..] ? [["root", .. pattern.Names], ["home", "*", .. pattern.Names]]
             : [];
         return Array.Exists(locations, names => (isRecursive || path.Names.Length >= names.Length)
-            // The wildcard in /proc/*/status stands for a directory, so it does not match the file /proc/kcore.
-            && (isDirectory || path.Names.Length <= names.Length || !HasWildcard(path.Names[names.Length - 1]))
+            && (isDirectory || !IsDirectoryWildcard(path, names.Length - 1))
             && path.Names.Zip(names).All(pair => CanBeKnownName(pair.First, pair.Second)));
     }
 
     /// <summary>An absolute pattern also matches below other directories, such as a backup or a container's file system.</summary>
-    private static bool MatchesAnywhere(PathPattern path, PathPattern pattern, bool isRecursive)
+    private static bool MatchesAnywhere(PathPattern path, PathPattern pattern, bool isDirectory, bool isRecursive)
     {
         var (names, wanted) = (path.Names, pattern.Names);
         var isLog = names is ["var", "log", ..];
         for (var start = 0; start < names.Length && !wanted.IsEmpty; start++)
         {
             var isComplete = start + wanted.Length <= names.Length || (isRecursive && !pattern.IsAbsolute);
-            if (isComplete && NamesFile(names[start], wanted[0], isLog)
+            if (isComplete && (isDirectory || !IsDirectoryWildcard(path, start + wanted.Length - 1)) && NamesFile(names[start], wanted[0], isLog)
                 && names.Skip(start + 1).Zip(wanted.Skip(1)).All(pair => CanBeKnownName(pair.First, pair.Second)))
                 return true;
         }
@@ -85,6 +84,9 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
         return !path.IsAbsolute && pattern.IsAbsolute && names is [.., var name] && names.SkipLast(1).All(parent => parent == "*")
             && wanted is [.., [not '*', ..] file] && !HasWildcard(name) && Overlaps(name, file);
     }
+
+    /// <summary>The wildcard in <c>/proc/*/status</c> stands for a directory, so it does not match the file <c>/proc/kcore</c>.</summary>
+    private static bool IsDirectoryWildcard(PathPattern path, int index) => index < path.Names.Length - 1 && HasWildcard(path.Names[index]);
 
     /// <summary>Returns whether a name or wildcard can match a file that is known to be in this directory.</summary>
     private static bool CanBeKnownName(string name, string wanted)

@@ -17,6 +17,7 @@ internal sealed class CredentialReadFinder
     private readonly CredentialPathMatcher _matcher;
     private readonly ScriptPathResolver _paths;
     private bool _readsUnknownFile;
+    private bool _hasComputedName;
 
     private CredentialReadFinder(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
@@ -40,7 +41,7 @@ internal sealed class CredentialReadFinder
     private string? FindRead() =>
         FindMatch(_paths.ListRedirectedInputs().Select(NoteIfUnknown), isRecursive: false)
         ?? _facts.Commands.Select(FindRead).FirstOrDefault(found => found is not null)
-        ?? (_readsUnknownFile ? FindSourceOfNames() : null);
+        ?? (_readsUnknownFile ? FindSourceOfNames() : _hasComputedName ? FindMention(isListingRead: false) : null);
 
     private string? FindRead(AnalyzedCommand command)
     {
@@ -53,9 +54,10 @@ internal sealed class CredentialReadFinder
             return null;
         var isPrinter = FileOperandCatalog.IsPrinter(command.Program);
         var (operands, options) = FileOperandCatalog.SplitArguments(command);
-        _readsUnknownFile |= isPrinter && _facts.Commands.Any(other => other.Program == "xargs");
+        _hasComputedName |= isPrinter && operands.Exists(word => word.Dynamic && word.Source is not { HasPattern: true, Expansions: [] });
         var paths = ListOperandPaths(command, operands).Select(path => isPrinter ? NoteIfUnknown(path) : path)
-            .Concat(operands.Concat(options).SelectMany(_paths.ResolveEmbedded));
+            .Concat(operands.Concat(options).SelectMany(_paths.ResolveEmbedded))
+            .Concat(FileOperandCatalog.ListSedIncludes(command).SelectMany(_paths.Resolve));
         // Programs such as smartctl inspect a disk without printing its content.
         return FindMatch(paths.Where(path => isPrinter || path.Names is not ["dev", ..]), FileOperandCatalog.IsRecursive(command));
     }
@@ -64,14 +66,13 @@ internal sealed class CredentialReadFinder
     /// A file name that is computed at run time is accepted only if the script lists files, and neither those directories nor any other
     /// path that it mentions contain credentials. This keeps <c>tail "$(ls -t /var/log/app/* | head -1)"</c> from asking.
     /// </summary>
-    private string? FindSourceOfNames()
-    {
-        if (!_facts.Commands.Any(FileOperandCatalog.ListsFiles))
-            return UnknownFile;
-        return _facts.Commands.Select(command => FindMatch(
-                ListOperandPaths(command, FileOperandCatalog.SplitArguments(command).Operands), FileOperandCatalog.ListsFiles(command)))
-            .FirstOrDefault(found => found is not null);
-    }
+    private string? FindSourceOfNames() => _facts.Commands.Any(FileOperandCatalog.ListsFiles) ? FindMention(isListingRead: true) : UnknownFile;
+
+    /// <summary>Finds a credential file among the operands of all commands, because any of them could pass its name on.</summary>
+    private string? FindMention(bool isListingRead) => _facts.Commands
+        .Select(command => FindMatch(
+            ListOperandPaths(command, FileOperandCatalog.SplitArguments(command).Operands), isListingRead && FileOperandCatalog.ListsFiles(command)))
+        .FirstOrDefault(found => found is not null);
 
     private IEnumerable<PathPattern> ListOperandPaths(AnalyzedCommand command, List<ShellWord> operands) =>
         (operands.Count == 0 && FileOperandCatalog.DefaultsToWorkingDirectory(command))

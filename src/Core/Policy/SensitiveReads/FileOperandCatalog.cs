@@ -33,8 +33,8 @@ internal static class FileOperandCatalog
         command.Program is "ls" or "find" || (Searchers.Contains(command.Program) && HasOption(command, "lL", "--files-with"));
 
     public static bool IsRecursive(AnalyzedCommand command) => AlwaysRecursive.Contains(command.Program)
-        || (IsPrinter(command.Program) && HasOption(command, "rR", "--rec", "--der"))
-        || (Searchers.Contains(command.Program) && HasOption(command, "d", "--di"));
+        || (command.Program is "gzip" or "gunzip" or "zcat" or "zstdcat" && HasOption(command, "r", "--rec"))
+        || (Searchers.Contains(command.Program) && HasOption(command, "drR", "--rec", "--der", "--di"));
 
     /// <summary>Returns whether the command reads the working directory when it has no operand.</summary>
     public static bool DefaultsToWorkingDirectory(AnalyzedCommand command) =>
@@ -45,7 +45,8 @@ internal static class FileOperandCatalog
     {
         var (operands, options, arguments) = (new List<ShellWord>(), new List<ShellWord>(), command.Arguments);
         var valueLetters = GetValueLetters(command.Program);
-        var expectsCode = Filters.Contains(command.Program) && !HasOption(command, "ef", "--reg", "--exp", "--file=", "--from-file", "--source")
+        var expectsCode = Filters.Contains(command.Program)
+            && !HasOption(command, command.Program is "jq" or "yq" ? "f" : "ef", "--reg", "--exp", "--file=", "--from-file", "--source")
             && !arguments.Any(word => word.Text == "--file");
         var acceptsOptions = true;
         for (var i = 0; i < arguments.Count; i++)
@@ -68,6 +69,13 @@ internal static class FileOperandCatalog
 
         return (operands, options);
     }
+
+    /// <summary>Returns the text after each <c>r</c> or <c>R</c> that may be sed's command to print a file.</summary>
+    public static IEnumerable<ShellWord> ListSedIncludes(AnalyzedCommand command) =>
+        (command.Program == "sed" ? command.Arguments : []).SelectMany(word => word.Text.Split('\n'))
+            .SelectMany(line => Enumerable.Range(0, line.Length)
+                .Where(i => line[i] is 'r' or 'R' && (i == 0 || !char.IsAsciiLetterLower(line[i - 1]) || line[0] == '-'))
+                .Select(i => new ShellWord(line[(i + 1)..].Trim())));
 
     /// <summary>Returns the short options whose value is not a file.</summary>
     private static string GetValueLetters(string program) => program switch

@@ -24,6 +24,7 @@ internal sealed partial class ScriptPathResolver
     private readonly StrictShellParseResult? _script;
     private readonly ShellWordExpander? _expander;
     private readonly List<PathPattern> _directories;
+    private readonly string[] _placeholders;
     private readonly int _leftDirectoryCount;
 
     /// <exception cref="UnsupportedShellException">The script has too many possible paths to check.</exception>
@@ -31,6 +32,8 @@ internal sealed partial class ScriptPathResolver
     {
         _script = command.Shell ? TryParse(command.Argv[0]) : null;
         _expander = _script is null ? null : new ShellWordExpander(_script, DeclaredCredentials.None);
+        _placeholders = [.. facts.Commands.Where(c => c.Program == "xargs").Select(c => XargsInvocation.Parse(c.Arguments)?.Placeholder)
+            .OfType<string>().Where(text => text.Length > 0).Append("{}")];
         // On hosts, the default stands for the login user's home directory.
         _directories = [.. Homes];
         if (!isOnHosts || workingDirectory is not (null or DefaultDirectory))
@@ -94,10 +97,13 @@ internal sealed partial class ScriptPathResolver
     }
 
     /// <summary>Returns the texts that a word can have, with the known values of its variables.</summary>
-    private List<string> ListTexts(ShellWord word)
+    private IEnumerable<string> ListTexts(ShellWord word) => ExpandVariables(word).Select(text => !word.Dynamic ? text
+        : _placeholders.Aggregate(text, (result, placeholder) => result.Replace(placeholder, $"{Unknown}", StringComparison.Ordinal)));
+
+    private List<string> ExpandVariables(ShellWord word)
     {
         if (word.Source?.Expansions is not { Count: > 0 } expansions)
-            return [!word.Dynamic && word.Text != "{}" ? word.Text : MarkUnknownParts(word)];
+            return [word.Dynamic ? MarkUnknownParts(word) : word.Text];
         var parts = new List<string[]>();
         var copied = 0;
         foreach (var expansion in expansions)
@@ -115,7 +121,6 @@ internal sealed partial class ScriptPathResolver
     private static string MarkUnknownParts(ShellWord word) => word.Text switch
     {
         "" => $"{Unknown}",
-        var text when text.Contains("{}", StringComparison.Ordinal) => text.Replace("{}", $"{Unknown}", StringComparison.Ordinal),
         var text when word.Source is not null => text,
         var text => text.Replace("//", "/*/", StringComparison.Ordinal) + (text.EndsWith('/') ? "*" : ""),
     };
@@ -124,8 +129,8 @@ internal sealed partial class ScriptPathResolver
     {
         if (_script?.Assignments.Exists(assignment => assignment.Name == name) != true)
             return name switch { "HOME" => ["~"], "PWD" => ["."], _ => [$"{Unknown}"] };
-        // The analysis repeats each command with the full values, so a known start is enough here.
-        return [.. _expander!.GetAssignedValues(name).Select(value => value.Dynamic ? value.Text + Unknown : value.Text)];
+        // Only the start of a computed value is known, and the proof gives the start "0" to a value that can be any name.
+        return [.. _expander!.GetAssignedValues(name).Select(value => !value.Dynamic ? value.Text : value.Text.TrimEnd('0') + Unknown)];
     }
 
     private static List<string> CombineParts(IEnumerable<string[]> parts) => parts.Aggregate((List<string>)[""], (texts, values) =>
@@ -140,6 +145,7 @@ internal sealed partial class ScriptPathResolver
     private static IEnumerable<ShellWord> FindDirectoryArguments(AnalyzedCommand command) => command.Program switch
     {
         "cd" or "pushd" => command.Arguments.Where(word => word.Text is not ['-', ..]).Take(1),
+        "find" when command.Arguments.Any(word => word.Text == "-execdir") => [new ShellWord("", Dynamic: true)],
         "tar" or "git" or "env" => command.Arguments.Skip(1).Where((_, index) => command.Arguments[index].Text is "-C" or "--directory" or "--chdir"),
         _ => [],
     };
