@@ -18,7 +18,8 @@ internal static class RunPreviewCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var plan = await request.SendRequestAsync(call, "/api/v1/executions/preview", null);
-            var mode = request.IsSingleApproval(call) ? "once" : plan.GetText("validation_mode");
+            var asksOnce = plan.GetItems("steps").Any(step => step.GetItems("gate.rules").Any(rule => rule.GetText("id") == "gate.once"));
+            var mode = asksOnce || request.IsSingleApproval(call) ? "once" : plan.GetText("validation_mode");
             return call.Printer.PrintResponse(plan, () =>
             {
                 PrintPlan(call.Printer, plan, mode, call.GetValue(verbose));
