@@ -18,7 +18,7 @@ internal sealed class CompiledRun
     private readonly Dictionary<string, KubernetesCluster> _clusters;
 
     /// <param name="steps">Each step as a YAML flow mapping.</param>
-    /// <param name="policy">Sections to add to a minimal policy.</param>
+    /// <param name="policy">Sections to add to a minimal policy, or a whole policy that starts with its preset.</param>
     public CompiledRun(string[] steps, string policy = "", EnvironmentProfile profile = EnvironmentProfile.DevFlex, string? emergency = null)
     {
         var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
@@ -118,6 +118,7 @@ internal sealed class CompiledRun
     };
 
     private static PolicyData LoadPolicy(string sections, string rules) => PolicyData.Load(
-        $"version: 1\ntrusted_folders: [/bin, /usr/bin]\nshell_builtins: [echo]\nallow: [{{programs: [uptime]}}]\nrules: [{rules}]\n{sections}\n",
+        sections.StartsWith("preset:", StringComparison.Ordinal) ? sections
+            : $"version: 1\ntrusted_folders: [/bin, /usr/bin]\nshell_builtins: [echo]\nallow: [{{programs: [uptime]}}]\nrules: [{rules}]\n{sections}\n",
         out var problems).ShouldNotBeNull(string.Join("; ", problems));
 }
