@@ -15,9 +15,16 @@ internal sealed partial class ManualLinks(CliContext context, ParseResult parsed
 
     /// <summary>Replaces each cited page, such as <c>docs/guides/hosts.md</c>, with its link. The user's own files keep their paths.</summary>
     internal string ReplacePaths(string text) => PagePathRegex().Replace(text, match =>
-        parsed.Tokens.Any(token => token.Value.Contains(match.Value, StringComparison.Ordinal))
-            ? match.Value
-            : $"{FindServer() ?? LocalServer}/{match.Groups["page"].Value}.html");
+        parsed.Tokens.Any(token => token.Value.Contains(match.Value, StringComparison.Ordinal)) ? match.Value : FormatLink(match));
+
+    /// <summary>Replaces each cited page with the words "the manual" and collects its link, which must not be wrapped with the text.</summary>
+    internal string MovePathsTo(List<string> links, string text) => PagePathRegex().Replace(text, match =>
+    {
+        links.Add(FormatLink(match));
+        return "the manual";
+    });
+
+    private string FormatLink(Match page) => $"{FindServer() ?? LocalServer}/{page.Groups["page"].Value}.html";
 
     private string? FindServer()
     {

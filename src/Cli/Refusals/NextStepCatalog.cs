@@ -9,7 +9,6 @@ namespace Cavra.Actors.Cli.Refusals;
 internal static class NextStepCatalog
 {
     private const string Environments = "(dev|staging|prod)";
-    private const string OwnEnvironment = "belongs to " + Environments;
 
     private static readonly (ApiError[] Codes, Func<RefusedCommand, NextStep[]> GetSteps)[] Entries =
     [
@@ -28,11 +27,10 @@ internal static class NextStepCatalog
         ([PolicyDenied], r => [ProposeAllowEntry(r)]),
         ([RollbackRequired], AddRollback),
         ([InputsInvalid], r => [AddInputs(r)]),
-        ([EnvironmentNotAllowed, EnvironmentProfileNotDerivable], r => [SwitchEnvironment(r, $@"(?:run in |\(){Environments}") ?? ShowRunbook(r)]),
-        ([HostsInvalid], r => [SwitchEnvironment(r, OwnEnvironment) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
-        ([KubeClusterInvalid], r => [SwitchEnvironment(r, OwnEnvironment) ?? r.Suggest("To list the clusters", "kube list")]),
-        ([UnknownCredential, CredentialScope], r => [PutCredential(r)]),
-        ([SecretInCommand], r => [r.SuggestToAdmin("An admin can store the secret, from standard input, with", "credential put", "ID", "--env", "ENV")]),
+        ([EnvironmentNotAllowed, EnvironmentProfileNotDerivable], ChooseEnvironment),
+        ([HostsInvalid], r => [UseTargetEnvironment(r) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
+        ([KubeClusterInvalid], r => [UseTargetEnvironment(r) ?? r.Suggest("To list the clusters", "kube list")]),
+        ([UnknownCredential, CredentialScope, SecretInCommand], r => [PutCredential(r)]),
         ([CredentialError, CredentialStore], r => [r.SuggestToAdmin("An admin can check the credentials with", "credential list")]),
         ([ValidationModeNotAllowed], r => [r.Retry("To use the policy's approval mode", without: ["--mode"])]),
         ([QuorumUnsatisfiable], r => [r.GetValue("--mode") is null ? ShowPolicy(r) : r.Retry("To use the policy's approval mode", without: ["--mode"])]),
@@ -77,7 +75,8 @@ internal static class NextStepCatalog
         ([ChannelConfigured, ChannelsFull], r => [r.Suggest("To list the channels", "notification channel list")]),
         ([VersionConflict], r => [Replace(r)]),
         ([NotFound, AccountsFull, HooksFull, KubeClustersFull, SchedulesFull, SourcesFull, ConnectorNotTestable], r => [List(r, "To see what exists")]),
-        ([ValidationFailed, BodyTooLarge, FileTooLarge, EnrollmentDisabled], r => [r.SuggestLocal("To see the options", r.Path, "--help")]),
+        ([ValidationFailed], r => [CheckFile(r) ?? r.SuggestLocal("To see the options", r.Path, "--help")]),
+        ([BodyTooLarge, FileTooLarge, EnrollmentDisabled], r => [r.SuggestLocal("To see the options", r.Path, "--help")]),
         ([MalformedBody, MethodNotAllowed, UnsupportedMediaType], r => [r.Suggest("To check that this CLI matches the server's release", "cluster status")]),
         ([RateLimited], r => [r.Retry("Try again in a few seconds")]),
         // The request may have been applied, so repeating it is not safe.
@@ -126,13 +125,28 @@ internal static class NextStepCatalog
         _ => "run list",
     });
 
+    private static NextStep? CheckFile(RefusedCommand r) => r.Path switch
+    {
+        "runbook apply" => r.Suggest("To check your corrections without saving them", "runbook validate", r.Arguments),
+        "policy propose" => r.SuggestLocal("To check your corrections without proposing them", "policy check", r.Arguments),
+        _ => null,
+    };
+
     private static NextStep Replace(RefusedCommand r) => r.FindOption("--replace") is not null && !r.CopyOptions("--replace").Any()
         ? r.Retry("To replace all of its settings", ["--replace"])
         : r.Retry("To apply your change to the current version");
 
-    private static NextStep? SwitchEnvironment(RefusedCommand r, string pattern) =>
-        r.FindOption("--environment") is not null && r.FindInMessage(pattern) is { } environment
-            ? r.Retry($"To use {environment}", ["--env", environment], ["--environment", "--profile"])
+    private static NextStep UseEnvironment(RefusedCommand r, string environment) =>
+        r.Retry($"To use {environment}", ["--env", environment], ["--environment", "--profile"]);
+
+    private static NextStep[] ChooseEnvironment(RefusedCommand r) => r.FindOption("--environment") is not null
+        && (r.GetMember("environments") ?? r.FindInMessage($@"(?:run in |\()({Environments}(, {Environments})*)")) is { } choices
+        ? [.. choices.Split(", ").Select(environment => UseEnvironment(r, environment))]
+        : [ShowRunbook(r)];
+
+    private static NextStep? UseTargetEnvironment(RefusedCommand r) =>
+        r.FindOption("--environment") is not null && r.GetValue("--run") is null && r.FindInMessage("belongs to " + Environments) is { } environment
+            ? UseEnvironment(r, environment)
             : null;
 
     private static NextStep? CorrectHost(RefusedCommand r) =>
@@ -141,9 +155,9 @@ internal static class NextStepCatalog
     private static NextStep PutCredential(RefusedCommand r)
     {
         var environment = r.FindInMessage($"No {Environments} value") ?? (r.GetValue("--environment") ?? r.GetValue("--profile"))?.Split('-')[0];
-        return r.SuggestToAdmin(
-            "An admin can store its value, from standard input, with", "credential put", r.GetMember("credentials")?.Split(',')[0] ?? "ID",
-            "--env", environment ?? "ENV");
+        var step = r.SuggestToAdmin(
+            "An admin can store the value in FILE with", "credential put", r.GetMember("credentials")?.Split(',')[0] ?? "ID", "--env", environment ?? "ENV");
+        return step with { Command = step.Command + " < FILE" };
     }
 
     private static NextStep AddInputs(RefusedCommand r)
@@ -172,12 +186,17 @@ internal static class NextStepCatalog
 
     private static NextStep ProposeAllowEntry(RefusedCommand r)
     {
+        // No allow-list entry overrides a deny rule, or replaces a destination in the step's `network`.
+        if (r.FindInMessage("(See rule )") is not null) return ShowPolicy(r);
+        if (r.FindInMessage("(to the step's `network`)") is not null && r.Path != "do") return ShowRunbook(r);
+        if (r.FindInMessage("(Steps on the worker run as|to the step's `network`)") is not null && r.Path == "do" && r.GetValue("--hosts") is null)
+            return r.Retry("To run it on a host, replace HOST in", ["--hosts", "HOST"]);
         var profile = r.FindInMessage("allow-list of ([a-z]+-[a-z]+)");
         string[]? subject = r is { Path: "do", Arguments: [_, ..] words }
             ? ["--command", JoinCommand(words), .. r.CopyOptions("--hosts", "--cluster", "--namespace", "--become", "--rollback")]
             : r.Runbook is { } runbook ? [runbook, .. r.CopyOptions("--input")] : null;
         return RefusalFormatter.HasUnlistedProgram(r.Problem) && profile is not null && subject is not null
-            ? r.SuggestToAdmin("An admin can propose a policy entry that allows only this", "policy suggest", [.. subject, "--profile", profile, "--propose"])
+            ? r.SuggestToAdmin("An admin can propose the narrowest entry that allows it", "policy suggest", [.. subject, "--profile", profile, "--propose"])
             : ShowPolicy(r);
     }
 

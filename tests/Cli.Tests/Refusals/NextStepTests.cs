@@ -29,6 +29,8 @@ public sealed class NextStepTests
     [InlineData("runbook remove rb-a")]
     [InlineData("schedule add nightly --runbook rb-a --every 1h")]
     [InlineData("policy proposal accept pol-1")]
+    [InlineData("runbook apply a.yaml b.md")]
+    [InlineData("policy propose p.yaml -r zfs")]
     [InlineData("host import hosts.csv")]
     public void FindSteps_EveryErrorCode_OffersCommandsThatParse(string line)
     {
@@ -46,7 +48,7 @@ public sealed class NextStepTests
             steps.ShouldNotBeEmpty($"add {code} to {nameof(NextStepCatalog)}");
             foreach (var step in steps)
             {
-                var words = CommandLineParser.SplitCommandLine(step.Command.Replace('\'', '"')).Skip(1).Select(word => word == "ENV" ? "prod" : word);
+                var words = CommandLineParser.SplitCommandLine(step.Command.Split(" < ")[0].Replace('\'', '"')).Skip(1).Select(word => word == "ENV" ? "prod" : word);
                 UsageErrorFormatter.GetErrors(CliApplication.Parse(root, [.. words])).ShouldBeEmpty($"{code}: {step.Command}");
             }
         }
@@ -66,6 +68,10 @@ public sealed class NextStepTests
     [InlineData("do --run 7 -- kubectl delete pod a", """{"code":"rollback_required","detail":"No."}""", "cavra do --run 7 --rollback auto -- kubectl delete pod a")]
     [InlineData("do --run 7 --hosts wbe-1 uptime", """{"code":"hosts_invalid","detail":"Host wbe-1 is not in the inventory. Did you mean web-1?"}""",
         "cavra do --run 7 --hosts web-1 -- uptime")]
+    [InlineData("run start rb-a -p prod-standard -t T-1", """{"code":"environment_not_allowed","detail":"rb-a can only run in dev, staging, so no."}""",
+        "cavra run start rb-a -t T-1 --env staging")]
+    [InlineData("do --run 7 reboot",
+        """{"code":"policy_denied","detail":"Not on the allow-list of prod-standard. See rule a in p.yaml.","rules":[{"id":"scope.allow-list"}]}""", "cavra policy show")]
     [InlineData("run cancel 7", "{}", "cavra run cancel 7 --reason TEXT")]
     public async Task Refusal_OffersCommandWithTheUsersArguments(string line, string problem, string expected)
     {

@@ -82,7 +82,7 @@ public sealed class HelpTests
     [Theory]
     [InlineData("--help", "https://ops.example/cavra", "  Manual: https://ops.example/cavra/docs/\n")]
     [InlineData("--help", "not a URL", "  Manual: http://127.0.0.1:8080/docs/ (after `cavra up`)\n")]
-    [InlineData("hook add --help", "https://ops.example", "https://ops.example/docs/guides/webhooks.html")]
+    [InlineData("hook add --help", "https://ops.example", "Manual:\n  https://ops.example/docs/guides/webhooks.html\n")]
     [InlineData("policy check docs/guides/mine.md", "https://ops.example", "cannot read docs/guides/mine.md")]
     public async Task Manual_IsLinkedOnTheCurrentServer(string line, string server, string expected)
     {

@@ -7,8 +7,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// <summary>Rejects ad hoc commands that contain a secret. The error gives the position of the secret, never its value.</summary>
 internal static class CommandSecretValidator
 {
-    private const string RemediationHint = "Commands are stored and shown to other users. Store the secret as a credential (cavra credential put) "
-        + "and use it in a runbook (cavra do --use), or read it from a file on the host. "
+    private const string RemediationHint = "Commands are stored and shown to other users. Store the secret as a credential "
+        + "and use it in a runbook, or read it from a file on the host. "
         + "If the value is not a secret, end the line with '# gitleaks:allow'.";
 
     /// <summary>Scans a command, its follow-up commands and their rollbacks for secrets. Returns null if none contains a secret.</summary>
