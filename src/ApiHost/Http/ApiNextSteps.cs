@@ -14,8 +14,8 @@ internal static class ApiNextSteps
         ([InputsInvalid], "Correct 'inputs'. GET /api/v1/runbooks/{id} describes them.", "Correct 'inputs'. read_runbook describes them."),
         (
             [EnvironmentNotAllowed, EnvironmentProfileNotDerivable],
-            "Set 'environment_profile' to a profile of one of the runbook's environments.",
-            "Choose one of the environments that read_runbook lists."
+            "Set 'environment' to one of the environments that 'detail' names.",
+            "Set 'environment' to one of the environments that 'why' names."
         ),
         ([HostsInvalid], "Choose hosts of this environment from GET /api/v1/hosts.", "Choose hosts of this environment with list_hosts."),
         ([KubeClusterInvalid], "Choose a cluster of this environment from GET /api/v1/kube-clusters.", "Choose a cluster with list_kube_clusters."),

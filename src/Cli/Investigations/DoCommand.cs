@@ -160,29 +160,14 @@ internal sealed class DoCommand
             // A server of an earlier release does not open investigations.
             throw InvestigationResolver.CreateNotFoundError(GetTicket(call), openOnly: true);
         }
-        catch (CliFailureException error) when (parentPath is null && error.Code == ApiError.TicketRequired)
+        catch (CliFailureException error) when (error.Code == ApiError.TicketRequired)
         {
-            var message = CommandLineFormatter.FormatTicketRequired(call, CommandLineFormatter.GetTicketReason(error));
-            throw new CliFailureException(message, ExitCodes.Usage) { Code = error.Code };
-        }
-        catch (CliFailureException error) when (error.Code == ApiError.EnvironmentProfileNotDerivable)
-        {
-            throw EnvironmentProfileSelector.AskForEnvironment(call, error);
+            throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
         }
         catch (CliFailureException error) when (parentPath is not null && call.GetValue(_run) is null
             && (GetTicket(call) ?? call.GetValue(_environment)) is null && error.Message.Contains(", but this run is in ", StringComparison.Ordinal))
         {
-            throw new CliFailureException(
-                $"{error.Message}\n  The command uses the investigation that you have joined. To run it outside, add --env with the target's environment.")
-            { Code = error.Code };
-        }
-        catch (CliFailureException error) when (command is not null && error.Code == ApiError.RollbackRequired)
-        {
-            // The server's message advises runbook fields.
-            throw new CliFailureException(
-                $"{error.Code}: The command can make changes, and this environment requires a rollback for it. Pass --rollback COMMAND or "
-                    + "--no-rollback REASON.")
-            { Code = error.Code };
+            throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.") { Code = error.Code };
         }
     }
 

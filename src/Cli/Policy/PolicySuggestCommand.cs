@@ -9,18 +9,15 @@ namespace Cavra.Actors.Cli.Policy;
 internal sealed class PolicySuggestCommand(CliContext context)
 {
     internal const string ApiPath = "/api/v1/policy/suggest";
+    private const string DefaultEnvironment = "prod";
 
     private readonly Argument<string?> _runbook = new("RUNBOOK")
     {
         Description = "Runbook ID, or the path of a runbook file or of any Markdown page",
         Arity = ArgumentArity.ZeroOrOne,
     };
-    private readonly Option<string> _profile = new("--profile", "-p")
-    {
-        Description = "Environment profile",
-        HelpName = "PROFILE",
-        DefaultValueFactory = _ => "prod-standard",
-    };
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption(DefaultEnvironment);
+    private readonly Option<string?> _profile = new("--profile", "-p") { Description = "Profile to use instead of the environment's own", HelpName = "PROFILE" };
     private readonly Option<string[]> _hosts = new("--hosts") { Description = "Hosts that the command or page runs on (repeatable)", HelpName = "HOSTS" };
     private readonly Option<string?>[] _commandOptions =
     [
@@ -47,7 +44,8 @@ internal sealed class PolicySuggestCommand(CliContext context)
         var command = new Command("suggest", "Suggest the minimal policy rules needed to allow a runbook, a page or a command\n"
             + "Exit codes: 0 (success), 1 (adding policy rules cannot fix a problem, or a rule leaves an argument open), 2 (usage error).")
         {
-            suggest._runbook, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason, suggest._hosts,
+            suggest._runbook, suggest._environment, suggest._profile, suggest._input, suggest._readOnly, suggest._propose, suggest._reason,
+            suggest._hosts,
         };
         foreach (var option in suggest._commandOptions) command.Add(option);
         command.Validators.Add(result =>
@@ -82,12 +80,13 @@ internal sealed class PolicySuggestCommand(CliContext context)
     {
         var suggestion = await RequestSuggestionAsync(call);
         var subject = call.GetValue(_runbook) is { } runbook ? "the commands of " + Path.GetFileName(runbook) : "an ad hoc command";
-        var reason = call.GetValue(_reason) ?? $"Allow {subject} in {call.GetValue(_profile)}";
+        var reason = call.GetValue(_reason) ?? $"Allow {subject} in {call.GetValue(_profile) ?? call.GetValue(_environment) ?? DefaultEnvironment}";
         return await PrintAndProposeAsync(call, suggestion, call.GetValue(_propose) ? reason : null);
     }
 
     private async Task<JsonElement> RequestSuggestionAsync(ApiCommandContext call)
     {
+        EnvironmentProfileSelector.Validate(call.GetValue(_profile), call.GetValue(_environment));
         var runbook = call.GetValue(_runbook);
         var isFile = runbook is not null && (runbook.Contains('/', StringComparison.Ordinal)
             || Path.GetExtension(runbook) is ".yaml" or ".yml" or ".json" or ".md" || File.Exists(Path.GetFullPath(runbook, context.CurrentDirectory)));
@@ -105,7 +104,8 @@ internal sealed class PolicySuggestCommand(CliContext context)
                 json.WriteEndArray();
             }
 
-            json.WriteString("environment_profile", call.GetValue(_profile));
+            if (call.GetValue(_profile) is { } profile) json.WriteString("environment_profile", profile);
+            else json.WriteString("environment", call.GetValue(_environment) ?? DefaultEnvironment);
             json.WriteStartArray("read_only");
             foreach (var words in call.GetValue(_readOnly) ?? [])
                 json.WriteStringValue(words);

@@ -26,6 +26,7 @@ internal static class NextStepCatalog
 
         ([PolicyDenied], r => [ProposeAllowEntry(r)]),
         ([RollbackRequired], AddRollback),
+        ([TicketRequired], r => [r.FindOption("--ticket") is null ? ShowRunbook(r) : r.Retry("Replace TICKET in", ["--ticket", "TICKET"], ["--ticket"])]),
         ([InputsInvalid], r => [AddInputs(r)]),
         ([EnvironmentNotAllowed, EnvironmentProfileNotDerivable], ChooseEnvironment),
         ([HostsInvalid], r => [UseTargetEnvironment(r) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
@@ -36,7 +37,7 @@ internal static class NextStepCatalog
         ([QuorumUnsatisfiable], r => [r.GetValue("--mode") is null ? ShowPolicy(r) : r.Retry("To use the policy's approval mode", without: ["--mode"])]),
         ([EmergencyRefused], r => [r.Retry("To request normal approval", without: ["--emergency"])]),
         ([WorkerPolicyDenied, QueueFull, Unreachable, WorkerNotRegistered], r => [r.Suggest("To see the workers", "worker list")]),
-        ([RunbookNotFound, RunbookNotDerivable], r => [r.Suggest("To list the runbooks", "runbook list")]),
+        ([RunbookNotFound, RunbookNotDerivable, FromWire("runbook_id_taken")], r => [r.Suggest("To list the runbooks", "runbook list")]),
         ([ConditionInvalid, ConditionTooCostly, RunbookFollowsSource], r => [ShowRunbook(r)]),
         ([FolderMissing], r => [r.SuggestToAdmin("To upload the runbook with its folders", "runbook apply", "FILE")]),
         ([RunbookRetired], r => [r.SuggestToAdmin("An admin can restore it with", "runbook restore", r.Runbook ?? "RUNBOOK", "--reason", "Still needed")]),
@@ -61,7 +62,7 @@ internal static class NextStepCatalog
         ([CommandsRunning], r => [r.Suggest("To find the active commands", "run list", r.Path == "do" ? [] : ["--ticket", GetTicket(r)])]),
         ([InvestigationClosed], r => [r.Suggest("To open a new one", "investigate", GetTicket(r), "--env", "ENV", "--reason", "Follow-up")]),
 
-        ([PolicyChanged, PolicyInFile], r => [ShowPolicy(r)]),
+        ([PolicyChanged, PolicyInFile, PolicyCustomized], r => [ShowPolicy(r)]),
         ([ProposalDecided, TooManyProposals], r => [r.Suggest("To list the open proposals", r.Path.Split(' ')[0] == "runbook" ? "runbook proposal list" : "policy proposal list")]),
         ([AlreadyConfirmed, AlreadyReviewed, BreakGlassOver, NothingToReview], r => [r.Suggest("To list the requests", "break-glass list")]),
         ([ReviewOpen], r => [r.Suggest("Ask an auditor to run", "break-glass review", r.GetMember("break_glass_id") ?? "ID", "--notes", "TEXT")]),
@@ -75,6 +76,7 @@ internal static class NextStepCatalog
         ([ChannelConfigured, ChannelsFull], r => [r.Suggest("To list the channels", "notification channel list")]),
         ([VersionConflict], r => [Replace(r)]),
         ([NotFound, AccountsFull, HooksFull, KubeClustersFull, SchedulesFull, SourcesFull, ConnectorNotTestable], r => [List(r, "To see what exists")]),
+        ([FromWire("channel_configured"), FromWire("channels_full")], r => [List(r, "To see the channels")]),
         ([ValidationFailed], r => [CheckFile(r) ?? r.SuggestLocal("To see the options", r.Path, "--help")]),
         ([BodyTooLarge, FileTooLarge, EnrollmentDisabled], r => [r.SuggestLocal("To see the options", r.Path, "--help")]),
         ([MalformedBody, MethodNotAllowed, UnsupportedMediaType], r => [r.Suggest("To check that this CLI matches the server's release", "cluster status")]),
@@ -194,7 +196,7 @@ internal static class NextStepCatalog
         var profile = r.FindInMessage("allow-list of ([a-z]+-[a-z]+)");
         string[]? subject = r is { Path: "do", Arguments: [_, ..] words }
             ? ["--command", JoinCommand(words), .. r.CopyOptions("--hosts", "--cluster", "--namespace", "--become", "--rollback")]
-            : r.Runbook is { } runbook ? [runbook, .. r.CopyOptions("--input")] : null;
+            : (r.File ?? r.Runbook) is { } runbook ? [runbook, .. r.CopyOptions("--input")] : null;
         return RefusalFormatter.HasUnlistedProgram(r.Problem) && profile is not null && subject is not null
             ? r.SuggestToAdmin("An admin can propose the narrowest entry that allows it", "policy suggest", [.. subject, "--profile", profile, "--propose"])
             : ShowPolicy(r);

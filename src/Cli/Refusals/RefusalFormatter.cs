@@ -14,7 +14,7 @@ internal static partial class RefusalFormatter
     private static readonly string[] ReplacedAdvice =
     [
         "To allow it", "To allow this command", "That allows every use", "To set one, run", "To hide the runbook", "Select one with", "Reload ",
-        "Omit If-Match", "To request normal approval", "Set 'rollback'", "Pass --rollback",
+        "Omit If-Match", "To request normal approval", "Set 'rollback'", "Specify one with",
     ];
 
     /// <summary>The options whose names do not follow from their request field.</summary>
@@ -34,7 +34,7 @@ internal static partial class RefusalFormatter
     private static readonly (string Field, string Option)[] StepFields =
     [
         ("'rollback: auto'", "--rollback auto"), ("set 'irreversible: true'", "pass --no-rollback REASON"),
-        ("Set become: USER on the step", "Pass --become USER"), ("set become: root", "pass --become root"),
+        ("set irreversible: true", "pass --no-rollback REASON"), ("Set become: USER on the step", "Pass --become USER"), ("set become: root", "pass --become root"),
     ];
 
     /// <summary>Returns the failure with its next steps, or null if there are none.</summary>
@@ -52,12 +52,13 @@ internal static partial class RefusalFormatter
     }
 
     /// <summary>Prints the next steps for the first problem that keeps a previewed run from starting.</summary>
-    internal static void PrintNextSteps(ApiCommandContext call, JsonElement preview)
+    /// <param name="file">The file that was previewed, if the runbook is not a saved one.</param>
+    internal static void PrintNextSteps(ApiCommandContext call, JsonElement preview, string? file = null)
     {
         var problem = preview.GetItems("problems").FirstOrDefault();
-        var refused = new RefusedCommand(call, problem.GetText("detail"), problem) { Preview = preview };
+        var refused = new RefusedCommand(call, problem.GetText("detail"), problem) { Preview = preview, File = file };
         if (NextStepCatalog.FindSteps(problem.GetText("code"), refused) is [_, ..] steps)
-            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(FormatSteps(steps)));
+            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(FormatSteps(steps)[1..]));
     }
 
     /// <summary>Returns whether a problem is about a program that the allow-list lacks.</summary>

@@ -29,6 +29,9 @@ internal sealed class RefusedCommand(ApiCommandContext call, string message, Jso
     /// <summary>The preview that reported the problem, if there is one.</summary>
     internal JsonElement Preview { get; init; }
 
+    /// <summary>The runbook file that the problem is about, if there is one.</summary>
+    internal string? File { get; init; }
+
     internal bool IsDevelopment => call.Api.Target.IsDevelopment;
 
     internal ApiConnectionSettings Target => call.Api.Target;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Wire;
@@ -25,6 +26,7 @@ internal static class RunbookPolicySummaryPrinter
             var label = plan.GetText("environment_profile") == "prod-critical" ? "prod-critical" : environment;
             foreach (var (line, i) in SummarizePlan(plan).Concat(ListReplacedActions(plan)).Select((line, i) => (line, i)))
                 call.Printer.PrintStatus($"  {(i == 0 ? label : "").PadRight(Math.Max(8, label.Length))} {line}");
+            if (RefusalFormatter.HasUnlistedProgram(plan.GetItems("problems").FirstOrDefault())) RefusalFormatter.PrintNextSteps(call, plan, file.Path);
         }
     }
 
@@ -84,6 +86,8 @@ internal static class RunbookPolicySummaryPrinter
         var problems = plan.GetItems("problems").Where(p => p.ValueKind == JsonValueKind.Object).ToList();
         if (problems.Exists(p => p.GetText("code") == ApiError.EnvironmentNotAllowed))
             return [];
+        if (problems is [var first, ..] && RefusalFormatter.HasUnlistedProgram(first))
+            return [$"denied: {RefusalFormatter.RemoveAdvice(first.GetText("detail"))}"];
         if (problems.Find(p => p.GetText("code") != ApiError.QuorumUnsatisfiable) is { ValueKind: JsonValueKind.Object } problem)
             return [$"{(problem.GetText("code") == ApiError.InputsInvalid ? "depends on inputs" : "denied")}: {problem.GetText("detail")}"];
         var gatedSteps = plan.GetItems("steps").Where(s => s.GetText("gate.quorum").Length > 0 && !s.IsTrue("gate.automatic")).ToList();

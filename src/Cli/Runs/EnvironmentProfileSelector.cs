@@ -38,15 +38,6 @@ internal static class EnvironmentProfileSelector
     internal static bool IsFieldRejected(CliFailureException error, string field) =>
         error.Code == ApiError.ValidationFailed && error.Problem.GetItems("errors." + field).Any();
 
-    /// <summary>Restates the server's request to select an environment in terms of options.</summary>
-    internal static CliFailureException AskForEnvironment(ApiCommandContext call, CliFailureException error)
-    {
-        var choices = error.Problem.GetText("environments").Split(", ", StringSplitOptions.RemoveEmptyEntries);
-        if (choices.Length == 0) return error;
-        var commands = choices.Select(choice => "\n  " + CommandLineFormatter.FormatWith(call, "--env " + choice));
-        return new($"{error.Code}: Several environments are possible. Select one:{string.Concat(commands)}") { Code = error.Code };
-    }
-
     /// <summary>Returns the profile that an environment stands for on a server of an earlier release.</summary>
     internal static async Task<string> SelectForOldServerAsync(ApiCommandContext call, string environment, string? runbook, string ticket) =>
         environment != "prod" ? GetStandardProfile(environment)

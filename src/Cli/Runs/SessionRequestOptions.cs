@@ -115,9 +115,7 @@ internal sealed class SessionRequestOptions
         {
             if (await TryInferEnvironmentAsync(call, path, idempotencyKey, request) is { } response) return response;
             if (!DependsOnEnvironment(e.Code)) throw;
-            throw new CliFailureException(
-                $"{e.Message}\n  Runs use dev by default. To run elsewhere, add --env staging, --env prod or --profile PROFILE.")
-            { Code = e.Code, Problem = e.Problem };
+            throw new CliFailureException($"{e.Message}\n  Without --env or --profile, runs use dev.") { Code = e.Code, Problem = e.Problem };
         }
     }
 
@@ -152,7 +150,7 @@ internal sealed class SessionRequestOptions
             }
             catch (CliFailureException e) when (request.Ticket is null && e.Code == ApiError.TicketRequired)
             {
-                request = request with { Ticket = await AskForTicketAsync(call, CommandLineFormatter.GetTicketReason(e)) };
+                request = request with { Ticket = await AskForTicketAsync(call, e.Problem.GetText("detail")) };
             }
             catch (CliFailureException e) when (request is { Profile: null, Environment: { } environment, Ticket: { } ticket }
                 && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
@@ -174,7 +172,9 @@ internal sealed class SessionRequestOptions
     }
 
     private static Task<string> AskForTicketAsync(ApiCommandContext call, string reason) =>
-        call.AskOrFailAsync("Ticket", CommandLineFormatter.FormatTicketRequired(call, reason));
+        call.IsInteractive
+            ? TerminalPrompt.AskAsync(call.Context, "Ticket", call.CancellationToken)
+            : throw new CliFailureException($"{ApiError.TicketRequired}: {reason}", ExitCodes.Usage) { Code = ApiError.TicketRequired };
 
     private static bool DependsOnEnvironment(string? code) => ApiError.IsAnyOf(
         code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.CredentialScope);

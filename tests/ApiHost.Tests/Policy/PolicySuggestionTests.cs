@@ -13,7 +13,7 @@ public sealed class PolicySuggestionTests(ApiFixture fixture)
     public async Task Suggest_PageWithoutFrontMatter_CoversItsBlocksAndNamesTheUnfilledOne()
     {
         var suggestion = await fixture.CreateTenant().Admin.PostAsync(
-            SuggestPath, new { draft = Page, environment_profile = "prod-standard", inputs = new { zone = "eu" } });
+            SuggestPath, new { draft = Page, environment = "prod", inputs = new { zone = "eu" } });
 
         suggestion.Status.ShouldBe(200, suggestion.Text);
         suggestion["addition"].GetString()

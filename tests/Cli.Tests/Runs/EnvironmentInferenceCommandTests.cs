@@ -46,7 +46,7 @@ public sealed class EnvironmentInferenceCommandTests
 
         (await cli.RunAsync("run", "start", "rb-x", "--env", "prod", "--token=planted-value", "--reason", "a b")).ShouldBe(ExitCodes.Usage);
 
-        cli.Error.ShouldContain("cavra run start --ticket TICKET rb-x --env prod --reason 'a b'");
+        cli.Error.ShouldContain("cavra run start rb-x --env prod --token TOKEN --reason 'a b' --ticket TICKET");
         cli.Error.ShouldNotContain("planted-value");
         cli.Error.ShouldNotContain("ticket_id");
     }
@@ -64,8 +64,8 @@ public sealed class EnvironmentInferenceCommandTests
     }
 
     [Theory]
-    [InlineData(TicketRequired, 422, "cavra do --ticket TICKET --hosts web-1 -- touch 'a b'")]
-    [InlineData("""{"code":"environment_profile_not_derivable","environments":"staging, prod"}""", 422, "cavra do --env prod --hosts web-1 -- touch 'a b'")]
+    [InlineData(TicketRequired, 422, "cavra do --hosts web-1 --ticket TICKET -- touch 'a b'")]
+    [InlineData("""{"code":"environment_profile_not_derivable","environments":"staging, prod"}""", 422, "cavra do --hosts web-1 --env prod -- touch 'a b'")]
     [InlineData("""{"code":"not_found"}""", 404, "cavra investigate TICKET")]
     public async Task Do_NoInvestigation_LeavesItToTheServerAndPrintsTheFix(string problem, int status, string fix)
     {

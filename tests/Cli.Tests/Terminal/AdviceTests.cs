@@ -38,7 +38,7 @@ public sealed class AdviceTests
     public async Task Do_RollbackRequired_AdvisesItsOptions()
     {
         await using var api = (await StandInApi.StartAsync())
-            .AddResponse("POST /api/v1/executions/7/commands", """{"code":"rollback_required","detail":"Set irreversible: true."}""", 422);
+            .AddResponse("POST /api/v1/executions/7/commands", """{"code":"rollback_required","detail":"Add a rollback, or set irreversible: true."}""", 422);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("do", "--run", "7", "--", "touch", "a")).ShouldBe(1);

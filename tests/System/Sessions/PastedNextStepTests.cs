@@ -15,6 +15,7 @@ public sealed class PastedNextStepTests(DefaultInstallationFixture fixture)
     [InlineData("cavra runbook apply pasted.yaml && cavra run preview rb-patsed --env staging --reason \"it's late\" -t PASTE-1", "Plan: 1 step")]
     [InlineData("cavra runbook apply pasted.yaml && cavra run preview rb-pasted --env dev -t PASTE-2", "Plan: 1 step")]
     [InlineData("cavra investigate PASTE-3 --env staging -r test && cavra do -nt PASTE-3 --as operator -- /opt/shop/tool 'a b'", "is waiting for another admin")]
+    [InlineData("sed 's,uptime,/opt/shop/own,' pasted.yaml >own.yaml; cavra runbook validate own.yaml", "programs: [\"/opt/shop/own\"]")]
     public async Task Refusal_LastOfferedCommand_Succeeds(string refused, string expected)
     {
         var (_, refusal) = await RunAsync(refused);

@@ -19,8 +19,9 @@ internal sealed record PolicySuggestionRequest(
     public static PolicySuggestionRequest Read(JsonBody body, Actor actor)
     {
         var investigationId = body.ReadInt32("investigation_id", "The investigation whose profile and cluster apply to the command", 1, int.MaxValue);
-        var profile = body.OneOf<EnvironmentProfile>("environment_profile", "The environment profile. Required unless investigation_id is set");
-        if (!body.HasErrors && profile is null && investigationId is null) body.Fail("environment_profile", "is required");
+        var profile = body.OneOf<EnvironmentProfile>("environment_profile", "The environment profile. Required unless environment or investigation_id is set");
+        var environment = PlanRequestReader.ReadEnvironment(body, profile);
+        if (!body.HasErrors && profile is null && environment is null && investigationId is null) body.Fail("environment_profile", "is required");
         var plan = new PlanRequest
         {
             Actor = actor,
@@ -28,6 +29,8 @@ internal sealed record PolicySuggestionRequest(
             RunbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The ID of a saved runbook. Required unless draft or command is set", MaxIdLength)),
             Draft = body.ReadString("draft", "The source of an unsaved runbook, or any Markdown page", RunbookProposal.MaxSourceLength),
             EnvironmentProfile = profile ?? default,
+            DerivesProfile = profile is null && investigationId is null,
+            Environment = environment,
             InputsJson = PlanRequestReader.ReadInputs(body),
         };
         var command = new AdHocCommand(body.ReadString("command", "An ad hoc command", AdHocCommand.MaxTextLength) ?? "")
