@@ -68,6 +68,7 @@ public sealed class ComputedArgumentTests
     [InlineData("curl http://localhost$(hostname)/")]
     [InlineData("curl \"http://localhost:80$rest\"")]
     [InlineData("curl http://localhost:80?a")]
+    [InlineData("curl --resolve \"$(cat f)\" http://web/")]
     [InlineData("curl gopher:/localhost:6379/_FLUSHALL")]
     [InlineData("find . -exec sed -i s/a/b/ {} +")]
     [InlineData("find . -exec uniq {} +")]

@@ -52,6 +52,8 @@ internal static partial class CurlRequestAnalyzer
     private static bool TryCollectRequestHosts(ParsedCommandArguments parsed)
     {
         var areOptionsSafe = parsed.GetOptionValues("o", "--output").All(f => !f.Dynamic && f.Text is "/dev/null" or "-")
+            // A computed address could be one of the policy's denied hosts.
+            && !parsed.GetOptionValues("--resolve").Any(address => address.Dynamic)
             // `-H @file` would send the lines of a file.
             && parsed.GetOptionValues("H", "--header").All(h => !h.Text.StartsWith('@'))
             // `%output{file}` writes a file, and `@file` loads a format that could contain `%output`.
