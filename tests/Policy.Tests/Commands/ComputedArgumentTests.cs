@@ -32,6 +32,7 @@ public sealed class ComputedArgumentTests
     [InlineData("cat ids | xargs -I% sort /srv/%")]
     [InlineData("export NAMESPACE=a POD=b CONTAINER=c STATEFULSET=d; kubectl -n $NAMESPACE logs $POD -c $CONTAINER")]
     [InlineData("WIDGET=nginx; CONFIG=/etc/app.conf; journalctl -u $WIDGET; sed -n p $CONFIG")]
+    [InlineData("#!/bin/bash\nexport GITLAB_PROJECT=$(cat f) issue_link=x AWS_REGION=eu; ls")]
     [InlineData("export ES_HOST=localhost:9200; curl -s $ES_HOST/_cat/indices")]
     public void Evaluate_ReadWithComputedArgument_IsAllowedAndProven(string script)
     {
@@ -88,6 +89,9 @@ public sealed class ComputedArgumentTests
     [InlineData("cat f | xargs --process-slot-var=GIT_DIR cat")]
     [InlineData("cat f | xargs -I ONLY psql -c 'select n from v'")]
     [InlineData("export WIDGET=x; ls")]
+    [InlineData("export NAME=$(cat f); ls")]
+    [InlineData("#!/bin/bash\n'export' NAME=$(cat f); ls")]
+    [InlineData("export AWS_ENDPOINT_URL=http://other; ls")]
     [InlineData("GIT_SSH_COMMAND=x; git status")]
     [InlineData("export DOCKER_HOST=ssh://other; docker ps")]
     [InlineData("export CONTAINER_HOST=ssh://other; podman ps")]

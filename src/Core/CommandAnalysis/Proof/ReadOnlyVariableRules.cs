@@ -31,7 +31,9 @@ internal static class ReadOnlyVariableRules
     private static readonly FrozenSet<string> NeutralSuffixes = CreateSet("PATH USER TIME SECONDS LINES");
 
     // Last words that make a variable a label or a server's address, as in ES_HOST, unless it belongs to one of the program families.
-    private static readonly FrozenSet<string> ValueSuffixes = CreateSet("NAME ID IP HOST PORT URL ADDR ADDRESS ENDPOINT USER COUNT DATE VERSION");
+    private static readonly FrozenSet<string> ValueSuffixes = CreateSet(
+        "ACCOUNT ADDR ADDRESS ARN BRANCH BUCKET CLUSTER COUNT DATABASE DATE DOMAIN EMAIL ENDPOINT ENVIRONMENT HOST ID INDEX INSTANCE IP LINK NAME "
+        + "NODE NUMBER POD PORT PROJECT QUEUE REGION SERVICE SIZE TABLE TAG TOPIC URL USER VERSION ZONE");
 
     // Variables that a shell reads, or sets or evaluates itself. Bash runs substitutions in a value that is assigned to RANDOM.
     private static readonly FrozenSet<string> ShellNames = CreateSet(
@@ -42,10 +44,12 @@ internal static class ReadOnlyVariableRules
 
     // The starts of the names that programs and libraries read. A login may have exported them, so even a plain assignment can reach a program.
     private static readonly string[] ProgramPrefixes = (
-        "APACHE APT_ AWK BZIP CEPH_ CONSUL_ CONTAINER_ CONTAINERD_ CONTAINERS_ CRI_ CURL_ DBUS_ DNF DOCKER_ DPKG_ ETCDCTL_ GAWK GCONV_ GIT_ GLIBC_ "
-        + "GNUPG GNUTLS_ GODEBUG GREP_ GSS GZIP HELM_ HOSTALIASES HTTPD JAVA JDK_ JVM_ KRB5 KUBE LD_ LDAP LESS LIBMYSQL LOCPATH LVM_ MAGIC MALLOC_ "
-        + "MANOPT MANPATH MARIADB_ MORE MYSQL_ NGINX NODE_ NSS_ OPENSSL_ PERL PG PODMAN_ PSQL PYTHON QLOGDIR RABBITMQ_ RIPGREP_ RPM RSH RUBY S_ SASL_ SQLITE "
-        + "SSH_ SSL_ SSLKEY SUDO_ SYSTEMCTL_ SYSTEMD_ TAPE TAR_ TERM UNZIP VAULT_ VISUAL WGET XDG_ XZ_ ZFS_ ZIPINFO ZPOOL_ ZSTD _").Split(' ');
+        "APACHE APT_ ARGOCD_ AWK AWS_ AZURE_ BC_ BOTO_ BUNDLE_ BZIP CALICO CEPH_ CHEF_ CILIUM_ CLASSPATH CLOUDSDK_ COMPOSE_ CONSUL_ CONTAINER_ "
+        + "CONTAINERD_ CONTAINERS_ CRI_ CURL_ DBUS_ DNF DOCKER_ DPKG_ ERL_ ETCDCTL_ FLUX_ GAWK GCE_ GCONV_ GEM_ GIT_ GLIBC_ GNUPG GNUTLS_ GODEBUG "
+        + "GOOGLE_ GREP_ GSS GZIP HELM_ HOSTALIASES HTTPD IPMI ISTIO JAVA JDK_ JMX_ JVM_ KAFKA_ KNIFE_ KRB5 KUBE LD_ LDAP LESS LIBMYSQL LIBVIRT_ "
+        + "LOCPATH LVM_ MAGIC MALLOC_ MANOPT MANPATH MARIADB_ MORE MYSQL_ NERDCTL_ NGINX NODE_ NOMAD_ NSS_ OPENSSL_ OS_ PATRONI PERL PG PIP_ PODMAN_ "
+        + "PSQL PYTHON QLOGDIR RABBITMQ_ RBD_ RIPGREP_ RPM RSH RSYNC_ RUBY S_ SASL_ SNAP_ SQLITE SSH_ SSL_ SSLKEY SUDO_ SYSTEMCTL_ SYSTEMD_ TAPE TAR_ "
+        + "TERM UNZIP VAULT_ VELERO_ VIRSH_ VISUAL WGET XDG_ XML_ XTABLES_ XZ_ ZFS_ ZIPINFO ZPOOL_ ZSTD _").Split(' ');
 
     private static readonly string[] ProgramSuffixes = ["PAGER", "EDITOR", "ASKPASS", "_PROXY", "_HOME", "_ARGS", "_OPTS", "_OPTIONS", "_CONFIG"];
 
@@ -85,8 +89,8 @@ internal static class ReadOnlyVariableRules
     private static bool IsShellName(string name) => ShellNames.Contains(name)
         || ((string[])["BASH", "COMP_", "HIST", "LC_", "READLINE_"]).Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
-    private static bool IsValueName(string name) => name.Split('_') is [_, .., var last] && ValueSuffixes.Contains(last)
-        && (last is "NAME" or "ID" || !IsProgramName(name));
+    private static bool IsValueName(string name) => name.ToUpperInvariant().Split('_') is [_, .., var last] && ValueSuffixes.Contains(last)
+        && (last is "NAME" or "ID" or "REGION" or "ZONE" || !IsProgramName(name));
 
     /// <summary>
     /// Returns whether an unexported variable stays inside the script. POSIX reserves names with lowercase letters for applications, but

@@ -22,8 +22,9 @@ internal sealed partial class StrictShellParser
             }
             else if (words is [] or [{ Literal: "export" }] && TryParseAssignment() is { } assignment)
             {
-                // Older versions of dash split the arguments of export into fields.
-                ThrowUnlessSupported(words.Count == 0 || assignment.Value.Pieces.All(p => p.IsQuoted), "an unquoted value in an export command");
+                // Older versions of dash split the arguments of export into fields, and so does bash if the word export is quoted.
+                var isOneField = words.Count == 0 || (_isBash && _text.AsSpan(firstWord).StartsWith("export ", StringComparison.Ordinal));
+                ThrowUnlessSupported(isOneField || assignment.Value.Pieces.All(p => p.IsQuoted), "an unquoted value in an export command");
                 assignments.Add(assignment);
             }
             else
