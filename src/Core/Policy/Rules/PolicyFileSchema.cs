@@ -25,7 +25,7 @@ internal static class PolicyFileSchema
         new FieldShape("accounts", WordList),
         new FieldShape("targets", WordList),
         new FieldShape("reads", new BooleanShape(
-            "Allow only read-only uses of the program. Hosts that the command connects to must be listed in the step's network field.")),
+            "Allow only read-only uses of the program. On the worker, hosts that it connects to must be in the step's network field.")),
         new FieldShape("writes", WordList),
         new FieldShape("profiles", Profiles));
 
