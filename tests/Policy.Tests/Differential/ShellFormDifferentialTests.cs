@@ -86,7 +86,7 @@ public sealed class ShellFormDifferentialTests
     }
 
     private static SandboxCommand? CreateIfProven(string script) =>
-        ReadOnlyCommandVerifier.VerifyCommand(new StepCommand { Argv = [script], Shell = true }, DeclaredCredentials.None) is { FailureReason: null } proof
+        ReadOnlyCommandVerifier.VerifyCommand(new() { Argv = [script], Shell = true }, DeclaredCredentials.None) is { FailureReason: null } proof
             ? new SandboxCommand(script, [.. proof.Programs, "gzip"])
             : null;
 

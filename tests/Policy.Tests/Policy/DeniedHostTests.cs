@@ -72,6 +72,6 @@ public sealed class DeniedHostTests
     public void Evaluate_RequestOnProdHost_NeedsNoNetworkList(string script) =>
         Evaluate(script, EnvironmentProfile.ProdStandard).Verdict.ShouldBe(Verdict.Allow);
 
-    private static PolicyDecision Evaluate(string script, EnvironmentProfile profile) =>
-        PolicyEvaluator.Evaluate(new() { Profile = profile, Command = new() { Argv = [script], Shell = true }, IsOnHosts = true }, PolicyData.Default);
+    private static PolicyDecision Evaluate(string script, EnvironmentProfile profile) => PolicyEvaluator.Evaluate(
+        new() { Profile = profile, Command = new() { Argv = [script], Shell = true }, IsOnHosts = true }, PolicyData.Default);
 }

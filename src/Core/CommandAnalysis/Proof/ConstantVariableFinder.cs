@@ -28,7 +28,8 @@ internal static class ConstantVariableFinder
             var expander = new ShellWordExpander(script, DeclaredCredentials.None);
             var isTracked = script.Assignments.Select(a => a.Name).Distinct(StringComparer.Ordinal)
                     .All(name => ReadOnlyVariableRules.IsIgnoredByShell(name, expander.GetAssignedValues(name)))
-                && script.ArithmeticOperands.TrueForAll(expander.IsNumber) && script.Commands.TrueForAll(command => KeepsVariables(command, expander));
+                && script.ArithmeticOperands.TrueForAll(expander.IsNumber)
+                && script.Commands.TrueForAll(command => KeepsVariables(command, expander));
             return isTracked ? (script, expander) : null;
         }
         catch (UnsupportedShellException)

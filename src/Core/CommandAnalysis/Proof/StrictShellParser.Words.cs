@@ -205,7 +205,13 @@ internal sealed partial class StrictShellParser
         var offset = _offset + _position;
         var inner = ReadUntilDelimiter('`');
         ThrowUnlessSupported(inner.AsSpan().IndexOfAny(isQuoted ? "\\\n#\"" : "\\\n#") < 0, "escapes, comments or quotes inside backquotes");
-        var parser = new StrictShellParser(inner, _isBash, _script) { _depth = _depth, _assigned = _assigned, _substitutionDepth = 1, _offset = offset };
+        var parser = new StrictShellParser(inner, _isBash, _script)
+        {
+            _depth = _depth,
+            _assigned = _assigned,
+            _substitutionDepth = 1,
+            _offset = offset,
+        };
         return CreateOutputPiece(parser.ParseToEnd(), isQuoted);
     }
 

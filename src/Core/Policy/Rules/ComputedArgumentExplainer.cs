@@ -12,12 +12,13 @@ internal static class ComputedArgumentExplainer
     public static string? Explain(AnalyzedCommand command, PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
         if (command.AppearsReadOnly || !command.Arguments.Any(word => word.Dynamic) || !IsReadOnly(command.Program, command.Arguments.Select(Fill))
-            || !data.AllowList.Any(entry => CommandRuleMatcher.IsAllowedIgnoringHosts(data, entry, question, command with { AppearsReadOnly = true })))
+            || !data.AllowList.Any(e => CommandRuleMatcher.IsAllowedIgnoringHosts(data, e, question, command with { AppearsReadOnly = true })))
             return null;
         // A variable that is missing from a variant has a known value, so it is not the cause.
         var unknown = facts.Commands.FirstOrDefault(other => other.IsVariant && other.Program == command.Program
             && other.Arguments.Count == command.Arguments.Count)?.Arguments ?? command.Arguments;
-        var candidates = command.Arguments.Where((word, i) => word.Dynamic && unknown[i].Dynamic).DefaultIfEmpty(command.Arguments.First(w => w.Dynamic));
+        var candidates = command.Arguments.Where((word, i) => word.Dynamic && unknown[i].Dynamic)
+            .DefaultIfEmpty(command.Arguments.First(word => word.Dynamic));
         var cause = candidates.OrderByDescending(word => word.Splits).First();
         var quotingHelps = IsReadOnly(command.Program, command.Arguments.Select(word => word with { Splits = false }));
         return cause.Source?.Expansions switch
