@@ -24,7 +24,7 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Settings", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Advanced", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Release assurance", Exact = true }).ClickAsync();
-        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Acknowledge retries" }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Ack Retry" }).ClickAsync();
         var dialog = person.Page.GetByRole(AriaRole.Dialog);
         var decision = dialog.GetByLabel("Decision");
         (await decision.Locator("option").AllInnerTextsAsync()).ShouldBe(["Accept", "Defer", "Escalate", "Resolve", "Dismiss"]);
@@ -36,9 +36,9 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await clicks.ConfirmDialogAsync("Send");
         await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         // These two actions send nothing, so they need no confirmation.
-        await clicks.ClickButtonAsync("Plan retries");
+        await clicks.ClickButtonAsync("Plan Audit Retry");
         await person.Page.GetByText("Plan recorded:").WaitForAsync();
-        await clicks.ClickButtonAsync("Dry-run retries");
+        await clicks.ClickButtonAsync("Run Audit Worker");
         (await clicks.GetCountAsync()).ShouldBe(10);
 
         var rows = await client.GetFromJsonAsync<JsonElement>($"{DrillsPath}?acknowledgement_state=deferred");

@@ -6,7 +6,7 @@ import './assurance.css'
 
 const route = getRouteApi('/assurance')
 const parts = [
-  { id: 'drills', label: 'Rollback drills' },
+  { id: 'drills', label: 'Go Rollback Drill Notifications' },
   { id: 'handoff', label: 'Worker handoff' },
 ] as const
 

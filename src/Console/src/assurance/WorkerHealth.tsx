@@ -15,11 +15,11 @@ export const levels: Record<string, StateLook> = {
 
 // What mends each alert, here and now.
 const remedies: Record<string, { verb: string; action: ActionName }> = {
-  missed_worker_run: { verb: 'Dry-run the worker', action: 'Dry-run retries' },
-  failed_worker_run: { verb: 'Dry-run the worker', action: 'Dry-run retries' },
-  disabled_schedule: { verb: 'Dry-run the worker', action: 'Dry-run retries' },
-  stale_retry_plan: { verb: 'Create retry plan', action: 'Plan retries' },
-  retryable_deliveries: { verb: 'Review retries', action: 'Acknowledge retries' },
+  missed_worker_run: { verb: 'Dry-run the worker', action: 'Run Audit Worker' },
+  failed_worker_run: { verb: 'Dry-run the worker', action: 'Run Audit Worker' },
+  disabled_schedule: { verb: 'Dry-run the worker', action: 'Run Audit Worker' },
+  stale_retry_plan: { verb: 'Create retry plan', action: 'Plan Audit Retry' },
+  retryable_deliveries: { verb: 'Review retries', action: 'Ack Retry' },
 }
 
 /** The retry worker's health: each alert with the API's advice and a way to follow it. */

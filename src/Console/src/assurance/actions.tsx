@@ -18,10 +18,10 @@ export type ActionName =
   | 'Escalate'
   | 'Download audit package'
   | 'Send audit package'
-  | 'Plan retries'
-  | 'Dry-run retries'
-  | 'Send worker alert'
-  | 'Acknowledge retries'
+  | 'Plan Audit Retry'
+  | 'Run Audit Worker'
+  | 'Send Worker Alert'
+  | 'Ack Retry'
 
 export interface Action {
   name: ActionName
@@ -117,7 +117,7 @@ export function useActions(health: Health | undefined): Action[] {
       },
     },
     {
-      name: 'Plan retries',
+      name: 'Plan Audit Retry',
       icon: 'clock',
       isHarmless: true,
       ask: {
@@ -131,7 +131,7 @@ export function useActions(health: Health | undefined): Action[] {
       },
     },
     {
-      name: 'Dry-run retries',
+      name: 'Run Audit Worker',
       icon: 'running',
       isHarmless: true,
       ask: {
@@ -146,7 +146,7 @@ export function useActions(health: Health | undefined): Action[] {
       },
     },
     {
-      name: 'Send worker alert',
+      name: 'Send Worker Alert',
       icon: 'waiting',
       missing: health?.alert_level === 'healthy' && 'The retry worker is healthy, so there is no alert to send',
       ask: {
@@ -162,10 +162,10 @@ export function useActions(health: Health | undefined): Action[] {
       },
     },
     {
-      name: 'Acknowledge retries',
+      name: 'Ack Retry',
       icon: 'approvals',
       missing: retries.length === 0 && undecided.reason,
-      first: undecided.plan ? 'Plan retries' : undefined,
+      first: undecided.plan ? 'Plan Audit Retry' : undefined,
       ask: {
         verb: 'Accept',
         effect: `The latest plan has ${count(retries.length, 'retry', 'retries')} to review. Your decision is recorded, but nothing is sent yet.`,
