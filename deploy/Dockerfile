@@ -19,6 +19,15 @@ RUN npm ci --omit=dev --no-audit --no-fund
 COPY src/Console .
 RUN npm run build -- --outDir /published/console --emptyOutDir
 
+FROM ${NODE} AS manual
+WORKDIR /source
+COPY CHANGELOG.md CONTRIBUTING.md ./
+COPY deploy/manual deploy/manual
+COPY deploy/proxy deploy/proxy
+COPY docs docs
+COPY runbooks runbooks
+RUN deploy/manual/build /published/manual
+
 FROM ${SDK} AS build
 WORKDIR /source
 COPY global.json Directory.Build.props Directory.Build.targets Directory.Packages.props .editorconfig ./
@@ -57,6 +66,7 @@ ENTRYPOINT ["dotnet", "Cavra.Actors.Silo.dll"]
 FROM server AS host
 COPY --from=build /published/host .
 COPY --from=console /published/console console
+COPY --from=manual /published/manual/dist docs
 ENV CAVRA_API_ADDRESS=0.0.0.0 \
     CAVRA_AGENT_ADDRESS=0.0.0.0
 USER 10001:10001

@@ -23,12 +23,13 @@ internal static class ApiStartup
         builder.Services.AddHostedService(s => s.GetRequiredService<SharedKeyRefreshService>());
     }
 
-    /// <summary>Sets up the request pipeline: console, authorization and routes.</summary>
+    /// <summary>Sets up the request pipeline: manual, console, authorization and routes.</summary>
     public static void ConfigurePipeline(WebApplication app, ApiSettings settings)
     {
         app.UseConsoleSignIn();
         app.UseForwardedRequests(settings);
         app.UseMiddleware<ProblemDetailsMiddleware>();
+        app.UseMiddleware<ManualMiddleware>(ManualMiddleware.DefaultFolder);
         app.UseMiddleware<WebConsoleMiddleware>();
         app.UseWebSockets();
         app.UseRouting();

@@ -46,6 +46,7 @@ internal static class ProblemResponseWriter
         if (status == 401)
             context.Response.Headers.WWWAuthenticate =
                 context.RequestServices?.GetService<AiAgentSignInEndpoints>()?.GetChallengeHeader(context.Request) ?? "Bearer";
+        context.Response.Headers.Link = $"<{context.Request.PathBase}/docs/reference/http-api.html#errors>; rel=\"help\"";
         await ApiResponseWriter.WriteJsonWithContentTypeAsync(
             context, status, "application/problem+json", json => WriteProblemJson(json, context, status, refusal, problems));
     }

@@ -71,7 +71,7 @@ public sealed partial class PrometheusRulesTests(ApiFixture fixture)
     [GeneratedRegex(@"- alert: (?<name>\w+)", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex AlertNameRegex();
 
-    [GeneratedRegex(@"runbook_url: (?<file>[\w/.-]+)#(?<heading>[\w-]+)", RegexOptions.ExplicitCapture, 10_000)]
+    [GeneratedRegex(@"runbook_url: '\{\{ \$externalLabels\.cavra_url \}\}/(?<file>[\w/.-]+)#(?<heading>[\w-]+)", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex RunbookLinkRegex();
 
     [GeneratedRegex(@"^# TYPE (?<name>\w+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 10_000)]

@@ -1,4 +1,6 @@
+import { at } from '../api/base'
 import { signIn, signOut, useMe, useSignIn } from '../api/session'
+import { isDemo } from '../demo/mode'
 import { Icon } from '../design/Icon'
 import { UserText } from '../workspace/UserText'
 import { ThemeChoice } from './ThemeChoice'
@@ -23,6 +25,11 @@ export function Account({ onKeys }: { onKeys: () => void }) {
         <button type="button" className="button quiet small" title="Keyboard shortcuts (?)" aria-label="Keyboard shortcuts" onClick={onKeys}>
           <Icon name="keyboard" />
         </button>
+        {!isDemo && (
+          <a className="button quiet small" href={at('/docs/')} target="_blank" rel="noreferrer" title="Manual" aria-label="Manual">
+            <Icon name="unknown" />
+          </a>
+        )}
       </div>
       <div className="row">
         <Icon name="person" />
