@@ -44,6 +44,24 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
         File.Exists(Path.Combine(_folder, "evidence.zip")).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task ReadmeTranscript_WithTutorialRunbook_ShowsRealOutput()
+    {
+        await PreparePageAsync("docs/getting-started.md");
+        await RunLineAsync("./cavra runbook apply rb-resize-pool.yaml");
+        var readme = await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "README.md"));
+        var commands = readme.Split("```console\n$ ")[1].Split("\n```")[0].Split("\n$ ").Select(command => command.Split('\n')).ToList();
+
+        commands.Count.ShouldBeGreaterThan(2);
+        foreach (var lines in commands)
+        {
+            if (lines[0].StartsWith("./cavra approve ", StringComparison.Ordinal))
+                await _client.WaitForEventAsync(await GetLatestSessionIdAsync(), "approval.requested");
+            var output = CreateVaryingTextRegex().Replace(await RunLineAsync(lines[0] + " 2>&1"), "");
+            foreach (var line in lines.Skip(1)) output.ShouldContain(CreateVaryingTextRegex().Replace(line, ""));
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         _client.Dispose();
@@ -53,14 +71,20 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
 
     private static string DescribeOutcome(JsonNode run) => $"{run["runbook_id"]} {run["state"]}";
 
-    /// <summary>Runs every line of the page's shell blocks and returns the final state of the runs that they started.</summary>
-    private async Task<JsonNode[]> RunPageAsync(string page)
+    /// <summary>Saves the page's runbook where its commands expect it, and returns the page's text.</summary>
+    private async Task<string> PreparePageAsync(string page)
     {
         var text = await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, page));
         File.CreateSymbolicLink(Path.Combine(_folder, "cavra"), Path.Combine(WorkingCopy.Root, "cavra"));
         var runbook = CreateRunbookBlockRegex().Match(text);
         await File.WriteAllTextAsync(Path.Combine(_folder, runbook.Groups["id"].Value + ".yaml"), runbook.Groups["text"].Value);
+        return text;
+    }
 
+    /// <summary>Runs every line of the page's shell blocks and returns the final state of the runs that they started.</summary>
+    private async Task<JsonNode[]> RunPageAsync(string page)
+    {
+        var text = await PreparePageAsync(page);
         List<long> runs = [];
         foreach (var line in CreateShellBlockRegex().Matches(text)
             .SelectMany(b => b.Groups["lines"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)))
@@ -93,6 +117,10 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
 
     [GeneratedRegex("(?ms)^```yaml\n(?<text>runbook_id: (?<id>[a-z-]+).*?)^```", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex CreateRunbookBlockRegex();
+
+    // Times, durations and run IDs.
+    [GeneratedRegex(@"\d\d:\d\d:\d\d|, [\d.]+ m?s|run \d+", RegexOptions.ExplicitCapture, 10_000)]
+    private static partial Regex CreateVaryingTextRegex();
 
     [GeneratedRegex("(?ms)^```sh\n(?<lines>.*?)^```", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex CreateShellBlockRegex();
