@@ -1,4 +1,3 @@
-using System.Text;
 using Cavra.Actors.ApiHost.Http.ConsolePages;
 using Microsoft.AspNetCore.Http;
 

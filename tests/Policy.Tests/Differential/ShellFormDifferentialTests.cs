@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Differential;
 
@@ -60,7 +59,7 @@ public sealed class ShellFormDifferentialTests
         try
         {
             await File.WriteAllLinesAsync(script, words.Select(word => $"echo {word.Written}"));
-            using var bash = Process.Start(new ProcessStartInfo("bash", [script]) { RedirectStandardOutput = true })!;
+            using var bash = Process.Start(new ProcessStartInfo("bash", [script]) { RedirectStandardOutput = true, UseShellExecute = false })!;
 
             var printed = (await bash.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(2))).TrimEnd('\n').Split('\n');
 

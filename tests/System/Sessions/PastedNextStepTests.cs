@@ -44,6 +44,7 @@ public sealed class PastedNextStepTests(DefaultInstallationFixture fixture)
         var start = new ProcessStartInfo("bash", ["-c", $"exec 2>&1 </dev/null; cavra() {{ dotnet {ShellQuoting.Quote(cli)} \"$@\"; }}\n{line}"])
         {
             RedirectStandardOutput = true,
+            UseShellExecute = false,
             WorkingDirectory = fixture.MarkerDirectory,
             Environment = { ["CAVRA_DATA"] = fixture.Processes.Data.Root, ["CAVRA_HOME"] = "", ["CAVRA_API"] = "", ["CAVRA_TOKEN"] = "" },
         };

@@ -34,7 +34,7 @@ internal sealed class BlockPolicyProposer(ApiCommandContext call, NotebookClient
             var step = new RefusedCommand(call, error.Message, error.Problem).SuggestToAdmin(
                 "Only an admin can propose a policy change. Ask one to run", "policy suggest",
                 [.. options.Where(o => o.Value.Length > 0).SelectMany(o => new[] { o.Name, o.Value }), "--propose"]);
-            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline($"{step.Purpose}:\n    {step.Command}"));
+            await call.Context.Error.WriteLineAsync(TerminalTextEscaper.EscapeMultiline($"{step.Purpose}:\n    {step.Command}"));
         }
     }
 }
