@@ -32,12 +32,17 @@ public sealed class ReadOnlyProgramTests
     [InlineData("aws ec2 describe-instances --region eu-west-1; gcloud compute instances list; gsutil ls gs://logs; az vm list")]
     [InlineData("etcdctl endpoint health --cluster; rabbitmqctl list_queues name messages; consul operator raft list-peers; vault status")]
     [InlineData("haproxy -c -f /etc/haproxy/haproxy.cfg; apachectl -t -D DUMP_VHOSTS; sshd -T; jps -l; jstat -gcutil 1 1000 5; apt-mark showhold")]
+    [InlineData("aws elasticache describe-cache-clusters; aws ssm describe-instance-information --filters Key=a; aws sqs list-queues")]
+    [InlineData("gh pr list --label bug; gh run view 7 --log-failed; gh api repos/a/b/hooks --jq '.[].id'; terraform -chdir=/srv state list")]
+    [InlineData("git tag --list --sort=-creatordate 'v*'; git branch -r --list 'fix*'; git tag --contains HEAD; git rev-list -n 1 HEAD -- f")]
+    [InlineData("helm lint ./chart -f v.yaml; helm template web ./chart; helm show values repo/web")]
     public void Compile_EverydayRead_IsProvenInProd(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("automatic");
 
     [Theory]
     [InlineData("curl -s --resolve web:443:10.0.0.1 -D - https://web/health", "automatic")]
     [InlineData("curl -sG --data-urlencode 'query=up == 0' https://web/api", "automatic")]
+    [InlineData("curl -s --connect-to web:443:edge:443 https://web/health", "automatic")]
     [InlineData("wget -qO- https://web/health", "automatic")]
     [InlineData("curl -D headers https://web/", "policy_denied")]
     [InlineData("curl -G --data-urlencode q@/etc/shadow https://web/", "policy_denied")]
@@ -59,6 +64,10 @@ public sealed class ReadOnlyProgramTests
     [InlineData("echo q | docker exec -it api less f")]
     [InlineData("psql \"$DATABASE_URL\" -c 'select 1'")]
     [InlineData("zpool status \"$(cat pool)\"")]
+    [InlineData("terraform plan")]
+    [InlineData("terraform output -json")]
+    [InlineData("git ls-remote origin")]
+    [InlineData("kubectl --as=ada -n shop get pods")]
     public void Compile_UnprovenRead_NeedsApprovalButNoRollback(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("approval");
 
@@ -106,6 +115,23 @@ public sealed class ReadOnlyProgramTests
     [InlineData("gcloud auth print-access-token")]
     [InlineData("aws secretsmanager get-secret-value --secret-id db")]
     [InlineData("wg show wg0 private-key")]
+    [InlineData("git tag --sort=refname v1")]
+    [InlineData("git tag --contains --list v1")]
+    [InlineData("git tag --list -d v1")]
+    [InlineData("git branch -l copy")]
+    [InlineData("git ls-remote --upload-pack=id origin")]
+    [InlineData("gh api repos/a/b -X DELETE")]
+    [InlineData("gh api repos/a/b/issues -f title=a")]
+    [InlineData("gh api http://cache:6379/")]
+    [InlineData("gh pr merge 7")]
+    [InlineData("gh pr --repo list close 7")]
+    [InlineData("gh auth token")]
+    [InlineData("terraform plan -out=f")]
+    [InlineData("terraform state rm a.b")]
+    [InlineData("helm template ./chart --post-renderer id")]
+    [InlineData("kubectl --as=ada get secrets")]
+    [InlineData("aws sqs receive-message --queue-url q")]
+    [InlineData("aws ssm get-parameter --name db")]
     public void Compile_ChangeOrSecretNextToARead_IsDenied(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("policy_denied");
 
@@ -126,6 +152,15 @@ public sealed class ReadOnlyProgramTests
     [InlineData("mdadm --detail \"$(cat f)\"", true)]
     public void Evaluate_RuleThatExceptsReads_IgnoresOnlyProvenReads(string script, bool needsTwo) =>
         Evaluate(script, PolicyData.Default, EnvironmentProfile.DevFlex).TwoKey.ShouldBe(needsTwo);
+
+    [Theory]
+    [InlineData("kubectl get pods -A; kubectl rollout restart deployment/web", BlastRadius.Low)]
+    [InlineData("kubectl get pods -A; kubectl label pods --all a=b", BlastRadius.High)]
+    [InlineData("./kubectl get pods -A", BlastRadius.High)]
+    public void ComputeBlastRadius_ListedCommand_CountsUnlessItIsAProvenRead(string script, BlastRadius expected) =>
+        Policy.BlastThresholds!
+            .ComputeBlastRadius(0, new() { Profile = EnvironmentProfile.ProdStandard, Command = new() { Argv = [script], Shell = true } })
+            .ShouldBe(expected);
 
     [Fact]
     public void Evaluate_EntryForAllReads_AppliesOnlyWhereThePolicyHasIt()

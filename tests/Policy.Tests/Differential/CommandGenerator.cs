@@ -15,7 +15,7 @@ internal sealed class CommandGenerator(int seed)
         .Split(' ');
 
     // These look for credentials and a metadata service as soon as they start, so they must never run here.
-    private static readonly string[] CloudPrograms = ["aws", "az", "bq", "gcloud", "gsutil", "openstack"];
+    private static readonly string[] CloudPrograms = ["aws", "az", "bq", "gcloud", "gh", "gsutil", "openstack", "terraform", "tofu"];
 
     private static readonly string[] BlockingOptions = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
 

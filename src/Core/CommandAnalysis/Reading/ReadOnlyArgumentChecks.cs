@@ -20,6 +20,7 @@ internal static class ReadOnlyArgumentChecks
         "plain-names" => parsed => parsed.Operands.TrueForAll(IsPlainName),
         "plain-operands" => parsed => parsed.Operands.TrueForAll(o => IsShellSafe(o) && !o.Text.Contains(' ', StringComparison.Ordinal)),
         "plain-words" => parsed => parsed.Operands.TrueForAll(IsShellSafe),
+        "relative-path" => parsed => parsed.Operands.TrueForAll(o => !o.Dynamic && !o.Text.Contains("://", StringComparison.Ordinal)),
         "no-option-operands" => parsed => !parsed.Operands.Exists(ReadOnlyProgramRule.MayBeOption),
         "no-assignments" => parsed => !parsed.Operands.Exists(o => o.Dynamic || o.Text.Contains('=', StringComparison.Ordinal)),
         "single-statement" => parsed => parsed.Operands.TrueForAll(o => o.Text.AsSpan().IndexOfAny(';', '\n') < 0),

@@ -124,8 +124,9 @@ internal sealed record BlastRadiusThresholds(int Medium, int High, ImmutableArra
         if (Commands.IsEmpty || radiusByHosts == BlastRadius.High)
             return radiusByHosts;
         var facts = question.AnalyzeCommand();
-        return Commands.Where(c => CommandRuleMatcher.FindMatch(c.Rule, question, facts) is not null).Select(c => c.Radius)
-            .Append(radiusByHosts).Max();
+        // `kubectl get pods -A` changes nothing, whatever the rest of its step does.
+        return Commands.Where(c => CommandRuleMatcher.FindMatch(c.Rule with { ExceptsReads = true }, question, facts) is not null)
+            .Select(c => c.Radius).Append(radiusByHosts).Max();
     }
 }
 
