@@ -61,6 +61,9 @@ internal static class PlanSummaryPrinter
 
     internal static string FormatRollback(JsonElement step) => step.IsTrue("irreversible") ? "irreversible" : HasRollback(step) ? "yes" : "none";
 
+    internal static bool RunsWithoutApproval(JsonElement plan) =>
+        GetActiveSteps(plan) is { Count: > 0 } steps && !steps.Exists(step => IsDenied(step) || NeedsApproval(step));
+
     private static string FormatApprovalCount(List<JsonElement> gated)
     {
         var covered = gated.Count(step => step.GetItems("gate.rules").Any(rule => rule.GetText("id") == "gate.once"));

@@ -20,6 +20,7 @@ internal static class RunPreviewCommand
             var plan = await request.SendRequestAsync(call, "/api/v1/executions/preview", null);
             var asksOnce = plan.GetItems("steps").Any(step => step.GetItems("gate.rules").Any(rule => rule.GetText("id") == "gate.once"));
             var mode = asksOnce || request.IsSingleApproval(call) ? "once" : plan.GetText("validation_mode");
+            if (mode is "per_step" or "per_phase" && PlanSummaryPrinter.RunsWithoutApproval(plan)) mode = ApprovalModeReader.Automatic;
             return call.Printer.PrintResponse(plan, () =>
             {
                 PrintPlan(call.Printer, plan, mode, call.GetValue(verbose));

@@ -81,7 +81,7 @@ internal static class RunShowCommand
             ("state", FormatSessionState(session)),
             ("waiting for", verbose && IsWaitingForPerson(session) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
             ("env", $"{(verbose ? session.GetText("environment_profile") : EnvironmentProfileSelector.FormatEnvironment(session))}, "
-                + $"approval mode {session.GetText("validation_mode")}"),
+                + $"approval mode {ApprovalModeReader.GetMode(session)}"),
             ("worker", verbose ? session.GetText("worker_id") : ""),
             ("by", session.GetText("requested_by")),
             ("groups", verbose ? session.GetText("facts.groups") : ""),

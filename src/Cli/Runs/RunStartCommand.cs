@@ -46,9 +46,8 @@ internal static class RunStartCommand
             {
                 if (!call.Printer.IsJson)
                 {
-                    call.Printer.PrintLine(
-                        $"run {id}: {session.GetText("runbook_id")} for {session.GetText("ticket_id")} ({EnvironmentProfileSelector.FormatEnvironment(session)}, {session.GetText("validation_mode")})"
-                    );
+                    call.Printer.PrintLine($"run {id}: {session.GetText("runbook_id")} for {session.GetText("ticket_id")} "
+                        + $"({EnvironmentProfileSelector.FormatEnvironment(session)}, {ApprovalModeReader.GetMode(session)})");
                     call.Printer.PrintStatus("console: " + url);
                 }
                 return await RunWatchCommand.WatchSessionAsync(call, id, call.GetValue(exitStatus));

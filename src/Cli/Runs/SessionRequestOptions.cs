@@ -204,7 +204,7 @@ internal sealed class SessionRequestOptions
         var ticket = earlier.GetText("ticket_id");
         var request = new Request(
             call.GetValue(_ticket) ?? (GeneratedTicket.IsGenerated(ticket) ? null : ticket), earlier.GetText("runbook_id"),
-            earlier.GetText("environment_profile"), call.GetValue(_mode) ?? RepeatedRunModeSelector.SelectMode(earlier), []);
+            earlier.GetText("environment_profile"), call.GetValue(_mode) ?? ApprovalModeReader.GetModeToRepeat(earlier), []);
         if (earlier.GetByPath("inputs") is { ValueKind: JsonValueKind.Object } inputs)
         {
             foreach (var input in inputs.EnumerateObject()) request.Inputs[input.Name] = input.Value;

@@ -57,6 +57,26 @@ public sealed class ProfileSelectionTests(ApiFixture fixture)
         outcomes.ShouldBe([null, "environment_not_allowed", "policy_denied"], ignoreOrder: true);
     }
 
+    [Theory]
+    [InlineData("team", false, null, "automatic")]
+    [InlineData("team", true, null, "once")]
+    [InlineData("team", false, "per_step", null)]
+    [InlineData("team", true, "per_step", null)]
+    [InlineData("strict", true, null, null)]
+    public async Task Start_InProd_ReportsHowTheRunAsksForApproval(string preset, bool isChange, string? validation_mode, string? expected)
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.IntroduceApproversAsync();
+        await tenant.AcceptPolicyAsync($"preset: {preset}\n");
+        var runbook_id = await tenant.SaveRunbookAsync("rb-mode", isChange ? Read + Steps[^1] : Read, "");
+
+        var run = await tenant.Operator.PostAsync(Runs, new { ticket_id = "T-1", runbook_id, environment = "prod", validation_mode });
+
+        run["validation_mode"].GetString().ShouldBe("per_step");
+        if (expected is null) run.Text.ShouldNotContain("effective_approval_mode");
+        else run["effective_approval_mode"].GetString().ShouldBe(expected);
+    }
+
     [Fact]
     public async Task SwitchToTeam_StoredRunbookAndSchedule_KeepCriticalUntilEachIsChanged()
     {

@@ -13,7 +13,7 @@ import { EmergencyField } from '../oncall/EmergencyField'
 import { fileOf, inputsOf } from '../workspace/GivenInputs'
 import { Again, useFormer } from './Again'
 import { Inputs } from './Inputs'
-import { isGeneratedTicket, listChoices, toChoice, toRequestFields } from './profiles'
+import { isGeneratedTicket, listChoices, modeToRepeat, toChoice, toRequestFields } from './profiles'
 import { RunbookChoice } from './RunbookChoice'
 import { Sheet } from './Sheet'
 import { givenOf, valuesOf, withHosts } from './values'
@@ -43,7 +43,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   const routeNavigate = route.useNavigate()
   const [ticket, setTicket] = useState(search.ticket ?? (former && !isGeneratedTicket(former.ticket_id) ? former.ticket_id : ''))
   const [asked, setProfile] = useState(search.profile ?? former?.environment_profile)
-  const [mode, setMode] = useState<string>(former?.validation_mode ?? '')
+  const [mode, setMode] = useState(modeToRepeat(former))
   const [purpose, setPurpose] = useState<Purpose>({})
   const [emergency, setEmergency] = useState<string>()
   const before = former ? inputsOf(former) : {}
@@ -66,7 +66,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   const changeProfile = (name: string) => {
     setProfile(name)
     // What was right for the former profile may be refused by, or too little for, another.
-    if (mode === former?.validation_mode) setMode('')
+    if (mode === modeToRepeat(former)) setMode('')
   }
   const said = (name: string) => purpose[name]?.trim() || undefined
   const body = {

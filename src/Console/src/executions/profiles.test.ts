@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { listChoices, toChoice, toRequestFields } from './profiles'
+import { listChoices, modeToRepeat, toChoice, toRequestFields } from './profiles'
 
 test('a form offers environments, and only the profiles that can differ from them', () => {
   expect(listChoices(undefined)).toEqual(['dev', 'staging', 'prod', 'prod-critical'])
@@ -18,4 +18,11 @@ test('a stored profile shows as its environment, unless the environment could se
   expect(toChoice('prod-standard', ['staging', 'prod'])).toBe('prod')
   expect(toChoice('prod-standard', ['prod'])).toBe('prod-standard')
   expect(toChoice('prod-critical', undefined)).toBe('prod-critical')
+})
+
+test('a repeated run asks for approval as the earlier run did', () => {
+  expect(modeToRepeat({ validation_mode: 'per_step' })).toBe('per_step')
+  expect(modeToRepeat({ validation_mode: 'per_step', effective_approval_mode: 'once' })).toBe('once')
+  expect(modeToRepeat({ validation_mode: 'per_step', effective_approval_mode: 'automatic' })).toBe('')
+  expect(modeToRepeat(undefined)).toBe('')
 })

@@ -21,3 +21,9 @@ export const toRequestFields = (choice: string): { environment?: string; environ
 
 /** Whether Cavra generated the ticket. A request cannot repeat such a ticket. */
 export const isGeneratedTicket = (ticket: string): boolean => ticket.startsWith('auto:')
+
+/** The approval mode to request for a copy of a run, or '' for the policy's default. */
+export function modeToRepeat(run: { validation_mode: string; effective_approval_mode?: string | null } | undefined): string {
+  const mode = run?.effective_approval_mode ?? run?.validation_mode ?? ''
+  return mode === 'automatic' ? '' : mode
+}

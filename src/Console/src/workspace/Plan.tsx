@@ -20,7 +20,7 @@ import { UserText } from './UserText'
 export function Plan({ session, at, events }: { session: Session; at: number | undefined; events: readonly SessionEvent[] }) {
   return (
     <div className="plan">
-      <p className="muted small">Approval mode: {plain(session.validation_mode)}</p>
+      <p className="muted small">Approval mode: {plain(session.effective_approval_mode ?? session.validation_mode)}</p>
       <StepPages session={session} at={at}>{(steps, approvals) => steps.map((step) => {
         const decided = decisionOf(events, step.step_number)
         const alone = nobodyAsked(session) && passedOver(events, step.step_number)

@@ -39,6 +39,12 @@ public sealed record SessionView
     /// <summary>The owner of the service account that requested the run. Absent in lists, and not part of the API.</summary>
     [Id(116), JsonIgnore] public string? RequestedByOwner { get; init; }
 
+    /// <summary>
+    /// <c>once</c> if one approval covers the run, or <c>automatic</c> if its preset requires none. Absent if the validation mode applies, and
+    /// in lists (additive).
+    /// </summary>
+    [Id(150), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? EffectiveApprovalMode { get; init; }
+
     /// <summary>The runbook's title (additive).</summary>
     [Id(25)] public string? Title { get; init; }
 

@@ -34,6 +34,7 @@ internal static class SessionViewBuilder
             State = session.State,
             Reason = session.Reason,
             ValidationMode = plan.ValidationMode,
+            EffectiveApprovalMode = GetEffectiveApprovalMode(plan),
             Environment = plan.Environment,
             EnvironmentProfile = plan.EnvironmentProfile,
             SandboxProfile = plan.SandboxProfile,
@@ -61,6 +62,15 @@ internal static class SessionViewBuilder
             Directives = SessionMachine.GetAvailableDirectives(session),
             QuestionId = SessionMachine.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };
+    }
+
+    // A plan keeps its environment's default mode even if a preset or a single approval placed the gates.
+    private static string? GetEffectiveApprovalMode(SessionPlan plan)
+    {
+        if (plan.Gates.Any(gate => gate.Rules.Any(rule => rule.Id == "gate.once"))) return "once";
+        var hasDefaultMode = (plan.Environment, plan.ValidationMode)
+            is (TargetEnvironment.Prod, ValidationMode.PerStep) or (TargetEnvironment.Staging, ValidationMode.PerPhase);
+        return plan.PolicyPreset == "team" && hasDefaultMode && plan.Gates.All(gate => gate.Automatic) ? "automatic" : null;
     }
 
     /// <summary>Returns the user who paused or cancelled the session or requested a pause, or null if no user did.</summary>
