@@ -25,14 +25,34 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         var hosts = endpoints.Select(endpoint => new PendingHost(endpoint, createSettings(endpoint))).ToList();
         foreach (var host in hosts) await ReadStoredAsync(host);
         await ForEachAsync(hosts.Where(h => h.Keys.Count == 0), ScanAsync);
-        await ConfirmKeysAsync(hosts.FindAll(h => h.IsScanned));
+        await ConfirmKeysAsync(hosts.FindAll(h => h.IsScanned), hosts.FindAll(h => h.Result is not null));
         if (Key is not null && hosts.Find(h => h.Result is null) is { } first) await Key.StoreAsync(call, (string)first.Settings["environment"]!);
         foreach (var host in hosts.Where(h => h.Result is null)) await SaveAsync(host);
+        await PostponeFirstProdRunAsync(hosts.FindAll(h => h.Result is null && (string?)h.Settings["environment"] == "prod"));
         if (hosts.Exists(h => h.Result is null)) call.Printer.PrintStatus("testing the login from a worker...");
         await ForEachAsync(hosts.FindAll(h => h.Result is null), async host =>
             host.Result = await new HostLoginTester(call, host.Endpoint.Name, (string)host.Settings["user"]!).TestAsync());
         PrintResults(hosts);
         return hosts.TrueForAll(h => h.Result!.Status is HostSetupResult.Ok or HostSetupResult.Untested) ? ExitCodes.Ok : ExitCodes.Failed;
+    }
+
+    /// <summary>A login test is a run, and the first prod run ends the time in which one admin can choose the policy preset.</summary>
+    private async Task PostponeFirstProdRunAsync(List<PendingHost> prodHosts)
+    {
+        if (prodHosts.Count == 0) return;
+        try
+        {
+            if (!(await call.Api.GetAsync("/api/v1/policy/preset", call.CancellationToken)).IsTrue("can_choose_alone")) return;
+        }
+        catch (CliFailureException error) when (ApiError.IsAnyOf(error.Code, ApiError.NotFound, ApiError.Forbidden))
+        {
+            // The server has no presets, or this user cannot choose one.
+            return;
+        }
+
+        call.Printer.PrintStatus("no login was tested: after the first prod run, choosing a policy preset takes two admins.");
+        call.Printer.PrintStatus($"choose one first, then repeat this command. To compare the presets: {CliExecutable.Name} policy preset");
+        foreach (var host in prodHosts) host.Result = new(HostSetupResult.Untested, "saved; the login test waits for a policy preset");
     }
 
     private Task ForEachAsync(IEnumerable<PendingHost> hosts, Func<PendingHost, Task> action) => Parallel.ForEachAsync(
@@ -76,7 +96,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         }
     }
 
-    private async Task ConfirmKeysAsync(List<PendingHost> hosts)
+    private async Task ConfirmKeysAsync(List<PendingHost> hosts, List<PendingHost> unreachable)
     {
         if (hosts.Count == 0) return;
         Action<string> print = call.Printer.IsJson ? call.Printer.PrintStatus : call.Printer.PrintLine;
@@ -88,6 +108,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         }
 
         if (IsConfirmed) return;
+        foreach (var host in unreachable) print($"{host.Endpoint.Name} will not be added: {host.Result!.Detail}");
         print("To verify the fingerprints, run this on each host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub");
         if (!call.Context.CanPrompt || call.Printer.IsJson)
             throw new CliFailureException("nothing was saved. Verify the fingerprints, then repeat the command with --yes.", ExitCodes.Usage);

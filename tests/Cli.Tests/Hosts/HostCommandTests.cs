@@ -33,6 +33,27 @@ public sealed class HostCommandTests
     }
 
     [Theory]
+    [InlineData("prod", """{"can_choose_alone":true}""", 200, false)]
+    [InlineData("prod", """{"can_choose_alone":false}""", 200, true)]
+    [InlineData("prod", """{"code":"not_found"}""", 404, true)]
+    [InlineData("staging", """{"can_choose_alone":true}""", 200, true)]
+    public async Task HostAdd_PresetNotChosenYet_StartsNoProdRun(string environment, string preset, int status, bool isTested)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/hosts/web-1", """{"code":"not_found"}""", 404)
+            .AddResponse("PUT /api/v1/hosts/web-1", HostJson, 201).AddResponse("GET /api/v1/policy/preset", preset, status)
+            .AddResponse("POST /api/v1/hosts/web-1/test", ApiResponseSamples.BuildSession(), 201)
+            .AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("completed"));
+        using var cli = new CliTestHarness(api);
+
+        var exitCode = await cli.RunAsync(
+            "host", "add", "web-1", "--user", "deploy", "--key", "k", "--host-key", HostKey, "--env", environment, "--yes");
+
+        exitCode.ShouldBe(0, cli.Error);
+        api.Requests.Any(request => request.Method == "POST").ShouldBe(isTested);
+        cli.Error.Contains("cavra policy preset", StringComparison.Ordinal).ShouldBe(!isTested);
+    }
+
+    [Theory]
     [InlineData("host", "add", "web-1", "--user", "deploy")]
     [InlineData("host", "add", "web-1", "--user", "deploy", "--environment", "moon")]
     [InlineData("host", "add", "web-1", "--user", "deploy", "--environment", "dev", "--label", "web")]
