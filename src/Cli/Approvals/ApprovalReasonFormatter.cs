@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Policy;
 
 namespace Cavra.Actors.Cli.Approvals;
 
@@ -34,7 +35,8 @@ internal static class ApprovalReasonFormatter
 
     private static List<JsonElement> SelectExplanatoryRules(IEnumerable<JsonElement> rules)
     {
-        var all = rules.ToList();
+        // An approval also lists the reads that it covers, but they are not why it is required.
+        var all = rules.Where(r => r.GetText("id") != RuleHit.ReadOnlyRuleId).ToList();
         var reasons = all.FindAll(r => !PlacementRuleIds.Contains(r.GetText("id")));
         return reasons.Count > 0 ? reasons : all;
     }

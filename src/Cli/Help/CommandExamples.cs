@@ -74,7 +74,7 @@ internal static class CommandExamples
         "source add ops --git https://git.example.com/ops.git --path runbooks",
         "source list",
         "source look ops",
-        "host add web-1 web-2 --user deploy --key-file ~/.ssh/id_ed25519 --env prod -l role=web",
+        "host add web-1 web-2 --user deploy --key-file deploy.key --env prod",
         "host list --label role=web",
         "host test web-1",
         "host edit web-1 --label role=web",

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Hosts;
+using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
@@ -104,6 +107,7 @@ internal sealed class DoCommand
             return call.Printer.PrintResponse(comment, () => { });
         }
 
+        if (parentPath is null) await RejectLeadingHostAsync(call);
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
@@ -129,8 +133,33 @@ internal sealed class DoCommand
         }
 
         var session = await StartCommandAsync(call, parentPath, command, inputs);
+        if (parentPath is null && GetTicket(call) is { } opened)
+            call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
+                + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
         WarnIfClusterIsMissing(call, session, command);
         return await WatchCommandAsync(call, session, piped is null ? stdin : null);
+    }
+
+    /// <summary>Catches <c>cavra do HOST COMMAND</c>, as typed for ssh, which would ask for approval to run the host's name on a worker.</summary>
+    private async Task RejectLeadingHostAsync(ApiCommandContext call)
+    {
+        if (call.GetValue(_command) is not [var first, _, ..] || call.GetValue(_hosts) is { Length: > 0 } || call.GetValue(_cluster) is not null
+            || call.Parsed.Tokens.TakeWhile(token => token.Value != first).Any(token => token.Type == TokenType.DoubleDash))
+            return;
+        var host = first.Split('@')[^1];
+        try
+        {
+            var stored = await call.Api.GetAsync(HostCommands.Resource.GetResourcePath(host), call.CancellationToken);
+            if (stored.GetText("name") != host) return;
+        }
+        catch (CliFailureException)
+        {
+            return;
+        }
+
+        var step = new RefusedCommand(call, "", default).MoveFirstArgument("To run the command there", ["--hosts", host]);
+        throw new CliFailureException(
+            $"{host} is a host. If you mean a program of that name, put -- before it.{RefusalFormatter.FormatSteps([step])}", ExitCodes.Usage);
     }
 
     private string? GetTicket(ApiCommandContext call) =>

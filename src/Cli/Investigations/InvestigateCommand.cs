@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations.Guided;
+using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Investigations;
@@ -136,8 +137,11 @@ internal static class InvestigateCommand
             when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
         {
             // No investigation is open, so show the most recent closed one.
-            return await FindLatestInvestigationAsync(call, ticket) ?? throw new CliFailureException(
-                $"{ticket} has no investigation yet. To open one, add --environment dev, staging or prod", ExitCodes.Usage);
+            if (await FindLatestInvestigationAsync(call, ticket) is { } closed) return closed;
+            var refused = new RefusedCommand(call, "", default);
+            string[] environments = ["dev", "staging", "prod"];
+            var steps = Array.ConvertAll(environments, name => refused.Retry($"To open one in {name}", ["--env", name]));
+            throw new CliFailureException($"{ticket} has no investigation yet.{RefusalFormatter.FormatSteps(steps)}", ExitCodes.Usage);
         }
     }
 

@@ -5,8 +5,8 @@ using Cavra.Actors.Cli.Terminal;
 namespace Cavra.Actors.Cli.Investigations;
 
 /// <summary>
-/// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits for
-/// approval or fails.
+/// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits or
+/// fails.
 /// </summary>
 internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run) : SessionWatchView
 {
@@ -30,6 +30,10 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 break;
             case "approval.requested":
                 PrintStatus($"waiting for approval ({payload.GetText("quorum")}): {CliExecutable.Name} approve {run.Id}");
+                break;
+            case "policy.decided":
+                foreach (var rule in payload.GetItems("rules").Where(r => r.GetText("id") == "target.locked"))
+                    PrintStatus($"waiting: {rule.GetText("reason")}. For details: {CliExecutable.Name} run why {run.Id}");
                 break;
             case "execution.step.hosts":
                 foreach (var failed in payload.GetItems("hosts").Where(h => h.GetText("state") == "failed" && h.GetText("reason") != "exit_code"))

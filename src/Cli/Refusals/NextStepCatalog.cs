@@ -13,7 +13,7 @@ internal static class NextStepCatalog
     private static readonly (ApiError[] Codes, Func<RefusedCommand, NextStep[]> GetSteps)[] Entries =
     [
         ([Unauthorized], r => [LogIn(r)]),
-        ([Forbidden], r => [r.IsDevelopment ? RetryAs(r, "all_roles") : r.Suggest("To see your roles", "whoami")]),
+        ([Forbidden], r => [UseOwnInvestigation(r) ?? (r.IsDevelopment ? RetryAs(r, "all_roles") : r.Suggest("To see your roles", "whoami"))]),
         ([SelfApproval, NotEligible], r => [AskAnother(r, "approver")]),
         ([SelfConfirm], r => [AskAnother(r, "admin")]),
         ([SelfReview], r => [r.IsDevelopment ? RetryAs(r, "auditor") : r.Retry("Ask an auditor to run")]),
@@ -37,7 +37,8 @@ internal static class NextStepCatalog
         ([QuorumUnsatisfiable], r => [r.GetValue("--mode") is null ? ShowPolicy(r) : r.Retry("To use the policy's approval mode", without: ["--mode"])]),
         ([EmergencyRefused], r => [r.Retry("To request normal approval", without: ["--emergency"])]),
         ([WorkerPolicyDenied, QueueFull, Unreachable, WorkerNotRegistered], r => [r.Suggest("To see the workers", "worker list")]),
-        ([RunbookNotFound, RunbookNotDerivable, RunbookIdTaken], r => [r.Suggest("To list the runbooks", "runbook list")]),
+        ([RunbookNotFound, RunbookNotDerivable], r => [r.Suggest("To list the runbooks", "runbook list")]),
+        ([RunbookIdTaken], r => [r.Path == "runbook apply" ? r.Retry("If it is the same runbook", ["--replace"], ["--replace"]) : ShowRunbook(r)]),
         ([ConditionInvalid, ConditionTooCostly, RunbookFollowsSource], r => [ShowRunbook(r)]),
         ([FolderMissing], r => [r.SuggestToAdmin("To upload the runbook with its folders", "runbook apply", "FILE")]),
         ([RunbookRetired], r => [r.SuggestToAdmin("An admin can restore it with", "runbook restore", r.Runbook ?? "RUNBOOK", "--reason", "Still needed")]),
@@ -98,6 +99,10 @@ internal static class NextStepCatalog
         : r.SuggestLocal("Set CAVRA_TOKEN to a valid token for this server, or unset it and log in", "login", ServerUrlParser.Format(r.Target.BaseUrl));
 
     private static NextStep RetryAs(RefusedCommand r, string identity) => r.Retry("To act as another test user", ["--as", identity], ["--as"]);
+
+    private static NextStep? UseOwnInvestigation(RefusedCommand r) => r.FindInMessage("(can run commands in auto:)") is null
+        ? null
+        : r.Retry("To use your own investigation", without: ["--ticket"]);
 
     private static NextStep AskAnother(RefusedCommand r, string role) => r.IsDevelopment
         ? RetryAs(r, r.GetValue("--as") == role + "2" ? role : role + "2")
@@ -196,9 +201,12 @@ internal static class NextStepCatalog
         string[]? subject = r is { Path: "do", Arguments: [_, ..] words }
             ? ["--command", JoinCommand(words), .. r.CopyOptions("--hosts", "--cluster", "--namespace", "--become", "--rollback")]
             : (r.File ?? r.Runbook) is { } runbook ? [runbook, .. r.CopyOptions("--input")] : null;
-        return RefusalFormatter.HasUnlistedProgram(r.Problem) && profile is not null && subject is not null
-            ? r.SuggestToAdmin("An admin can propose the narrowest entry that allows it", "policy suggest", [.. subject, "--profile", profile, "--propose"])
-            : ShowPolicy(r);
+        if (!RefusalFormatter.HasUnlistedProgram(r.Problem) || profile is null || subject is null) return ShowPolicy(r);
+        // For a prod-only runbook, the environment can select another profile than the one that was denied.
+        string[] target = profile == "prod-critical" || (profile == "prod-standard" && subject[0] != "--command")
+            ? ["--profile", profile]
+            : ["--env", profile.Split('-')[0]];
+        return r.SuggestToAdmin("An admin can propose the narrowest entry that allows it", "policy suggest", [.. subject, .. target, "--propose"]);
     }
 
     // As in `cavra do`, a single argument is already a shell command.

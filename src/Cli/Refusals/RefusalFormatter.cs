@@ -14,7 +14,8 @@ internal static partial class RefusalFormatter
     private static readonly string[] ReplacedAdvice =
     [
         "To allow it", "To allow this command", "That allows every use", "To set one, run", "To hide the runbook", "Select one with", "Reload ",
-        "Omit If-Match", "To request normal approval", "Set 'rollback'", "Specify one with",
+        "Omit If-Match", "To request normal approval", "Set 'rollback'", "Specify one with", "See the 'problems' field",
+        "If it is the same runbook, apply",
     ];
 
     /// <summary>The options whose names do not follow from their request field.</summary>
@@ -66,10 +67,14 @@ internal static partial class RefusalFormatter
         problem.GetItems("rules").Any(rule => rule.GetText("id") == PolicyEvaluator.AllowListRule);
 
     internal static string RemoveAdvice(string message) => string.Join('\n', message.Split('\n').Select(line => string.Join(' ', SentenceBreakRegex()
-        .Split(line).Where(sentence => !Array.Exists(ReplacedAdvice, start => sentence.StartsWith(start, StringComparison.Ordinal))))));
+        .Split(line).Where(sentence => !IsReplacedAdvice(sentence)))));
+
+    // No command changes a setting of the server, so advice that names one stays.
+    private static bool IsReplacedAdvice(string sentence) => !sentence.Contains("CAVRA_", StringComparison.Ordinal)
+        && Array.Exists(ReplacedAdvice, start => sentence.StartsWith(start, StringComparison.Ordinal));
 
     // Each command has a line of its own and is never wrapped, so that it can be copied.
-    private static string FormatSteps(NextStep[] steps) => string.Concat(steps.Select(step => $"\n  {step.Purpose}:\n    {step.Command}"));
+    internal static string FormatSteps(NextStep[] steps) => string.Concat(steps.Select(step => $"\n  {step.Purpose}:\n    {step.Command}"));
 
     private static string UseOptionNames(string message, RefusedCommand refused)
     {

@@ -19,16 +19,30 @@ internal static class RunbookPolicySummaryPrinter
     {
         if (call.Printer.IsJson || file.GetId() is not { } id)
             return;
+        var plans = new List<(string Environment, JsonElement Plan)>();
         foreach (var environment in Environments)
         {
             if (await TryPreviewPlanAsync(call, file, id, environment) is not { } plan)
-                return;
+                break;
+            plans.Add((environment, plan));
+        }
+
+        // A runbook for prod hosts is not at fault in dev, so such environments are listed only if no other is possible.
+        if (plans.Exists(p => !LacksTargets(p.Plan) && !HasProblem(p.Plan, ApiError.EnvironmentNotAllowed)))
+            plans.RemoveAll(p => LacksTargets(p.Plan));
+        foreach (var (environment, plan) in plans)
+        {
             var label = plan.GetText("environment_profile") == "prod-critical" ? "prod-critical" : environment;
             foreach (var (line, i) in SummarizePlan(plan).Concat(ListReplacedActions(plan)).Select((line, i) => (line, i)))
                 call.Printer.PrintStatus($"  {(i == 0 ? label : "").PadRight(Math.Max(8, label.Length))} {line}");
             if (RefusalFormatter.HasUnlistedProgram(plan.GetItems("problems").FirstOrDefault())) RefusalFormatter.PrintNextSteps(call, plan, file.Path);
         }
     }
+
+    private static bool HasProblem(JsonElement plan, ApiError code) =>
+        plan.GetItems("problems").Any(p => p.ValueKind == JsonValueKind.Object && p.GetText("code") == code);
+
+    private static bool LacksTargets(JsonElement plan) => HasProblem(plan, ApiError.HostsInvalid) || HasProblem(plan, ApiError.KubeClusterInvalid);
 
     /// <summary>
     /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.
@@ -76,7 +90,7 @@ internal static class RunbookPolicySummaryPrinter
 
     /// <summary>Returns the warnings about <c>on_failure</c>, which depend on the environment. The command has printed the file's own.</summary>
     private static IEnumerable<string> ListReplacedActions(JsonElement plan) =>
-        plan.GetItems("problems").Any(p => p.ValueKind == JsonValueKind.Object && p.GetText("code") == ApiError.EnvironmentNotAllowed)
+        HasProblem(plan, ApiError.EnvironmentNotAllowed)
             ? []
             : plan.GetItems("warnings").Select(w => ApiJsonExtensions.ToDisplayString(w))
                 .Where(w => w.StartsWith("on_failure: ", StringComparison.Ordinal)).Select(w => "warning: " + w);

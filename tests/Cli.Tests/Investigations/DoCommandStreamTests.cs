@@ -112,6 +112,25 @@ public sealed class DoCommandStreamTests
         cli.Error.Contains("base64 -d", StringComparison.Ordinal).ShouldBe(exitCode != 0);
     }
 
+    [Fact]
+    public async Task Do_HostIsLocked_SaysWhatItWaitsFor()
+    {
+        const string Decision = """{"verdict":"allow","rules":[{"id":"target.locked","reason":"host:web-1 is locked by run 5"}]}""";
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST " + CommandsPath, """{"session_id":7,"state":"queued","last_event_seq":1,"steps":[]}""", 201)
+            .AddEventScript(async connection =>
+            {
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "policy.decided", Decision, 1));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(2, "session.completed", """{"from":"executing","to":"completed"}"""));
+                await connection.CloseAsync(1000);
+            });
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--run", "3", "--", "true")).ShouldBe(0, cli.Error);
+
+        cli.Error.ShouldContain("waiting: host:web-1 is locked by run 5");
+    }
+
     private static string? ReadSentCommand(StandInApi api)
     {
         using var body = JsonDocument.Parse(api.GetSingleRequest("POST", CommandsPath).Body);

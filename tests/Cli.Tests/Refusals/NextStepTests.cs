@@ -63,7 +63,7 @@ public sealed class NextStepTests
     [InlineData("run start rb-a -p dev-flex -t T-1 --emergency down", """{"code":"emergency_refused","detail":"No."}""", "cavra run start rb-a -p dev-flex -t T-1")]
     [InlineData("run start rb-a -p dev-flex -t T-1", """{"code":"ticket_busy","detail":"Busy.","session_id":6}""", "cavra run show 6")]
     [InlineData("do --run 7 --hosts web-1 zfs get a+b", Unlisted,
-        @"cavra policy suggest --command 'zfs get '\''a b'\''' --hosts web-1 --profile prod-standard --propose")]
+        @"cavra policy suggest --command 'zfs get '\''a b'\''' --hosts web-1 --env prod --propose")]
     [InlineData("do --run 7 rm -f a", """{"code":"rollback_required","detail":"No."}""", "cavra do --run 7 --no-rollback 'No command undoes it' -- rm -f a")]
     [InlineData("do --run 7 -- kubectl delete pod a", """{"code":"rollback_required","detail":"No."}""", "cavra do --run 7 --rollback auto -- kubectl delete pod a")]
     [InlineData("do --run 7 --hosts wbe-1 uptime", """{"code":"hosts_invalid","detail":"Host wbe-1 is not in the inventory. Did you mean web-1?"}""",
@@ -72,6 +72,7 @@ public sealed class NextStepTests
         "cavra run start rb-a -t T-1 --env staging")]
     [InlineData("do --run 7 reboot",
         """{"code":"policy_denied","detail":"Not on the allow-list of prod-standard. See rule a in p.yaml.","rules":[{"id":"scope.allow-list"}]}""", "cavra policy show")]
+    [InlineData("do --run 7 -t auto:a uptime", """{"code":"forbidden","detail":"Only ann can run commands in auto:a."}""", "cavra do --run 7 -- uptime")]
     [InlineData("run cancel 7", "{}", "cavra run cancel 7 --reason TEXT")]
     public async Task Refusal_OffersCommandWithTheUsersArguments(string line, string problem, string expected)
     {
@@ -99,6 +100,29 @@ public sealed class NextStepTests
             "run start rb-a -p dev-flex -t T-1", """{"code":"validation_failed","detail":"ticket_id: is too long","errors":{"ticket_id":["is too long"]}}""");
 
         error.ShouldStartWith("cavra: error: validation_failed: --ticket: is too long\n");
+    }
+
+    [Fact]
+    public async Task Refusal_AdviceNamesAServerSetting_KeepsIt()
+    {
+        const string Advice = "To allow it, add 127.0.0.1:80 to CAVRA_CONNECTORS__ALLOW_PRIVATE";
+
+        var error = await RefuseAsync("run start rb-a -p dev-flex -t T-1", $$"""{"code":"validation_failed","detail":"It is blocked. {{Advice}}"}""");
+
+        error.ShouldContain(Advice);
+    }
+
+    [Fact]
+    public async Task RunbookApply_IdTaken_OffersReplaceOnce()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse(
+            "PUT /api/v1/runbooks/rb-a", """{"code":"runbook_id_taken","detail":"Taken. If it is the same runbook, apply it with replace=true."}""", 409);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("runbook", "apply", cli.WriteFile("a.yaml", "steps: [{command: uptime}]\n"))).ShouldBe(1);
+
+        cli.Error.ShouldContain("a.yaml --replace\n");
+        cli.Error.ShouldNotContain("replace=true");
     }
 
     private static async Task<string> RefuseAsync(string line, string problem)

@@ -100,6 +100,74 @@ public sealed class EnvironmentInferenceCommandTests
         api.Requests.Last().Body.ShouldNotContain("environment_profile");
     }
 
+    [Theory]
+    [InlineData("""{"steps":[]}""", false)]
+    [InlineData("""{"problems":[{"code":"hosts_invalid","detail":"Unknown host."}]}""", true)]
+    public async Task RunbookValidate_EnvironmentLacksTheHosts_IsListedOnlyIfNoneHasThem(string prod, bool isListed)
+    {
+        var error = await ValidateAsync($$"""{"problems":[{{WrongHosts}}]}""", prod);
+
+        error.Contains("dev      denied", StringComparison.Ordinal).ShouldBe(isListed, error);
+        error.ShouldContain("  prod ");
+    }
+
+    [Fact]
+    public async Task RunbookValidate_ApprovalCoversARead_GivesOnlyTheChangeAsItsReason()
+    {
+        const string Plan = """
+            {"steps":[{"gate":{"quorum":"1 of approver"},"rules":[{"id":"gate.prod-change","reason":"A change."},{"id":"auto.reads","reason":"A read."}]}]}
+            """;
+
+        (await ValidateAsync(Plan, Plan)).ShouldContain("requires approval (1 of approver): A change.\n");
+    }
+
+    [Theory]
+    [InlineData(null, "per_step", "\"validation_mode\":\"per_step\"")]
+    [InlineData("once", "once", "\"approve_once\":true")]
+    [InlineData("automatic", "automatic", "\"environment_profile\":\"prod-standard\"}")]
+    public async Task Rerun_ProdRun_RepeatsAndPrintsHowItAskedForApproval(string? effectiveMode, string shown, string requested)
+    {
+        var earlier = ApiResponseSamples.BuildSession(extraFields: effectiveMode is null ? "" : $"\"effective_approval_mode\":\"{effectiveMode}\",")
+            .Replace("critical_only", "per_step", StringComparison.Ordinal).Replace("dev-flex", "prod-standard", StringComparison.Ordinal)
+            .Replace("\"dev\"", "\"prod\"", StringComparison.Ordinal);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions/7", earlier).AddResponse(Start, earlier, 201);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "rerun", "7")).ShouldBe(0, cli.Error);
+
+        api.GetSingleRequest("POST", "/api/v1/executions").Body.ShouldContain(requested);
+        cli.Out.ShouldContain("prod, approval mode " + shown);
+    }
+
+    [Theory]
+    [InlineData("do web-1 uptime", true)]
+    [InlineData("do deploy@web-1 -- uptime", true)]
+    [InlineData("do -- web-1 uptime", false)]
+    [InlineData("do git status", false)]
+    public async Task Do_HostTypedAsForSsh_OffersTheOptionInsteadOfStartingARun(string line, bool isRefused)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""")
+            .AddResponse("GET /api/v1/hosts/web-1", """{"name":"web-1"}""").AddResponse(Commands, TicketRequired, 422);
+        using var cli = new CliTestHarness(api);
+
+        await cli.RunAsync(line.Split(' '));
+
+        api.Requests.Any(request => request.Method == "POST").ShouldBe(!isRefused);
+        cli.Error.Contains("cavra do --hosts web-1 -- uptime\n", StringComparison.Ordinal).ShouldBe(isRefused, cli.Error);
+    }
+
+    [Fact]
+    public async Task Investigate_NewTicketWithoutEnvironment_PrintsTheCommandWithOne()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""")
+            .AddResponse("POST /api/v1/investigations", """{"code":"validation_failed","detail":"no investigation of this ticket is open"}""", 400);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("investigate", "INC-1", "-r", "slow")).ShouldBe(ExitCodes.Usage, cli.Error);
+
+        cli.Error.ShouldContain("cavra investigate INC-1 -r slow --env prod\n");
+    }
+
     [Fact]
     public async Task ScheduleAdd_SeveralEnvironmentsPossible_PrintsTheCommandWithOne()
     {
@@ -127,5 +195,15 @@ public sealed class EnvironmentInferenceCommandTests
         api.Requests.First().Body.ShouldContain("\"environment\":\"staging\"");
         api.Requests.Last().Body.ShouldContain("\"environment_profile\":\"staging-standard\"");
         api.Requests.Last().Body.ShouldNotContain("\"environment\":");
+    }
+
+    private static async Task<string> ValidateAsync(string devAndStagingPlan, string prodPlan)
+    {
+        const string Preview = "POST /api/v1/executions/preview";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/runbooks/validate", """{"valid":true}""")
+            .AddResponse(Preview, devAndStagingPlan).AddResponse(Preview, devAndStagingPlan).AddResponse(Preview, prodPlan);
+        using var cli = new CliTestHarness(api);
+        (await cli.RunAsync("runbook", "validate", cli.WriteFile("x.yaml", "hosts: web-1\nsteps: [{command: uptime}]\n"))).ShouldBe(0, cli.Error);
+        return cli.Error;
     }
 }

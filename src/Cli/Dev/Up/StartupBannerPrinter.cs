@@ -29,7 +29,7 @@ internal static class StartupBannerPrinter
             Try these commands in another terminal:
               {cavra} run start rb-host-health --ticket HOST-1 --watch
               {cavra} run start rb-disk-pressure --ticket INC-1 --watch
-              {cavra} run start rb-service-restart --ticket CHG-1 --profile staging-standard --watch
+              {cavra} run start rb-service-restart --ticket CHG-1 --env staging --watch
               {cavra} approvals
               {cavra} approve RUN --step N
             Ctrl-C stops everything.

@@ -51,13 +51,13 @@ internal static class DemoKubeCommand
         var files = await DemoKubeLauncher.StartAsync(context, data, cancellationToken);
         await RegisterAsync(api, files, environment, cancellationToken);
 
-        var profile = environment == "dev" ? "" : $" --profile {environment}-standard";
+        var environmentOption = environment == "dev" ? "" : $" --env {environment}";
         printer.PrintLine($"The cluster {ClusterName} ({environment}) is running at {files.ReadAddress()}.");
         printer.PrintLine("The cluster has a sample deployment, 'web', in the 'shop' namespace. The two nodes are simulated, so no containers run.");
         printer.PrintLine("");
         printer.PrintLine("Try:");
-        printer.PrintLine($"  {cavra} run start rb-kube-scale --ticket KUBE-1 --input replicas=4{profile} --watch");
-        printer.PrintLine($"  {cavra} run start rb-kube-release --ticket KUBE-2 --input tag=broken{profile} --watch");
+        printer.PrintLine($"  {cavra} run start rb-kube-scale --ticket KUBE-1 --input replicas=4{environmentOption} --watch");
+        printer.PrintLine($"  {cavra} run start rb-kube-release --ticket KUBE-2 --input tag=broken{environmentOption} --watch");
         printer.PrintLine($"  kubectl --kubeconfig {files.Kubeconfig} get deployments");
         printer.PrintLine($"To remove the cluster, run {cavra} demo kube --remove");
     }
