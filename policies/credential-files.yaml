@@ -58,12 +58,17 @@ credential_files:
   - /var/run/secrets/
   - .docker/config.json
   - .vault-token
+  - "*.keyring"
+  - /var/lib/ceph/*/*/keyring
   - "*.tfstate"
   # Databases and applications
   - .pgpass
   - .my.cnf
   - .mylogin.cnf
   - /etc/mysql/debian.cnf
+  - /etc/pgbouncer/userlist.txt
+  - .erlang.cookie
+  - gitlab-secrets.json
   - .netrc
   - .git-credentials
   - .npmrc

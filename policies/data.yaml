@@ -63,7 +63,7 @@ allow:
   - programs: [systemctl]
     subcommands: [stop]
     profiles: [staging-standard, prod-standard]
-  # Routine service changes, listed by subcommand. For curl, the subcommand is the HTTP method, and the address must be in the step's `network` field.
+  # Routine service changes, listed by subcommand. For curl, the subcommand is the HTTP method. On the worker, its address must be in `network`.
   # In prod, each step needs approval. The rules below require two approvals to delete or stop something.
   - programs: [kubectl, oc]
     subcommands: [apply, rollout, scale, set, patch, label, annotate, cordon, uncordon, drain, delete, wait, exec, diff, create-job-from-cronjob]

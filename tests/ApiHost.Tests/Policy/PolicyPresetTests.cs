@@ -124,6 +124,30 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
         (chosen.Refusal?.Code, accepted.Refusal?.Code).ShouldBe(("cluster_upgrading", "cluster_upgrading"));
     }
 
+    [Theory]
+    [InlineData("allow: [{programs: [sh]}]\nrules: []\ncritical_runbooks: [rb-db-*]", "`critical_runbooks`")]
+    [InlineData("allow: [{programs: [git], arguments: [[pull]]}]\nrules: []", "`arguments`")]
+    [InlineData("allow: [{programs: ['*'], reads: true}]\nrules: []", "`programs: [\"*\"]`")]
+    [InlineData("allow: [{programs: [sh]}]\nrules: [{id: a, effect: deny, reason: R., programs: [fdisk], except_reads: true}]", "`except_reads`")]
+    public async Task Accept_NewPolicyFieldDuringUpgrade_IsRefusedUntilItEnds(string sections, string field)
+    {
+        var (tenant, services) = (fixture.CreateTenant(), fixture.Host.Api.Services);
+        var format = new SettableClusterFormat { Level = FormatLevel.Seventh };
+        var service = ActivatorUtilities.CreateInstance<PolicyProposalService>(services, format);
+        var author = new ChangeAuthor(new Actor { Subject = "second-admin", Tenant = new(tenant.Name), Roles = ["admin"] }, null);
+        var data = $"version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\n{sections}";
+        var id = (await tenant.Admin.PostAsync("/api/v1/policy/proposals", new { data, reason = "r" }))["proposal_id"].GetString();
+        var proposal = await services.GetRequiredService<IProposalStore<PolicyProposal>>().FindAsync(author.Actor.Tenant, id!, default);
+
+        var during = await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default);
+        format.Level = FormatLevel.Eighth;
+        var after = await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default);
+
+        during.Refusal.ShouldNotBeNull().Code.ShouldBe("cluster_upgrading");
+        during.Refusal.Detail.ShouldContain(field);
+        after.Refusal.ShouldBeNull();
+    }
+
     [Fact]
     public async Task Run_WorkerDoesNotAcceptPreset_WaitsAndSaysWhy()
     {

@@ -52,6 +52,15 @@ public sealed class SensitiveReadTests
     [InlineData("head -c 1000000 /dev/sda")]
     [InlineData("getent shadow")]
     [InlineData("ps auxeww")]
+    [InlineData("ps -p 1 -o pid,environ")]
+    [InlineData("docker top web auxe")]
+    [InlineData("docker exec -w /run/secrets web cat db")]
+    [InlineData("docker exec --workdir=/run/secrets web cat db")]
+    [InlineData("kubectl get ns -o go-template-file=/etc/shadow")]
+    [InlineData("echo /etc/shadow | xargs hd")]
+    [InlineData("find /etc -type f -exec zmore {} +")]
+    [InlineData("cat /etc/ceph/ceph.client.admin.keyring")]
+    [InlineData("cat /var/lib/rabbitmq/.erlang.cookie")]
     public void Compile_ReadOfCredentials_NeedsOneApproval(string script)
     {
         var plan = Compile(CreateRequest([FormatScriptStep(script)]));
@@ -114,6 +123,7 @@ public sealed class SensitiveReadTests
     [InlineData("find /var/log -name '*.log' -exec grep -c error {} +")]
     [InlineData("jq -er .spec.env /srv/app/pod.json")]
     [InlineData("ps aux; ps -ef; ps -u postgres -o user; ps axo user")]
+    [InlineData("docker top web; docker container top web aux; docker exec -w /app web cat VERSION; cat /etc/ceph/ceph.conf")]
     [InlineData("df /dev/sda1; journalctl -u nginx -n 50")]
     public void Compile_OrdinaryRead_NeedsNoApproval(string script)
     {

@@ -16,7 +16,7 @@ internal static class DestinationFinder
             + "--data-urlencode --form --header --json --key --noproxy --output --referer --upload-file --user --user-agent --write-out")),
         ("wget", new(int.MaxValue, "e", "a i o O P U --directory-prefix --header --output-document --output-file --post-data --user-agent")),
         ("nc ncat netcat socat telnet nmap http https lynx links w3m ftp", new(int.MaxValue, "x")),
-        ("ping ping6 traceroute traceroute6 tracepath mtr", new(int.MaxValue)),
+        ("ping ping6 traceroute traceroute6 tracepath mtr fping arping ssh-keyscan ntpdate showmount rpcinfo", new(int.MaxValue)),
         ("openssl", new(int.MaxValue, "", "-in -out -key -cert -CAfile -servername -subj") { HasClusters = false }),
         ("ssh sftp", new(1, "J L R W", "b c D E F i l m o p P S")),
         ("psql pg_dump pg_isready", new(0, "h --host") { Variables = ["PGHOST", "PGHOSTADDR"] }),

@@ -12,6 +12,9 @@ internal sealed record ReadOnlyProofResult(string? FailureReason, IReadOnlyList<
 {
     /// <summary>The <c>host:port</c> destinations of the proven invocations.</summary>
     public IReadOnlyCollection<(string Program, string Host)> Hosts { get; init; } = [];
+
+    /// <summary>Whether the proof accepts a variable name that the previous release does not.</summary>
+    public bool HasNewVariableName { get; init; }
 }
 
 /// <summary>
@@ -29,6 +32,8 @@ internal sealed class ReadOnlyCommandVerifier
     private readonly List<string> _provenPrograms = [];
     private readonly HashSet<(string Program, string Host)> _hosts = [];
     private string? _failureReason;
+    private string? _exportedPathOrList;
+    private bool _hasNewVariableName;
     private bool _allowsSudo;
     private int _depth;
     private int _startedWords;
@@ -46,7 +51,12 @@ internal sealed class ReadOnlyCommandVerifier
                 throw new UnsupportedShellException($"the variable {SanitizeNameForDisplay(variable)}");
             verifier.CheckScript(command.Shell ? ParseScript(command.Argv[0]) : CreateScript(command.Argv));
             verifier.CheckSqlClients(command);
-            return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms);
+            verifier.CheckLaunchers();
+            return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms)
+            {
+                HasNewVariableName = verifier._hasNewVariableName
+                    || credentials.Variables.Any(name => ReadOnlyVariableRules.IsNewlyAllowed(name, isExported: true)),
+            };
         }
         catch (UnsupportedShellException error)
         {
@@ -117,15 +127,28 @@ internal sealed class ReadOnlyCommandVerifier
         _failureReason ??= $"{client} cannot be limited to a read-only transaction here; write its SQL directly after the option, outside backquotes";
     }
 
+    /// <summary>Kafka's scripts create <c>LOG_DIR</c>, and nodetool splits <c>MAX_HEAP_SIZE</c> into options for Java.</summary>
+    private void CheckLaunchers()
+    {
+        if (_exportedPathOrList is null || _provenPrograms.Find(ReadOnlyRuleCatalog.IsLauncher) is not { } launcher)
+            return;
+        _provenPrograms.RemoveAll(ReadOnlyRuleCatalog.IsLauncher);
+        _failureReason ??= $"{launcher} may use the exported variable {SanitizeNameForDisplay(_exportedPathOrList)} as a path or as options";
+    }
+
     private static bool MayBeSocket(ShellWord path) => ((string[])["/dev/tcp/", "/dev/udp/"]).Any(folder =>
         path.Text.StartsWith(folder, StringComparison.Ordinal) || (path.Dynamic && folder.StartsWith(path.Text, StringComparison.Ordinal)));
 
-    private void CheckVariable(string name, bool isExported, IEnumerable<ShellWord> values)
+    private void CheckVariable(string name, bool isExported, IReadOnlyList<ShellWord> values)
     {
         if (!ReadOnlyVariableRules.IsAssignmentAllowed(name, isExported, values, _credentials))
             throw new UnsupportedShellException(name == "KUBECONFIG"
                 ? "a KUBECONFIG that is not one of the step's credentials"
                 : $"the variable {SanitizeNameForDisplay(name)}, which may change what a program does");
+        _hasNewVariableName |= ReadOnlyVariableRules.IsNewlyAllowed(name, isExported);
+        if (isExported && (name.EndsWith("DIR", StringComparison.Ordinal)
+            || values.Any(v => v.Dynamic || v.Text.Contains('/', StringComparison.Ordinal) || !ConstantVariableFinder.IsSingleWord(v.Text))))
+            _exportedPathOrList ??= name;
     }
 
     private void CheckCommand(UnexpandedCommand command, ShellWordExpander expander)

@@ -16,6 +16,7 @@ internal enum ProgramTraits
     Joiner = 64,
     Container = 128,
     Exact = 256,
+    Launcher = 512,
 }
 
 /// <summary>Describes the read-only invocations of one program or subcommand.</summary>

@@ -10,6 +10,9 @@ internal static class ReadOnlyRuleCatalog
 
     public static bool IsAlwaysReadOnly(string program) => ReadOnlyProgramTable.Current.GetRules(program) is [{ IsAlwaysReadOnly: true }, ..];
 
+    public static bool IsLauncher(string program) =>
+        ReadOnlyProgramTable.Current.GetRules(program).Any(rule => rule.Traits.HasFlag(ProgramTraits.Launcher));
+
     /// <summary>For a wrapper, <paramref name="inner"/> receives the wrapped command, which the caller must check.</summary>
     public static bool IsReadOnlyCall(string program, IReadOnlyList<ShellWord> arguments, bool hasInput, out IReadOnlyList<ShellWord> inner) =>
         ReadOnlyProgramTable.Current.IsReadOnlyCall(program, arguments, hasInput, out inner);

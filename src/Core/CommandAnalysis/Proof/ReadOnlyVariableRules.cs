@@ -5,6 +5,12 @@ namespace Cavra.Actors.CommandAnalysis.Proof;
 /// <summary>Defines the variables that a read-only step may set. Any other variable could change what the shell or a program does.</summary>
 internal static class ReadOnlyVariableRules
 {
+    // The neutral words that the previous release does not know.
+    private const string NewNeutralWords =
+        "ALERTMANAGER APPLICATION BACKEND BROKER CHART COMPONENT CONFIGMAP CONSUMER CONTAINER CRONJOB DAEMONSET DEST DESTINATION ENVIRONMENT FQDN "
+        + "FRONTEND GATEWAY HPA INGRESS INTERVAL LB MODULE MOUNTPOINT PARTITION PIDS POINT POOL PREFIX PROCESS PROMETHEUS REPLICASET REPO REVISION "
+        + "ROLE ROUTE SCHEMA SHARD SITE SNAPSHOT SRC STAGE STATEFULSET STORAGE SVC TENANT TIMESTAMP TOPIC WORKLOAD";
+
     /// <summary>Variables that only select an output format, a server or a login.</summary>
     public static readonly FrozenSet<string> Settings = CreateSet(
         "TZ COLUMNS LINES NO_COLOR SYSTEMD_COLORS TIME_STYLE BLOCK_SIZE PGHOST PGPORT PGUSER PGDATABASE PGPASSWORD PGAPPNAME PGCONNECT_TIMEOUT "
@@ -21,9 +27,9 @@ internal static class ReadOnlyVariableRules
         + "MESSAGE MIN MINUTES MOUNT MY NAME NAMES NAMESPACE NEW NODE NODENAME NODES NOW NS NUM NUMBER OLD OPERATOR OUT OUTPUT PATTERN PERCENT PID "
         + "POD PODNAME PODS PORT PRIMARY PROJECT PV PVC QUERY QUEUE RC REGION RELEASE REPLICA REPLICAS RESOURCE RESULT SELECTOR SERVER SERVICE SINCE "
         + "SIZE SOURCE START STATE STATUS TABLE TAG TARGET THRESHOLD TODAY TOTAL TYPE UNIT URL USAGE USED VALUE VERSION VM VOLUME WORKER ZONE "
-        + "ALERTMANAGER APPLICATION BACKEND BROKER CHART COMPONENT CONFIGMAP CONSUMER CONTAINER CRONJOB DAEMONSET DEST DESTINATION ENVIRONMENT FQDN "
-        + "FRONTEND GATEWAY HPA INGRESS INTERVAL LB MODULE MOUNTPOINT PARTITION PIDS POINT POOL PREFIX PROCESS PROMETHEUS REPLICASET REPO REVISION "
-        + "ROLE ROUTE SCHEMA SHARD SITE SNAPSHOT SRC STAGE STATEFULSET STORAGE SVC TENANT TIMESTAMP TOPIC WORKLOAD");
+        + NewNeutralWords);
+
+    private static readonly FrozenSet<string> NewWords = CreateSet(NewNeutralWords + " OLDPWD");
 
     private static readonly FrozenSet<string> SecretSuffixes = CreateSet("TOKEN PASSWORD PASSWD PASS SECRET KEY AUTH CREDENTIAL USERNAME");
 
@@ -75,6 +81,16 @@ internal static class ReadOnlyVariableRules
 
     /// <summary>Whether a step may receive a credential in this variable.</summary>
     public static bool CanHoldCredential(string name) => name is "KUBECONFIG" or "PGPASSFILE" || HasNoSpecialMeaning(name);
+
+    /// <summary>Returns whether the previous release rejects a name that this one allows.</summary>
+    public static bool IsNewlyAllowed(string name, bool isExported)
+    {
+        if (name is "KUBECONFIG" or "PGPASSFILE" or "GIT_PAGER" or "SYSTEMD_PAGER" || Locales.Contains(name)
+            || (!isExported && (name == "_" || name.Any(char.IsAsciiLetterLower))))
+            return false;
+        var words = name.ToUpperInvariant().Split('_');
+        return !SecretSuffixes.Contains(words[^1]) && words[^1] != "NAMESPACE" && (!HasNoSpecialMeaning(name) || words.Any(NewWords.Contains));
+    }
 
     private static bool HasNoSpecialMeaning(string name)
     {

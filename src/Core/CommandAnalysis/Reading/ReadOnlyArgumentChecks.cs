@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Sql;
@@ -5,7 +6,7 @@ using Cavra.Actors.CommandAnalysis.Sql;
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>The checks that <c>read-only-programs.txt</c> names for what its option lists and operand patterns cannot express.</summary>
-internal static class ReadOnlyArgumentChecks
+internal static partial class ReadOnlyArgumentChecks
 {
     // Without a scheme, curl picks the protocol from these host name prefixes.
     private static readonly string[] GuessedProtocols = ["dict.", "ftp.", "imap.", "ldap.", "pop3.", "smtp."];
@@ -38,6 +39,8 @@ internal static class ReadOnlyArgumentChecks
         "sed-proof" => parsed => SedProgramClassifier.ClassifyArguments(parsed) == CodeEffect.ReadOnly,
         "find" => parsed => FindExpressionAnalyzer.AppearsReadOnly(parsed.All),
         "find-proof" => parsed => FindExpressionAnalyzer.IsProvenReadOnly(parsed.All),
+        // Functions such as `load_str` print other files.
+        "yq-expression" => parsed => !parsed.Operands.Exists(o => YqLoaderRegex().IsMatch(o.Text)),
         "psql" or "mysql" or "sqlite3" => parsed =>
             SqlClientAnalyzer.FindByProgram(name)!.QuerySyntax.MatchArguments(parsed.All, out _) == ReadOnlyMatchResult.ReadOnly,
         "psql-proof" or "mysql-proof" or "sqlite3-proof" => parsed =>
@@ -180,4 +183,7 @@ internal static class ReadOnlyArgumentChecks
     /// <summary><c>%G</c> placeholders make Git start gpg.</summary>
     private static bool HasSignaturePlaceholder(string format) =>
         format.Split('%').Skip(1).Any(rest => rest.TrimStart('+', '-', ' ').StartsWith('G'));
+
+    [GeneratedRegex(@"(load_?(str|xml|props|base64)?|eval|system)\s*\(", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, 1000)]
+    private static partial Regex YqLoaderRegex();
 }

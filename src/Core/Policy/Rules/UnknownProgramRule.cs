@@ -56,6 +56,9 @@ internal static class UnknownProgramRule
     {
         if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
             return $"these options of {command.Program} hide the command that it runs";
+        // With these options, at lists or removes jobs, or takes the job from a script file.
+        if (command.Program is "at" or "batch" && !command.Arguments.Any(word => word.Text is "-c" or "-d" or "-f" or "-l" or "-r"))
+            return $"{command.Program} runs its input as a script";
         if (question.Command.Shell && command.Origin == CommandOrigin.Argv && !BecomeInvocation.IsSudoOrDoas(command.Program))
             return "the script is not a shell script";
         if (InterpreterCatalog.FindByProgram(command.Program) is not { Language: CodeLanguage.Other or CodeLanguage.Shell or CodeLanguage.Sed } syntax

@@ -14,7 +14,8 @@ internal static class FileOperandCatalog
     // Every operand is a file whose content is printed.
     private static readonly FrozenSet<string> Printers = CreateSet(
         "cat tac nl head tail less more od xxd hexdump strings base32 base64 cut sort uniq rev paste join comm cmp diff fold fmt pr column expand "
-        + "unexpand shuf iconv zcat bzcat xzcat zstdcat lz4cat gzip gunzip xz tar xmllint " + string.Join(' ', Filters));
+        + "unexpand shuf iconv zcat bzcat xzcat zstdcat lz4cat gzip gunzip xz tar xmllint hd basenc look tsort numfmt zless zmore unxz "
+        + "bzip2 bunzip2 zstd unzstd unzip " + string.Join(' ', Filters));
 
     // These print no file contents. A command that a wrapper starts is checked separately.
     private static readonly FrozenSet<string> NonPrinters = CreateSet(
@@ -24,9 +25,13 @@ internal static class FileOperandCatalog
 
     private static readonly FrozenSet<string> AlwaysRecursive = CreateSet("diff tar rgrep rg ag find");
 
+    private static readonly string[] PrintedFileOptions = ["-files0", "template-file", "templatefile", "jsonpath-file", "columns-file"];
+
     public static bool IsPrinter(string program) => Printers.Contains(program);
 
-    public static bool CanPrint(string program) => !NonPrinters.Contains(program);
+    /// <summary>A file of names is quoted in error messages, and kubectl prints a template file that has no placeholders.</summary>
+    public static bool CanPrint(AnalyzedCommand command) => !NonPrinters.Contains(command.Program)
+        || command.Arguments.Any(word => Array.Exists(PrintedFileOptions, option => word.Text.Contains(option, StringComparison.Ordinal)));
 
     /// <summary>Returns whether the command prints the names of files, which another command may then read.</summary>
     public static bool ListsFiles(AnalyzedCommand command) =>

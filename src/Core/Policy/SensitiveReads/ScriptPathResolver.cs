@@ -147,6 +147,9 @@ internal sealed partial class ScriptPathResolver
         "cd" or "pushd" => command.Arguments.Where(word => word.Text is not ['-', ..]).Take(1),
         "find" when command.Arguments.Any(word => word.Text == "-execdir") => [new ShellWord("", Dynamic: true)],
         "tar" or "git" or "env" => command.Arguments.Skip(1).Where((_, index) => command.Arguments[index].Text is "-C" or "--directory" or "--chdir"),
+        "docker" or "podman" => command.Arguments.Skip(1).Where((_, index) => command.Arguments[index].Text is "-w" or "--workdir")
+            .Concat(command.Arguments.Where(word => word.Text.StartsWith("--workdir=", StringComparison.Ordinal))
+                .Select(word => new ShellWord(word.Text["--workdir=".Length..], word.Dynamic))),
         _ => [],
     };
 

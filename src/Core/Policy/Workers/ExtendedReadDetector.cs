@@ -27,6 +27,8 @@ internal static class ExtendedReadDetector
         PolicyQuestion?[] questions =
             [PolicyQuestion.ForStep(step, profile), PolicyQuestion.ForRollback(step, profile), PolicyQuestion.ForPreview(step, profile)];
         var hasAllowList = EnvironmentProfileCatalog.GetRules(profile).AllowListOnly;
+        if (questions.OfType<PolicyQuestion>().Any(question => DependsOnNewVariableName(step, question, data)))
+            return true;
         return questions.OfType<PolicyQuestion>().Any(question => question.AnalyzeCommand(data).Commands.Any(command =>
             (hasAllowList && question.IsOnHosts && command.Hosts.Count > 0)
             || (command.AppearsReadOnly && (IsExemptFromRule(command, data)
@@ -34,6 +36,15 @@ internal static class ExtendedReadDetector
                 || ((IsNewlyKnown(command, data) || HasNewShellForm(command))
                     && (hasAllowList || ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data)))))));
     }
+
+    /// <summary>A worker repeats the proof for a step that runs without approval, and needs the value of a reader's unquoted variable.</summary>
+    private static bool DependsOnNewVariableName(PlannedStep step, PolicyQuestion question, PolicyData data) =>
+        (((EnvironmentProfileCatalog.GetRules(question.Profile).Environment != TargetEnvironment.Prod
+                || data.ShouldAutoApproveReads(question.Profile)) && ReadOnlyStepAnalyzer.HasNoSideEffects(step, question.Profile, data))
+            || question.AnalyzeCommand(data).Commands.Any(command => command.AppearsReadOnly
+                && ReadOnlyRuleCatalog.HasRuleForProgram(command.Program)
+                && command.Arguments.Any(word => word.Source?.Expansions.Any(expansion => !expansion.IsQuoted) == true)))
+        && ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools).HasNewVariableName;
 
     /// <summary>Finds readers under find or xargs, computed URLs, unquoted substitutions, and quoted braces with a comma.</summary>
     private static bool HasNewShellForm(AnalyzedCommand command) => command.Program switch
