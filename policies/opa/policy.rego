@@ -348,6 +348,9 @@ hosts_fit(entry, _) if {
 # A step on inventory hosts has no network list.
 hosts_fit(_, _) if input.on_hosts
 
+# Neither has a command in a pod.
+hosts_fit(_, command) if command.in_pod
+
 hosts_fit(_, command) if {
 	every host in command.hosts {
 		host_is_listed(host)

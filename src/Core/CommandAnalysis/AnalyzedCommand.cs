@@ -46,10 +46,19 @@ internal sealed record AnalyzedCommand
     /// </summary>
     public bool AppearsReadOnly { get; init; }
 
+    /// <summary>Whether the command runs in a pod, where the step's <c>network</c> field does not apply.</summary>
+    public bool IsInPod { get; init; }
+
+    /// <summary>
+    /// Whether this is a Kubernetes client, or a shell below it, that starts only reads in a pod. It is not <see cref="AppearsReadOnly"/>,
+    /// because the worker's proxy cannot enforce that and refuses <c>exec</c> in a read-only step.
+    /// </summary>
+    public bool StartsPodRead { get; init; }
+
     /// <summary>The <c>host:port</c> destinations that the arguments show the command connecting to.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
-    /// <summary>On inventory hosts, every host that the command may name as a destination. See <see cref="Network.DestinationFinder"/>.</summary>
+    /// <summary>On hosts and in pods, every host that the command may name as a destination. See <see cref="Network.DestinationFinder"/>.</summary>
     public IReadOnlyList<string> Destinations { get; init; } = [];
 
     /// <summary>The files that the command writes or removes, if it is known to touch no others. See <see cref="WrittenFileAnalyzer"/>.</summary>

@@ -150,7 +150,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         Arguments = [target],
         Origin = CommandOrigin.Script,
         Subcommand = new Subcommand(null, []),
-        Destinations = isOnHosts ? DestinationFinder.FindRedirectDestinations(target) : [],
+        Destinations = IsRemote ? DestinationFinder.FindRedirectDestinations(target) : [],
         BecomeUser = _account,
         IsVariant = _isInVariant,
     });
@@ -211,7 +211,8 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
             IsVariant = _isInVariant,
             Sql = sql,
             AppearsReadOnly = isReadOnly,
-            Destinations = isOnHosts ? DestinationFinder.FindDestinations(program, arguments, isReadOnly, GetKnownValues) : [],
+            IsInPod = _isInPod,
+            Destinations = IsRemote ? DestinationFinder.FindDestinations(program, arguments, isReadOnly, GetKnownValues) : [],
             Hosts = program == "curl" && hosts.Count == 0 ? [.. subcommand.Operands.Select(o => o.Text)] : hosts,
             Writes = WrittenFileAnalyzer.FindWrittenFiles(program, arguments),
             Subcommand = subcommand,
@@ -232,7 +233,9 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
             AddXargsCommand(xargs, origin);
         else if (program == "ssh")
             AddSshCommand(arguments, origin);
-        else if (program is "docker" or "podman" or "kubectl" or "oc")
+        else if (program is "kubectl" or "oc")
+            AddPodCommand(program, arguments);
+        else if (program is "docker" or "podman")
             AddCommand(RemoteCommandParser.ParseContainerExecCommand(program, arguments), CommandOrigin.Script);
         else if (program is "eval" or "." or "source" or "alias" or "fc")
             ReportOpaque(OpaqueCommandKinds.HiddenScript, $"{program} runs code that policy cannot inspect");

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Code;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 
 namespace Cavra.Actors.CommandAnalysis;
 
@@ -10,6 +11,8 @@ internal static class NestedCommandFinder
     {
         if (program == "find")
             return ParseFindExecCommands(arguments);
+        if (PodCommandParser.ParseCommand(program, arguments) is { Count: > 0 } podCommand)
+            return [podCommand];
         var isContainer = program is "docker" or "podman" or "nerdctl" or "kubectl" or "oc";
         if (isContainer && RemoteCommandParser.ParseContainerExecCommand(program, arguments) is { Count: > 0 } inner)
             return [inner];

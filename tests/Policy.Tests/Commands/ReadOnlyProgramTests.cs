@@ -151,7 +151,7 @@ public sealed class ReadOnlyProgramTests
     [InlineData("watch 'ls; touch f'")]
     [InlineData("watch ls '>' f")]
     [InlineData("openssl md5 -out f a")]
-    [InlineData("kubectl exec web -- cat /run/secrets/token")]
+    [InlineData("kubectl exec web -- touch /data/ready")]
     public void Compile_AllowedCommandThatIsNotARead_NeedsRollback(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("rollback_required");
 

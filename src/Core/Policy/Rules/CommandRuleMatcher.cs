@@ -37,16 +37,17 @@ internal static class CommandRuleMatcher
 
     public static bool IsAllowedByEntry(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         IsAllowedIgnoringHosts(data, entry, question, command)
-        && (question.IsOnHosts || (!entry.IsReadOnly && entry.Subcommands.IsEmpty && entry.Arguments.IsEmpty)
+        && (question.IsOnHosts || command.IsInPod || (!entry.IsReadOnly && entry.Subcommands.IsEmpty && entry.Arguments.IsEmpty)
             || command.Hosts.All(h => question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)));
 
     /// <summary>Returns whether the entry would allow the command if the step listed the hosts that the command connects to.</summary>
     public static bool IsAllowedIgnoringHosts(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         (entry.Profiles.IsEmpty || entry.Profiles.Contains(question.Profile))
-        && NamesProgram(data, entry, command)
+        && (NamesProgram(data, entry, command) || CoversPodRead(data, entry, question, command))
         && (!entry.StepShell || command.Origin == CommandOrigin.StepShell)
         && (entry.Accounts.IsEmpty || RunsAsAnyAccount(entry.Accounts, command))
-        && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command)))
+        && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command))
+            || CoversPodRead(data, entry, question, command))
         && !(entry.IsForAllReads && IsOnlyDeclaredRead(data, command))
         && entry.Tool?.MatchesArguments(command.Arguments) != false
         && (entry.Arguments.IsEmpty || entry.Arguments.Any(patterns => ArgumentPatternMatcher.Matches(patterns, command.Arguments)))
@@ -56,6 +57,20 @@ internal static class CommandRuleMatcher
             || (command.Subcommand.FormName is { } form && entry.Subcommands.Contains(form)))
         && (entry.Services.IsEmpty || AreAllServicesAllowed(entry, command))
         && (entry.Targets.IsEmpty || (!question.Targets.IsEmpty && question.Targets.All(t => entry.Targets.Any(p => MatchesNamePattern(p, t)))));
+
+    /// <summary>
+    /// The entry for all reads covers a pod's shell that only reads, and <c>oc rsh</c> where <c>oc exec</c> is allowed. It never opens pods
+    /// to a policy that keeps them closed.
+    /// </summary>
+    public static bool CoversPodRead(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command)
+    {
+        if (!entry.IsForAllReads || !command.StartsPodRead || !IsTrustedProgramPath(data, command.Path))
+            return false;
+        if (command is not { Program: "oc", Subcommand.Verb.Text: "rsh" })
+            return CommandAnalyzer.IsShell(command.Program);
+        var exec = command with { StartsPodRead = false, Subcommand = command.Subcommand with { Verb = new ShellWord("exec") } };
+        return data.AllowList.Any(other => IsAllowedByEntry(data, other, question, exec));
+    }
 
     /// <summary>
     /// A kubeconfig can name a program to run. A read-only entry therefore accepts an undeclared kubeconfig only if another entry already

@@ -4,8 +4,8 @@ using Cavra.Actors.CommandAnalysis.Network;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
-/// Applies <c>denied_hosts</c>. On the worker, the sandbox limits a step to its <c>network</c> field. A host has no such limit, so there
-/// the addresses in the command count.
+/// Applies <c>denied_hosts</c>. On the worker, the sandbox limits a step to its <c>network</c> field. Hosts and pods have no such limit,
+/// so there the addresses in the command count.
 /// </summary>
 internal static class DeniedHostChecker
 {
@@ -13,7 +13,7 @@ internal static class DeniedHostChecker
 
     public static IEnumerable<RuleHit> FindDenials(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
-        var named = question.IsOnHosts ? facts.Commands.SelectMany(command => command.Destinations).ToList() : [];
+        var named = facts.Commands.SelectMany(command => command.Destinations).ToList();
         if (named.Count == 0 && question.Network.IsEmpty)
             return [];
         var denied = data.DeniedHosts.Select(HostNameNormalizer.Normalize).ToHashSet(StringComparer.Ordinal);

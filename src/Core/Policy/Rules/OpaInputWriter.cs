@@ -90,10 +90,12 @@ public static class OpaInputWriter
             if (question.IsEnforcedRead(command))
                 json.WriteBoolean("enforced_read", true);
             if (question.ToolDeclarations is { } data
-                && data.AllowList.Any(entry => (entry.Tool is not null || !entry.Arguments.IsEmpty)
+                && data.AllowList.Any(entry => (entry.Tool is not null || !entry.Arguments.IsEmpty || (command.StartsPodRead && entry.IsForAllReads))
                     && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
                 json.WriteBoolean("declared_tool", true);
             WriteStringArray(json, "hosts", command.Hosts);
+            if (command is { IsInPod: true, Hosts.Count: > 0 })
+                json.WriteBoolean("in_pod", true);
             if (command.Destinations.Count > 0)
                 WriteStringArray(json, "destinations", command.Destinations);
             WriteStringArray(json, "writes", command.Writes);

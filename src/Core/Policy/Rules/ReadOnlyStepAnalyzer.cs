@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -51,7 +52,7 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether a standalone command seems to have no side effects. This is not a proof, so use it only for advice.</summary>
     internal static bool AppearsReadOnly(StepCommand command, PolicyData data, bool isOnHosts) =>
-        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command, isOnHosts, tools: data.Tools), data) is not null;
+        LeavesNothingToUndo(CommandAnalyzer.Analyze(command, isOnHosts, tools: data.Tools), data);
 
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
@@ -63,7 +64,14 @@ public static class ReadOnlyStepAnalyzer
     /// </summary>
     internal static bool IsRollbackUnnecessary(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step.IsDryRun || (!IsUnprovable(step)
-            && GetFactsIfReadOnly((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data) is not null);
+            && LeavesNothingToUndo((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data));
+
+    private static bool LeavesNothingToUndo(CommandAnalysisResult facts, PolicyData data) => !facts.Commands.Any(c => c.StartsPodRead)
+        ? GetFactsIfReadOnly(facts, data) is not null
+        : facts.Opaque.Count == 0 && facts.Commands.All(c => c.StartsPodRead ? CommandRuleMatcher.IsTrustedProgramPath(data, c.Path)
+            // A step that enters a pod has no read-only proxy, so its other calls must be reads without one.
+            : IsReadOnlyInvocation(c, facts, data)
+                && (c.Program is not ("kubectl" or "oc") || ReadOnlyCommandCatalog.AppearsReadOnly(c.Program, c.Arguments, out _)));
 
     /// <summary>Returns the analysis of the step's command if the step is proven to change nothing; otherwise null.</summary>
     private static CommandAnalysisResult? ProveStepReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>

@@ -13,6 +13,8 @@ internal static class UnprovenReadDetector
     /// <summary>The rule ID of a gate that requires approval for an unproven read.</summary>
     public const string RuleId = "gate.unproven-read";
 
+    private const string PodReason = "it runs in a pod, where it can print secrets and Cavra cannot prevent changes";
+
     /// <summary>Returns the reason why the step or its rollback needs manual approval, or null if neither does.</summary>
     public static RuleHit? FindBlockingRule(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         !EnvironmentProfileCatalog.GetRules(profile).AllowListOnly ? null
@@ -26,7 +28,7 @@ internal static class UnprovenReadDetector
         ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data) && PolicyQuestion.ForStep(step, profile) is var question
         && ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools).FailureReason is { } reason
         && !question.RunsAsAnotherUser
-            ? CreateRuleHit($"Step {step.Number}", reason)
+            ? CreateRuleHit($"Step {step.Number}", question.AnalyzeCommand(data).Commands.Any(c => c.StartsPodRead) ? PodReason : reason)
             : null;
 
     private static RuleHit CreateRuleHit(string subject, string reason) => new(RuleId, $"{subject} is not proven to be read-only: {reason}.");

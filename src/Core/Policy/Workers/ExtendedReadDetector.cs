@@ -30,7 +30,8 @@ internal static class ExtendedReadDetector
         if (questions.OfType<PolicyQuestion>().Any(question => DependsOnNewVariableName(step, question, data)))
             return true;
         return questions.OfType<PolicyQuestion>().Any(question => question.AnalyzeCommand(data).Commands.Any(command =>
-            (hasAllowList && question.IsOnHosts && command.Hosts.Count > 0)
+            (hasAllowList && (question.IsOnHosts || command.IsInPod) && command.Hosts.Count > 0)
+            || (command.StartsPodRead && (step.ReadAssumption != ReadAssumption.None || (hasAllowList && !IsExec(command))))
             || (command.AppearsReadOnly && (IsExemptFromRule(command, data)
                 || (hasAllowList && IsNewlyAllowed(command, question, data))
                 || ((IsNewlyKnown(command, data) || HasNewShellForm(command))
@@ -56,6 +57,8 @@ internal static class ExtendedReadDetector
             && (source.Expansions.Any(expansion => expansion is { IsQuoted: false, Name: null })
                 || (word.Text.Contains('{', StringComparison.Ordinal) && word.Text.Contains(',', StringComparison.Ordinal)))),
     };
+
+    private static bool IsExec(AnalyzedCommand command) => command is { Program: "kubectl" or "oc", Subcommand.Verb.Text: "exec" };
 
     private static bool IsExemptFromRule(AnalyzedCommand command, PolicyData data) =>
         data.Rules.Any(rule => rule.ExceptsReads && CommandRuleMatcher.MatchesRule(rule, command));
