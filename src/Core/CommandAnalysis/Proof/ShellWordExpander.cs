@@ -69,13 +69,34 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
     /// <summary>Returns the possible argument lists. A file name pattern is expanded as if it matched one, two and three files.</summary>
     public IEnumerable<IReadOnlyList<ShellWord>> ExpandArguments(IEnumerable<UnexpandedWord> words)
     {
-        foreach (var variant in ComputeCartesianProduct(words.Select(ExpandFields)) ?? [[[new ExpandedField(AnyWords)]]])
+        foreach (var variant in ComputeCartesianProduct(words.Select(ExpandArgument)) ?? [[[new ExpandedField(AnyWords)]]])
         {
             var fields = variant.SelectMany(f => f).ToList();
             ConsumeWorkBudget(fields.Sum(f => f.Word.Text.Length + 1L));
             for (var files = 1; files <= (fields.Exists(f => f.IsPattern) ? 3 : 1); files++)
                 yield return [.. fields.SelectMany(f => Enumerable.Repeat(CompleteWord(f.Word), f.IsPattern ? files : 1))];
         }
+    }
+
+    private List<List<ExpandedField>> ExpandArgument(UnexpandedWord word) =>
+        FindOwnHostUrl(word.Pieces) is { } url ? [[new ExpandedField(url)]] : ExpandFields(word);
+
+    /// <summary>
+    /// Recognizes <c>http://$(hostname):9100/metrics</c>. The name can only be the machine's own, so <c>localhost</c> stands for it in the
+    /// known start. Nothing else in the URL may be computed.
+    /// </summary>
+    private ShellWord? FindOwnHostUrl(IReadOnlyList<ShellWordPiece> pieces)
+    {
+        var before = pieces.TakeWhile(piece => piece.Kind == ShellWordPieceKind.Literal).ToList();
+        var scheme = string.Concat(before.Select(piece => piece.Text));
+        if (scheme is not ("http://" or "https://") || pieces.Skip(before.Count).ToList() is not [var host, .. var after]
+            || host is not { Kind: ShellWordPieceKind.Output, Command.Words: [{ Literal: "hostname" }, ..] }
+            || ClassifyOutput(host.Command) is not { Layout: PlainOutputLayout.Word }
+            || after.Exists(piece => piece.Kind != ShellWordPieceKind.Literal))
+            return null;
+        var rest = string.Concat(after.Select(piece => piece.Text));
+        var start = $"{scheme}localhost{rest}{(rest.Contains('/', StringComparison.Ordinal) ? "" : "/")}";
+        return rest is [] or [':' or '/', ..] ? new ShellWord(scheme, Dynamic: true) { KnownStart = start } : null;
     }
 
     /// <summary>Returns each combination of values for the pieces of a word, or null if there are too many.</summary>
@@ -147,7 +168,7 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
     {
         if (word.Text.IndexOf(PlainName, StringComparison.Ordinal) is var index and >= 0)
             word = new ShellWord(index == 0 ? PlainNameStart : word.Text[..index], Dynamic: true);
-        return word.Dynamic ? word with { KnownStart = word.Text } : word;
+        return word.Dynamic ? word with { KnownStart = word.KnownStart ?? word.Text } : word;
     }
 
     private static ShellWord ConcatenateWords(ShellWord word, ShellWord part) =>
