@@ -12,6 +12,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
@@ -51,6 +52,8 @@ public class WaitingStateNotificationTests
         BreakGlassState.Active, BreakGlassState.Reviewed,
         WorkerState.Idle, WorkerState.Assigned, WorkerState.Executing,
         ProposalState.Accepted, ProposalState.Declined,
+        // The result of a request. A proposed preset waits as an open proposal.
+        PresetChoiceState.Unchanged, PresetChoiceState.Active, PresetChoiceState.Proposed,
         LeaseState.Granted, LeaseState.Leased, LeaseState.Revoked, LeaseState.Failed, LeaseState.Expired, LeaseState.RevocationAsked,
         // The person who works through a notebook is present.
         CommandBlockState.Pending, CommandBlockState.Skipped, CommandBlockState.Running, CommandBlockState.Succeeded, CommandBlockState.Failed,

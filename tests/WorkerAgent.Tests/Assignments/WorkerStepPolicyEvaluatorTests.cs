@@ -133,7 +133,7 @@ public sealed class WorkerStepPolicyEvaluatorTests : IDisposable
     public void GetDenialReason_UnknownProgramUnderTeamPreset_AllowsNoMoreThanAccepted(bool accepts, string? sent, Verdict planned, bool isRefused)
     {
         var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(null, TimeProvider.System), acceptsTeamPreset: accepts);
-        var step = OrchestratorStandIn.CreateStep(1, "zfs list") with
+        var step = OrchestratorStandIn.CreateStep(1, "zfs set atime=off tank") with
         {
             Decision = new PolicyDecision { Verdict = planned, Reason = "planned", Revision = "r1" },
         };
