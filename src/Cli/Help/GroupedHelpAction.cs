@@ -36,7 +36,8 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
     {
         var showsAll = parseResult.Tokens.Any(token => token.Value == "--all");
         var links = new ManualLinks(context, parseResult);
-        if (parseResult.CommandResult.Command == parseResult.RootCommandResult.Command) WriteRootHelp(parseResult.CommandResult.Command, links, showsAll);
+        if (parseResult.CommandResult.Command == parseResult.RootCommandResult.Command)
+            WriteRootHelp(parseResult.CommandResult.Command, links, showsAll);
         else CommandHelpWriter.Write(context, parseResult, links, showsAll);
         return ExitCodes.Ok;
     }
@@ -48,7 +49,8 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
         foreach (var (heading, names) in Groups)
         {
             var shown = Array.FindAll(names, name => showsAll || ListedCommands.Contains(name));
-            if (shown.Length > 0) WriteSection(heading, shown.SelectMany(name => FormatRow(name, GetSummary(root.Subcommands.Single(c => c.Name == name)))));
+            if (shown.Length > 0)
+                WriteSection(heading, shown.SelectMany(name => FormatRow(name, GetSummary(root.Subcommands.Single(c => c.Name == name)))));
         }
 
         WriteSection("Options", [.. FormatRow("-h, --help", "Show help for a command"), .. FormatRow("--version", "Show the Cavra version")]);

@@ -91,6 +91,8 @@ public sealed partial class OptionsPageTests
         // The benchmark switch is not a documented option: only development installations accept it.
         var usedVariables = Directory
             .EnumerateFiles(Path.Combine(GeneratedDocument.Root, "src"), "*.cs", SearchOption.AllDirectories)
+            // In these folders, `settings` is the JSON of a host or schedule.
+            .Where(file => !file.Contains("/Cli/Hosts/", StringComparison.Ordinal) && !file.Contains("/Cli/Schedules/", StringComparison.Ordinal))
             .SelectMany(file =>
                 ConfigurationKeyRegex()
                     .Matches(File.ReadAllText(file))

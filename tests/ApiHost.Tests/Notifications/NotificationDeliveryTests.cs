@@ -113,7 +113,8 @@ public sealed partial class NotificationDeliveryTests(NotificationServerFixture 
     public async Task Delivery_FailingEndpoint_IsDeadLetteredAndCanBeResent()
     {
         var tenant = CreateTenant();
-        for (var n = 0; n < 3; n++) fixture.FlakyReceiver.EnqueueResponse(500);
+        // An earlier test's notification may still be on its way to this receiver.
+        for (var n = 0; n < 3; n++) fixture.FlakyReceiver.EnqueueResponseFor($"\"{tenant.Name}\"", 500);
         var id = await RunFailingSessionAsync(tenant);
         await fixture.Receiver.WaitForRequestAsync(n => n.Path == "/hook" && CreateSessionFilter(id)(n));
 

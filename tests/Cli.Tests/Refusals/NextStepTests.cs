@@ -41,7 +41,8 @@ public sealed class NextStepTests
         var call = new ApiCommandContext(context, api, new CliOutputPrinter(context, false), CliApplication.Parse(root, line.Split(' ')), default);
 
         // Only an import can be refused as an import.
-        foreach (var code in ApiError.All.Except(OtherClientsCodes).Where(c => c != ApiError.HostsNotImported || line.Contains("import", StringComparison.Ordinal)))
+        foreach (var code in ApiError.All.Except(OtherClientsCodes)
+            .Where(c => c != ApiError.HostsNotImported || line.Contains("import", StringComparison.Ordinal)))
         {
             var steps = NextStepCatalog.FindSteps(code, new RefusedCommand(call, "", default));
 

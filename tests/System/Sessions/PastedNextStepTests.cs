@@ -20,7 +20,8 @@ public sealed class PastedNextStepTests(DefaultInstallationFixture fixture)
     {
         var (_, refusal) = await RunAsync(refused);
 
-        var (code, output) = await RunAsync(refusal.Split('\n').LastOrDefault(line => line.StartsWith("    cavra ", StringComparison.Ordinal)).ShouldNotBeNull(refusal));
+        var (code, output) = await RunAsync(
+            refusal.Split('\n').LastOrDefault(line => line.StartsWith("    cavra ", StringComparison.Ordinal)).ShouldNotBeNull(refusal));
 
         code.ShouldBe(0, refusal + output);
         output.ShouldContain(expected);

@@ -37,6 +37,7 @@ public sealed record ReceivedNotification(string Path, string Body, IReadOnlyDic
 /// </summary>
 public sealed class NotificationProviderStandIn : IAsyncDisposable
 {
+    private const string BodyKey = "body";
     private readonly WebApplication _app;
     private readonly Channel<ReceivedNotification> _received = Channel.CreateUnbounded<ReceivedNotification>();
     private readonly ConcurrentQueue<Func<HttpContext, Task<int>>> _queuedHandlers = new();
@@ -70,6 +71,14 @@ public sealed class NotificationProviderStandIn : IAsyncDisposable
     {
         foreach (var (name, value) in headers) context.Response.Headers[name] = value;
         return Task.FromResult(status);
+    });
+
+    /// <summary>Queues a status code for one upcoming request whose body contains the text. Other requests succeed meanwhile.</summary>
+    public NotificationProviderStandIn EnqueueResponseFor(string text, int status) => EnqueueHandler(context =>
+    {
+        if (((string)context.Items[BodyKey]!).Contains(text, StringComparison.Ordinal)) return Task.FromResult(status);
+        EnqueueResponseFor(text, status);
+        return Task.FromResult(200);
     });
 
     /// <summary>Queues a handler for one upcoming request. The handler returns the status code.</summary>
@@ -112,6 +121,7 @@ public sealed class NotificationProviderStandIn : IAsyncDisposable
         var status = 200;
         if (_queuedHandlers.TryDequeue(out var handler))
         {
+            context.Items[BodyKey] = body;
             status = await handler(context);
         }
         else if (path is "/slack" or "/room")

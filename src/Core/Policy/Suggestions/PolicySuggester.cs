@@ -120,7 +120,8 @@ public static class PolicySuggester
         var isOwnFile = !CommandRuleMatcher.IsTrustedProgramPath(data, command.Path);
         if (isOwnFile && (IsPlaceholder(command.Path) || command.Path.AsSpan().ContainsAny("*?$")))
             return null;
-        var entry = new AllowListEntry([isOwnFile ? command.Path : command.Program], [], command.Origin == CommandOrigin.StepShell, [question.Profile])
+        var entry = new AllowListEntry(
+            [isOwnFile ? command.Path : command.Program], [], command.Origin == CommandOrigin.StepShell, [question.Profile])
         {
             IsReadOnly = command.AppearsReadOnly && !isOwnFile,
             Accounts = command.BecomeUser is { } account ? [account] : [],

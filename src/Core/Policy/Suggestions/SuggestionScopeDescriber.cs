@@ -12,7 +12,8 @@ internal static class SuggestionScopeDescriber
         IReadOnlyList<AllowListEntry> entries, IEnumerable<(string Program, string Pattern)> reads, EnvironmentProfile profile) =>
     [
         .. entries.SelectMany(DescribeEntry),
-        .. entries.Select(entry => entry.Programs[0]).Where(program => program.Contains('/', StringComparison.Ordinal)).Distinct(StringComparer.Ordinal)
+        .. entries.Select(entry => entry.Programs[0]).Where(program => program.Contains('/', StringComparison.Ordinal))
+            .Distinct(StringComparer.Ordinal)
             .Select(path => $"Whatever file is at {path}{(path[0] == '/' ? "" : ", in any working directory")}. Cavra does not check its content."),
         .. entries.SelectMany(ListInterpreterCalls).Select(call => $"`{call}` with any program on standard input."),
         .. reads.Where(read => read.Pattern.Split(' ').Contains(DeclaredTool.AnyOperand))
