@@ -66,42 +66,7 @@ public static class OpaInputWriter
     {
         json.WriteStartObject("facts");
         json.WriteStartArray("commands");
-        foreach (var command in facts.Commands)
-        {
-            json.WriteStartObject();
-            json.WriteString("program", command.Program);
-            json.WriteString("path", command.Path);
-            if (command.BecomeUser is { } account)
-                json.WriteString("as", account);
-            json.WriteString(
-                "origin", command.Origin switch { CommandOrigin.Argv => "argv", CommandOrigin.StepShell => "step_shell", _ => "script" });
-            WriteShellWordArray(json, "arguments", command.Arguments);
-            WriteShellWordArray(json, "subcommand", command.Subcommand.Verb is not { } verb ? []
-                : command.Subcommand.FormName is { } form ? [verb, new ShellWord(form)] : [verb]);
-            WriteShellWordArray(json, "operands", command.Subcommand.Operands);
-            WriteStringArray(json, "sql", command.Sql.Order(StringComparer.Ordinal));
-            json.WriteBoolean("reads", command.AppearsReadOnly);
-            if (question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
-                json.WriteBoolean("undeclared_kubeconfig", true);
-            if (command.AppearsReadOnly && CommandRuleMatcher.IsProvenRead(command))
-                json.WriteBoolean("proven_read", true);
-            if (question.ToolDeclarations is { } policy && CommandRuleMatcher.IsOnlyDeclaredRead(policy, command))
-                json.WriteBoolean("declared_read", true);
-            if (question.IsEnforcedRead(command))
-                json.WriteBoolean("enforced_read", true);
-            if (question.ToolDeclarations is { } data
-                && data.AllowList.Any(entry => (entry.Tool is not null || !entry.Arguments.IsEmpty || (command.StartsPodRead && entry.IsForAllReads))
-                    && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
-                json.WriteBoolean("declared_tool", true);
-            WriteStringArray(json, "hosts", command.Hosts);
-            if (command is { IsInPod: true, Hosts.Count: > 0 })
-                json.WriteBoolean("in_pod", true);
-            if (command.Destinations.Count > 0)
-                WriteStringArray(json, "destinations", command.Destinations);
-            WriteStringArray(json, "writes", command.Writes);
-            json.WriteEndObject();
-        }
-
+        foreach (var command in facts.Commands) WriteCommandFacts(json, question, command);
         json.WriteEndArray();
         json.WriteStartArray("opaque");
         foreach (var (kind, detail) in facts.Opaque)
@@ -114,6 +79,42 @@ public static class OpaInputWriter
 
         json.WriteEndArray();
         WriteStringArray(json, "functions", facts.Functions.Order(StringComparer.Ordinal));
+        json.WriteEndObject();
+    }
+
+    private static void WriteCommandFacts(Utf8JsonWriter json, PolicyQuestion question, AnalyzedCommand command)
+    {
+        json.WriteStartObject();
+        json.WriteString("program", command.Program);
+        json.WriteString("path", command.Path);
+        if (command.BecomeUser is { } account)
+            json.WriteString("as", account);
+        json.WriteString(
+            "origin", command.Origin switch { CommandOrigin.Argv => "argv", CommandOrigin.StepShell => "step_shell", _ => "script" });
+        WriteShellWordArray(json, "arguments", command.Arguments);
+        WriteShellWordArray(json, "subcommand", command.Subcommand.Verb is not { } verb ? []
+            : command.Subcommand.FormName is { } form ? [verb, new ShellWord(form)] : [verb]);
+        WriteShellWordArray(json, "operands", command.Subcommand.Operands);
+        WriteStringArray(json, "sql", command.Sql.Order(StringComparer.Ordinal));
+        json.WriteBoolean("reads", command.AppearsReadOnly);
+        if (question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
+            json.WriteBoolean("undeclared_kubeconfig", true);
+        if (command.AppearsReadOnly && CommandRuleMatcher.IsProvenRead(command))
+            json.WriteBoolean("proven_read", true);
+        if (question.ToolDeclarations is { } policy && CommandRuleMatcher.IsOnlyDeclaredRead(policy, command))
+            json.WriteBoolean("declared_read", true);
+        if (question.IsEnforcedRead(command))
+            json.WriteBoolean("enforced_read", true);
+        if (question.ToolDeclarations is { } data
+            && data.AllowList.Any(entry => (entry.Tool is not null || !entry.Arguments.IsEmpty || (command.StartsPodRead && entry.IsForAllReads))
+                && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
+            json.WriteBoolean("declared_tool", true);
+        WriteStringArray(json, "hosts", command.Hosts);
+        if (command is { IsInPod: true, Hosts.Count: > 0 })
+            json.WriteBoolean("in_pod", true);
+        if (command.Destinations.Count > 0)
+            WriteStringArray(json, "destinations", command.Destinations);
+        WriteStringArray(json, "writes", command.Writes);
         json.WriteEndObject();
     }
 
