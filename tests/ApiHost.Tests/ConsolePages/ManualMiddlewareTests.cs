@@ -41,7 +41,7 @@ public sealed class ManualMiddlewareTests : IDisposable
     [InlineData("/docs/guides/../../outside.txt")]
     [InlineData("/docs/{root}/outside.txt")]
     [InlineData("/docs/guides")]
-    [InlineData("/docs/guides/missing.md")]
+    [InlineData("/docs/missing.md")]
     public async Task GetPage_NotInSite_Returns404(string path)
     {
         var (response, body) = await GetAsync(path.Replace("{root}", _root, StringComparison.Ordinal));

@@ -15,8 +15,9 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
     public async Task Assignment_WorkerFollowsAcceptedPolicy_CarriesThePolicy()
     {
         var (tenant, policy) = await AcceptSuggestionAsync();
-        var withoutWorker = await tenant.Operator.PostAsync("/api/v1/executions/preview", RunRequest);
-        withoutWorker.Text.ShouldContain("\"awaits_worker\":true", customMessage: withoutWorker.Text);
+        // The step needs an approver whom the server has seen.
+        await tenant.Approver.GetAsync("/api/v1/executions");
+        (await tenant.Operator.PostAsync("/api/v1/executions/preview", RunRequest))["awaits_worker"].GetBoolean().ShouldBeTrue();
         await using var worker = await TestWorker.ConnectWithPolicyAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, WorkerPolicyLabel.Accepted);
 
         await tenant.StartSessionAsync("rb-pools", profile: "staging-standard");

@@ -83,7 +83,7 @@ public sealed class HelpTests
     [InlineData("--help", "https://ops.example/cavra", "  Manual: https://ops.example/cavra/docs/\n")]
     [InlineData("--help", "not a URL", "  Manual: http://127.0.0.1:8080/docs/ (after `cavra up`)\n")]
     [InlineData("hook add --help", "https://ops.example", "Manual:\n  https://ops.example/docs/guides/webhooks.html\n")]
-    [InlineData("policy check docs/guides/mine.md", "https://ops.example", "cannot read docs/guides/mine.md")]
+    [InlineData("policy check docs/guides/hosts.md", "https://ops.example", "cannot read docs/guides/hosts.md")]
     public async Task Manual_IsLinkedOnTheCurrentServer(string line, string server, string expected)
     {
         using var cli = new CliTestHarness().WithVariable("CAVRA_API", server);
