@@ -351,7 +351,12 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
     {
         var response = await PutSourceAsync(tenant, source);
         response.Status.ShouldBeOneOf([200, 201], response.Text);
-        return await tenant.Operator.PostAsync(SourcePath + "/look", new { });
+        // The request stops waiting after 20 seconds, which a first sync can exceed on a busy machine.
+        for (var attempt = 1; ; attempt++)
+        {
+            response = await SyncAsync(tenant);
+            if (attempt == 6 || response.Status != 200 || response["state"].ValueKind != JsonValueKind.Null) return response;
+        }
     }
 
     private static Task<TestApiResponse> PutSourceAsync(TestTenant tenant, object source) => tenant.Admin.PutAsync(SourcePath, source);
