@@ -18,7 +18,7 @@ public sealed class AccountPageTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Button, new() { Name = "Add service account" }).ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("triage");
         await page.GetByLabel("Account type").SelectOptionAsync("agent");
-        await page.GetByLabel("Runbooks").FillAsync("disk");
+        await page.GetByLabel("Runbooks").FillAsync("disk/!");
         await ClickButtonAsync(page, "Add");
         await page.Locator("textarea[aria-invalid=true]").FillAsync("rb-disk-*");
         await page.GetByLabel("dev", new() { Exact = true }).CheckAsync();
