@@ -21,8 +21,12 @@ export function useChanges(): void {
       () => performance.now(),
       (run, ms) => void setTimeout(run, ms),
     )
-    const ask = ({ queryKey, queryHash }: Query) =>
-      pace.run(queryHash, () => void queries.invalidateQueries({ queryKey, exact: true }))
+    const refresh = async (query: Query) => {
+      // Invalidating does not restart a query's first request, whose response may predate the change.
+      if (query.state.data === undefined) await query.promise?.catch(() => undefined)
+      await queries.invalidateQueries({ queryKey: query.queryKey, exact: true })
+    }
+    const ask = (query: Query) => pace.run(query.queryHash, () => void refresh(query))
     const tell = (news: News) => {
       for (const query of queries.getQueryCache().findAll()) {
         if (!concerns(query.queryKey, news)) continue
