@@ -20,7 +20,7 @@ public sealed class ResourceCommandTests(DefaultInstallationFixture fixture)
           - {name: Two, critical: true, command: [touch, "{{inputs.b}}"]}
         """;
 
-    private static readonly string[] ComputedFields = ["version", "updated_at", "next", "anchor", "state"];
+    private static readonly string[] ComputedFields = ["outlook", "version", "updated_at", "next", "anchor", "state"];
 
     [Fact]
     public async Task HostEdit_NamedFields_KeepsTheRest()
