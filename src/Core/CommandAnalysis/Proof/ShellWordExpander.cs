@@ -11,7 +11,7 @@ internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredC
 
     private const string NumberMarker = "number";
 
-    // Stands for a number or a name inside a value, so that the value can be joined and split like constant text. No script can contain it.
+    // A placeholder for a number or a name inside a value, so that the value can be joined and split like constant text. No script can contain it.
     private const string PlainName = "\0";
 
     // The start given to a word that begins with a number or a name. It tells rules that the word is neither an option nor a path.

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Policy.Presets;
 /// <summary>A policy after a switch to a preset.</summary>
 /// <param name="Policy">The new policy, or null if <paramref name="Problem"/> is set.</param>
 /// <param name="Problem">Why the policy cannot be switched, and the fix.</param>
-/// <param name="Warnings">What changes besides the preset.</param>
+/// <param name="Warnings">Other effects of the switch.</param>
 public sealed record PresetSwitch(PolicyData? Policy, string? Problem, ImmutableArray<string> Warnings);
 
 /// <summary>Rewrites a policy so that it builds on a given preset and keeps everything that its authors added.</summary>
