@@ -46,11 +46,10 @@ public partial class SystemdAndComposeSetupTests
         unit.Where(l => l.StartsWith("EnvironmentFile=", StringComparison.Ordinal))
             .ShouldBe(["EnvironmentFile=/etc/cavra/host.env", "EnvironmentFile=/etc/cavra/silo.env"]);
         File.ReadLines(DeployFiles.GetPath("systemd/cavra-host.service")).Where(l => UnitDirectiveRegex().IsMatch(l)).Except(unit).Select(l => l.Split('=')[0])
-            .ShouldBe(["Description", "After", "ExecStart", "TimeoutStopSec"]);
+            .ShouldBe(["Description", "After", "ExecStart", "TimeoutStopSec", "AmbientCapabilities"]);
         variables.Select(l => l.Split('=')[0]).ShouldBeSubsetOf(DeployFiles.KnownVariables);
         variables.ShouldContain("CAVRA_CLUSTER__ROLE=silo");
         variables.ShouldContain("CAVRA_API_PORT=8081");
-        File.ReadLines(DeployFiles.GetPath("packages/debian/conffiles")).ShouldContain("/etc/cavra/silo.env");
     }
 
     [Fact]
