@@ -9,8 +9,12 @@ ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0.401-noble
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0.12-noble
 ARG NODE=docker.io/library/node:22.20.0-slim
 ARG KUBECTL=registry.k8s.io/kubectl:v1.34.3
+# Helm publishes no image of its own. Any image with /usr/bin/helm works here.
+ARG HELM=docker.io/alpine/helm:4.0.1
 
 FROM ${KUBECTL} AS kubectl
+
+FROM ${HELM} AS helm
 
 FROM ${NODE} AS console
 WORKDIR /source
@@ -51,9 +55,9 @@ WORKDIR /opt/cavra
 VOLUME /var/lib/cavra
 
 FROM base AS server
-# Silos fetch runbook sources from Git repositories.
+# Silos fetch runbook sources from Git repositories, and verify their signatures.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends git openssh-client \
+ && apt-get install -y --no-install-recommends git gpg openssh-client \
  && rm -rf /var/lib/apt/lists/*
 
 FROM server AS silo
@@ -76,9 +80,10 @@ ENTRYPOINT ["dotnet", "Cavra.Actors.ApiHost.dll"]
 FROM base AS sandbox
 # The sandbox, and the programs that steps need for hosts, playbooks, PostgreSQL and Kubernetes.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ansible-core bubblewrap git libseccomp2 openssh-client openssl postgresql-client rsync \
+ && apt-get install -y --no-install-recommends ansible-core bubblewrap git jq libseccomp2 openssh-client openssl postgresql-client rsync \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=kubectl /bin/kubectl /usr/local/bin/kubectl
+COPY --from=helm /usr/bin/helm /usr/local/bin/helm
 
 FROM sandbox AS engine
 COPY --from=build /published/host .

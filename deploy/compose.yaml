@@ -44,6 +44,7 @@ x-worker: &worker
   image: cavra-worker:0.1.0
   build: { context: .., dockerfile: deploy/Dockerfile, target: worker }
   # Steps are held by namespaces that the worker makes: seccomp must let it, and AppArmor's default for containers forbids the mounts.
+  # On Ubuntu, first load the AppArmor profiles on the host (docs/guides/kubernetes.md#worker-node-requirements).
   security_opt: ["no-new-privileges:true", "seccomp=seccomp/worker.json", "apparmor=unconfined", "systempaths=unconfined"]
   depends_on:
     api-1: { condition: service_healthy }

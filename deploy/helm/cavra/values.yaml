@@ -60,7 +60,7 @@ worker:
     limits: { memory: 4Gi }
   storage: { size: 10Gi, className: "" }
   settings: {}
-  #  CAVRA_WORKER__ENVIRONMENTS: staging,prod
+  #  CAVRA_WORKER__ENVIRONMENTS: dev,staging     # not prod: pods have no writable control group
   pod: {}
   volumes: []
   volumeMounts: []
