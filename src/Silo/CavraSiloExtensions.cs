@@ -165,6 +165,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Investigations);
         services.AddStore(s => s.FeatureFlags);
         services.AddStore(s => s.AdminTenant);
+        services.AddStore(s => s.NamedAdmins);
         services.AddStore(s => s.Sessions);
         services.AddStore(s => s.SessionOverviews);
         services.AddStore(s => s.ApprovalReader);

@@ -18,6 +18,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
     private DevelopmentTokenIssuer? _issuer;
     private WorkerCertificateAuthorityStore? _authorities;
     private CertificateFileMonitor? _certificateFiles;
+    private CertificateFileMonitor? _apiCertificateFiles;
     private DevFileRenewalTimer? _devFileRenewal;
     private DevFile? _devFile;
     private bool _isDisposed;
@@ -71,6 +72,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
             if (_devFileRenewal is not null) await _devFileRenewal.DisposeAsync();
             await _host.CloseAsync();
             _certificateFiles?.Dispose();
+            _apiCertificateFiles?.Dispose();
             _authorities?.Dispose();
             _issuer?.Dispose();
             await _host.DisposeAsync();
@@ -83,6 +85,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
         var issuer = _issuer = settings.IsDevelopment ? DevelopmentTokenIssuer.LoadOrCreate(settings.Data) : null;
         var authorities = _authorities = settings.WorkerPortTls is null ? new WorkerCertificateAuthorityStore(settings) : null;
         var certificateFiles = _certificateFiles = settings.WorkerPortTls?.LoadCertificates();
+        var apiCertificateFiles = _apiCertificateFiles = settings.Tls?.LoadCertificate();
         LoadedCertificate GetPortCertificate() => certificateFiles?.Current ?? authorities!.PortCertificate;
 
         var builder = host.CreateBuilder(ApiProgram.ServiceName);
@@ -91,6 +94,12 @@ internal sealed partial class ApiServer : IAsyncDisposable
         if (authorities is not null)
             builder.Services.AddSingleton(authorities).AddSingleton<Func<LoadedCertificate>>(() => authorities.PortCertificate);
         ApiStartup.ConfigureServices(builder, settings, GetPortCertificate);
+        if (apiCertificateFiles is not null)
+        {
+            builder.Services.AddSingleton(apiCertificateFiles);
+            builder.WebHost.ConfigureKestrel(kestrel => settings.Tls!.Listen(kestrel, apiCertificateFiles));
+        }
+
         ApiStartup.ConfigurePipeline(host.Build(builder), settings);
         if (authorities is not null) await authorities.LoadOrCreateAsync(host.Storage.Secrets.Values, TimeProvider.System);
         await host.Services.GetRequiredService<JwksKeyCache>().LoadInitialKeysAsync(CancellationToken.None);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Silo.Subjects;
@@ -46,12 +47,26 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>The tenant whose admins manage what all tenants share, or null for the installation's first tenant.</summary>
     public string? AdminTenant { get; init; }
 
+    /// <summary>The users who are admins of <see cref="AdminTenant"/>, whatever roles their tokens contain.</summary>
+    public ImmutableArray<string> NamedAdmins { get; init; } = [];
+
+    /// <summary>The preset to activate in <see cref="AdminTenant"/> while that tenant is new, or null.</summary>
+    public string? InitialPreset { get; init; }
+
+    /// <summary>The API's HTTPS listener, or null if the API serves only plain HTTP.</summary>
+    public ApiTlsListener? Tls { get; init; }
+
     /// <summary>The URL template for links to tickets, or null if none is configured.</summary>
     public string? TicketUrl { get; init; }
 
     /// <inheritdoc/>
     public override ImmutableArray<ListenerAddress> Listeners =>
-        [.. base.Listeners, new(new IPEndPoint(WorkerPortAddress, WorkerPortNumber), HostSettings.WorkerPortAddress, HostSettings.WorkerPortNumber)];
+    [
+        .. base.Listeners, new(new IPEndPoint(WorkerPortAddress, WorkerPortNumber), HostSettings.WorkerPortAddress, HostSettings.WorkerPortNumber),
+        .. Tls is null
+            ? []
+            : new ListenerAddress[] { new(new(Tls.Address ?? IPAddress.Any, Tls.Port), HostSettings.TlsAddress, HostSettings.TlsPort) },
+    ];
 
     /// <summary>The required <c>iss</c> claim of tokens.</summary>
     public string Issuer { get; init; } = DevelopmentTokenIssuer.DefaultIssuer;
@@ -145,6 +160,9 @@ internal sealed record ApiSettings : ServerSettings
             WorkerPortHostNames = WorkerTlsFiles.ReadAlternativeNames(configuration),
             AllowsWorkerEnrollment = HostSettings.AllowWorkerEnrollment.GetValue(configuration),
             AdminTenant = HostSettings.AdminTenant.GetText(configuration) ?? (server.IsDevelopment ? DevelopmentUsers.Tenant : null),
+            NamedAdmins = [.. ReadListSetting(configuration, HostSettings.NamedAdmins)],
+            InitialPreset = HostSettings.InitialPreset.GetText(configuration),
+            Tls = ApiTlsListener.FromConfiguration(configuration, currentDirectory),
             WorkerPortNumber = HostSettings.WorkerPortNumber.GetValue(configuration),
             Issuer = HostSettings.Issuer.GetText(configuration)!,
             Audiences = [.. HostSettings.Audience.GetText(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
@@ -172,7 +190,21 @@ internal sealed record ApiSettings : ServerSettings
             WorkerFailoverGrace = workers.FailoverGrace,
         };
         ValidateAuthentication(settings);
+        ValidateInstallation(settings);
         return settings;
+    }
+
+    private static void ValidateInstallation(ApiSettings settings)
+    {
+        if (settings.InitialPreset is { } preset && !PolicyPresetCatalog.Names.Contains(preset))
+            throw HostSettings.InitialPreset.CreateInvalidValueException(preset);
+        if (settings.AdminTenant is null && (settings.InitialPreset is not null || !settings.NamedAdmins.IsEmpty))
+            throw new SettingException(HostSettings.AdminTenant.VariableName, "is missing: CAVRA_ADMINS and CAVRA_INITIAL_PRESET apply to that tenant");
+        if (settings is { Tls: { } tls, IsDevelopment: true, AllowRemoteDevelopmentTokens: false }
+            && !IPAddress.IsLoopback(tls.Address ?? IPAddress.Any))
+            throw new SettingException(
+                HostSettings.TlsAddress.VariableName,
+                $"must be a loopback address while the server uses development tokens. Set {ServerSettingTable.Jwks.VariableName} to your identity provider's keys");
     }
 
     private static void ValidateAuthentication(ApiSettings settings)

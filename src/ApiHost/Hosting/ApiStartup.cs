@@ -19,6 +19,7 @@ internal static class ApiStartup
         builder.Services.AddSingleton(ConsoleAssetStore.Load(ConsoleAssetStore.DefaultFolder));
         builder.Services.AddConsoleSignIn(settings);
         builder.Services.AddApiFeatures();
+        builder.Services.AddHostedService<InitialPresetStartupService>();
         builder.Services.AddSingleton<SharedKeyRefreshService>();
         builder.Services.AddHostedService(s => s.GetRequiredService<SharedKeyRefreshService>());
     }
@@ -29,6 +30,7 @@ internal static class ApiStartup
         app.UseConsoleSignIn();
         app.UseForwardedRequests(settings);
         app.UseMiddleware<ProblemDetailsMiddleware>();
+        if (settings.Tls is not null) app.Use(ApiTlsListener.HideMetricsAsync);
         app.UseMiddleware<ManualMiddleware>(ManualMiddleware.DefaultFolder);
         app.UseMiddleware<WebConsoleMiddleware>();
         app.UseWebSockets();

@@ -12,12 +12,21 @@ internal static class HostSettings
         "Address on which the server listens for worker connections.");
     public static readonly Setting<int> WorkerPortNumber = Setting.DefineInteger("AGENT_PORT", 8443, 0, 65535,
         "Port for workers (mTLS). Use 0 to pick a free port.");
+    public static readonly Setting TlsCertificate = new("API_TLS:CERT", "", "a path",
+        "Certificate chain (PEM) with which the server also serves HTTPS. Renewed files apply without a restart.");
+    public static readonly Setting TlsKey = new("API_TLS:KEY", "", "a path", "Private key (PEM) of that certificate.");
+    public static readonly Setting TlsAddress = new("API_TLS:ADDRESS", "", "an IP address", "Address for HTTPS. Default: all addresses.");
+    public static readonly Setting<int> TlsPort = Setting.DefineInteger("API_TLS:PORT", 443, 0, 65535, "Port for HTTPS.");
     public static readonly Setting<bool> AllowRemoteDevelopmentTokens = Setting.DefineBoolean("API:DEVELOPMENT_ISSUER_ANYWHERE",
         "Allows a server that uses development tokens to listen on non-loopback addresses, for example in a container.");
     public static readonly Setting<bool> AllowWorkerEnrollment = Setting.DefineBoolean("API:WORKER_ENROLLMENT",
         "Allows admins to enroll workers for their tenant in the console or through the API. Always allowed with the development identity provider.");
     public static readonly Setting AdminTenant = new("ADMIN_TENANT", "", "a tenant",
         "Tenant whose admins can change what all tenants share, such as global feature flags and shared workers. If unset, it is the installation's first tenant, or `demo` with development tokens.");
+    public static readonly Setting NamedAdmins = new("ADMINS", "", "comma-separated email addresses, user names or subjects",
+        "Users with the admin, operator and approver roles in CAVRA_ADMIN_TENANT (docs/guides/install.md).");
+    public static readonly Setting InitialPreset = new("INITIAL_PRESET", "", "team or strict",
+        "Policy preset to activate in CAVRA_ADMIN_TENANT while that tenant is new.");
     public static readonly Setting TicketUrl = new("CONSOLE:TICKET_URL", "", "HTTP or HTTPS URL that contains {ticket}",
         "URL of a ticket in your ticket system, such as https://example.atlassian.net/browse/{ticket}. The console links each run to its ticket.");
     public static readonly Setting<int> LocalWorkerCount = Setting.DefineInteger("WORKERS", 1, 0, 64, "Number of workers that `cavra up` starts.");

@@ -190,6 +190,8 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     public IAdminTenantStore AdminTenant => new AdminTenantStore(Database);
 
+    public NamedAdminStore NamedAdmins => new(Database);
+
     /// <summary>Tracks the format level that each server and worker supports.</summary>
     public FormatLevelStore FormatLevels { get; }
 

@@ -38,6 +38,7 @@ internal static class AccessControlExtensions
             settings.Jwks ?? settings.Data.JwksFile, s.GetRequiredService<IHttpClientFactory>().CreateClient(nameof(JwksKeyCache)),
             GetWallClock(s), s.GetRequiredService<ILogger<JwksKeyCache>>()))
         .AddSingleton(s => new TokenClaimsValidator(settings.Issuer, settings.Audiences, settings.Claims, GetWallClock(s), settings.AiAgentClientIds))
+        .AddSingleton<NamedAdminResolver>()
         .AddSingleton<JwtVerifier>()
         .AddSingleton<AccountTokenValidator>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<TokenValidator>(s, GetWallClock(s)));

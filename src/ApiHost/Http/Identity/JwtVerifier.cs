@@ -7,7 +7,7 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// Verifies JWTs. A token must be signed with ES256 or RS256 by a key that the issuer publishes, and must not have duplicate JSON
 /// properties. Encrypted tokens are not supported, and keys that a token embeds or links to are ignored.
 /// </summary>
-internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims)
+internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims, NamedAdminResolver? admins = null)
 {
     /// <summary>
     /// The maximum token length, which is enough for a user in a few hundred groups. All headers of a request share a 64 KiB limit.
@@ -42,7 +42,10 @@ internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims
         var result = await Handler.ValidateTokenAsync(token, claims.CreateValidationParameters(key));
         if (result.Exception is SecurityTokenInvalidSignatureException) return CreateRejection("signature", "is invalid");
         using var payload = ParseJwtSegment(token.EncodedPayload);
-        return claims.ValidateClaims(payload.RootElement, result);
+        var verdict = claims.ValidateClaims(payload.RootElement, result);
+        return admins is null || verdict.Actor is null
+            ? verdict
+            : verdict with { Actor = await admins.AddRolesAsync(verdict.Actor, payload.RootElement, cancellationToken) };
     }
 
     // Reject duplicate properties. The JWT library uses the last duplicate, but another parser of the same token might use the first.
