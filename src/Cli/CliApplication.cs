@@ -29,6 +29,7 @@ using Cavra.Actors.Cli.Retention;
 using Cavra.Actors.Cli.Runbooks;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Schedules;
+using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Cli.Sources;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tokens;
@@ -55,6 +56,7 @@ internal static class CliApplication
         ("approvals", context => ApprovalListCommand.Create(context, "approvals")),
         ("approval", ApprovalCommands.Create),
         ("worker", WorkerCommands.Create),
+        ("setup", SetupCommand.Create),
         ("runbook", RunbookCommands.Create),
         ("policy", PolicyCommands.Create),
         ("credential", CredentialCommands.Create),

@@ -13,7 +13,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
         ("Core commands", ["do", "run", "runbook", "approvals", "approve", "reject", "investigate"]),
         ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "notification", "hook", "source", "mcp"]),
-        ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass"]),
+        ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass", "setup"]),
         ("Audit commands", ["evidence", "retention", "assurance", "verify", "gameday"]),
         ("Local instance commands", ["up", "down", "reset", "cluster", "demo", "dev"]),
         ("Additional commands", ["approval", "investigation", "console", "completion", "version", "saas"]),
@@ -23,7 +23,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
     internal static readonly string[] ListedCommands =
     [
         "do", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification", "hook",
-        "source", "host", "kube", "credential", "worker", "policy", "evidence", "up",
+        "source", "host", "kube", "credential", "worker", "policy", "evidence", "up", "setup",
     ];
 
     /// <summary>Help must work even when required arguments are missing.</summary>

@@ -1,0 +1,203 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.Cli.Setup;
+
+/// <summary>Reads the files in <c>/etc/cavra</c> and merges the answers into them. Nothing is written before a save method is called.</summary>
+internal sealed class ServerConfigurationFiles
+{
+    private const UnixFileMode SecretMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+    private const UnixFileMode PublicMode = SecretMode | UnixFileMode.OtherRead;
+    private const UnixFileMode FolderMode = PublicMode | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+    private readonly string _folder;
+    private readonly Func<string, Task> _shareWithServer;
+    private readonly JsonObject _settings;
+
+    /// <param name="shareWithServer">Gives a file to the server's group.</param>
+    internal ServerConfigurationFiles(string folder, Func<string, Task> shareWithServer)
+    {
+        (_folder, _shareWithServer) = (folder, shareWithServer);
+        Host = new(Read("host.env") ?? "");
+        State = new(Read("setup.state") ?? "# What `cavra setup` last chose. It keeps the settings in host.env that differ from these.\n");
+        _settings = ParseSettings(Read("settings.json") ?? "{}");
+        if (Host["CAVRA_ISSUER"] == "https://login.example" && Host["CAVRA_JWKS"] == "https://login.example/keys")
+        {
+            // These are the placeholders of the package's template.
+            Host["CAVRA_ISSUER"] = Host["CAVRA_JWKS"] = null;
+            if (Host["CAVRA_CONSOLE__CLIENT_ID"] == "cavra-console") Host["CAVRA_CONSOLE__CLIENT_ID"] = null;
+            if (Host["CAVRA_CLI__CLIENT_ID"] == "cavra-cli") Host["CAVRA_CLI__CLIENT_ID"] = null;
+            if (Host["CAVRA_PUBLIC_URL"] == "https://cavra.example") Host["CAVRA_PUBLIC_URL"] = Host["CAVRA_API__TRUSTED_PROXIES"] = null;
+            if (Host["CAVRA_AGENT_TLS__NAMES"] == "cavra.example") Host["CAVRA_AGENT_TLS__NAMES"] = null;
+        }
+
+        IsManual = State["PROVIDER"] is null && (Host["CAVRA_ISSUER"] ?? Database) is not null;
+    }
+
+    /// <summary>The server's settings in <c>host.env</c>.</summary>
+    internal EnvironmentFile Host { get; }
+
+    /// <summary>The progress of setup, and the settings that it derived from the answers.</summary>
+    internal EnvironmentFile State { get; }
+
+    /// <summary>Whether someone configured this server without setup.</summary>
+    internal bool IsManual { get; }
+
+    internal string? Database =>
+        Host["CAVRA_DATABASE"] ?? (_settings["Database"]?.ToString() is { Length: > 0 } connectionString ? connectionString : null);
+
+    internal string? Tenant => Host["CAVRA_ADMIN_TENANT"] ?? Host["CAVRA_CLAIMS__DEFAULT_TENANT"];
+
+    internal string CertificatePath => GetPath("tls/server.pem");
+
+    /// <summary>The file with the private CAs that clients need for the server and the identity provider.</summary>
+    internal string ClientCaPath => GetPath("tls/ca.crt");
+
+    internal string GetPath(string name) => Path.Combine(_folder, name);
+
+    /// <summary>Returns the contents of a file, or null if it does not exist. A relative path starts in the settings folder.</summary>
+    internal string? Read(string? name) => name is not null && File.Exists(GetPath(name)) ? File.ReadAllText(GetPath(name)) : null;
+
+    /// <summary>Returns a digest of the files that the server reads only when it starts.</summary>
+    internal string ComputeDigest() =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(Read("host.env") + Read("settings.json") + Read("tls/issuer-ca.crt"))));
+
+    internal Task SaveStateAsync() => WriteAsync("setup.state", State.ToString(), SecretMode);
+
+    internal async Task SaveDatabaseAsync(string connectionString)
+    {
+        if (connectionString == Database) return;
+        _settings["Database"] = connectionString;
+        await WriteAsync("settings.json", _settings.ToJsonString(new() { WriteIndented = true }) + "\n", SecretMode);
+        Host["CAVRA_DATABASE"] = null;
+    }
+
+    /// <summary>Marks the installation as managed by setup, so that an interrupted run is not mistaken for a manual installation.</summary>
+    internal Task BeginAsync(SetupAnswers answers)
+    {
+        // Treat every sign-in setting of a manual installation as hand-made, including those that it leaves unset.
+        if (IsManual && Host["CAVRA_ISSUER"] is not null)
+            foreach (var (name, value) in DeriveSettings(answers)) State[name] = value ?? "unset";
+        State["PROVIDER"] = answers.Provider.Kind;
+        State["LOCAL_WORKER"] = answers.HasLocalWorker ? null : "no";
+        State["ENVIRONMENTS"] = answers.Environments;
+        return SaveStateAsync();
+    }
+
+    /// <summary>Writes the certificates and secrets, and then the settings that refer to them.</summary>
+    /// <returns>The names of the hand-made settings that were kept.</returns>
+    internal async Task<List<string>> SaveAnswersAsync(SetupAnswers answers)
+    {
+        var provider = answers.Provider;
+        var isNewIssuer = Host["CAVRA_ISSUER"] != provider.Issuer;
+        if (isNewIssuer) Host["CAVRA_ISSUER_CA"] = Host["CAVRA_CONSOLE__CLIENT_SECRET_FILE"] = Host["CAVRA_CLI__PUBLIC_SECRET"] = null;
+        await SaveReferencedFilesAsync(answers);
+        var kept = new List<string>();
+        foreach (var (name, value) in DeriveSettings(answers))
+        {
+            if (isNewIssuer || Host[name] == State[name] || Host[name] == value)
+            {
+                Host[name] = State[name] = value;
+            }
+            else if (Host[name] is not null)
+            {
+                kept.Add(name);
+            }
+        }
+
+        Host["CAVRA_DATA"] ??= "/var/lib/cavra-host";
+        Host["CAVRA_PUBLIC_URL"] = answers.Address;
+        Host["CAVRA_API_TLS__PORT"] = answers.Url.Port.ToString(CultureInfo.InvariantCulture);
+        Host["CAVRA_AGENT_ADDRESS"] ??= "0.0.0.0";
+        // Keep earlier names, because enrolled workers still connect to them.
+        var names = (Host["CAVRA_AGENT_TLS__NAMES"] ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
+        Host["CAVRA_AGENT_TLS__NAMES"] = string.Join(',', names.Prepend(answers.Url.IdnHost).Distinct(StringComparer.Ordinal));
+        Host["CAVRA_ISSUER"] = provider.Issuer;
+        Host["CAVRA_CONSOLE__CLIENT_ID"] = answers.ClientId;
+        Host["CAVRA_CLI__CLIENT_ID"] = answers.CliClientId;
+        Host["CAVRA_CLI__PUBLIC_SECRET"] = answers.CliSecret ?? Host["CAVRA_CLI__PUBLIC_SECRET"];
+        Host["CAVRA_ADMIN_TENANT"] = answers.Tenant;
+        Host["CAVRA_ADMINS"] = string.Join(',', answers.Admins);
+        Host["CAVRA_INITIAL_PRESET"] = answers.Preset;
+        var path = GetPath("host.env");
+        await WriteAsync("host.env", Host.ToString(), File.Exists(path) ? File.GetUnixFileMode(path) : SecretMode);
+        await SaveStateAsync();
+        return kept;
+    }
+
+    private static Dictionary<string, string?> DeriveSettings(SetupAnswers answers)
+    {
+        var derived = answers.Provider.GetSettings(answers.ClientId, answers.CliClientId);
+        derived["CAVRA_JWKS"] = answers.Provider.JwksUrl;
+        // No provider sends this claim unasked, so all users land in the tenant that has the workers and the policy.
+        derived["CAVRA_CLAIMS__TENANT"] = "cavra_tenant";
+        derived["CAVRA_CLAIMS__DEFAULT_TENANT"] = answers.Tenant;
+        return derived;
+    }
+
+    private async Task SaveReferencedFilesAsync(SetupAnswers answers)
+    {
+        Directory.CreateDirectory(GetPath("tls"));
+        File.SetUnixFileMode(GetPath("tls"), FolderMode);
+        if (answers.CertificatePem != ReadCertificateBundle())
+        {
+            await WriteAsync(CertificatePath, answers.CertificatePem, SecretMode);
+            Host["CAVRA_API_TLS__CERT"] = Host["CAVRA_API_TLS__KEY"] = null;
+        }
+
+        Host["CAVRA_API_TLS__CERT"] ??= CertificatePath;
+        Host["CAVRA_API_TLS__KEY"] ??= CertificatePath;
+        if (answers.Provider.CaPem is { } ca && ca != Read(Host["CAVRA_ISSUER_CA"]))
+        {
+            await WriteAsync("tls/issuer-ca.crt", ca, PublicMode);
+            Host["CAVRA_ISSUER_CA"] = GetPath("tls/issuer-ca.crt");
+        }
+
+        var clientCas = ServerCertificateBundle.ExportRoots(answers.CertificatePem) + answers.Provider.CaPem;
+        if (clientCas.Length > 0) await WriteAsync(ClientCaPath, clientCas, PublicMode);
+        else File.Delete(ClientCaPath);
+        if (answers.ClientSecret is { } secret)
+        {
+            await WriteAsync("console-secret", secret, SecretMode);
+            Host["CAVRA_CONSOLE__CLIENT_SECRET_FILE"] = GetPath("console-secret");
+        }
+    }
+
+    /// <summary>Returns the current certificate chain and key, or null if there are none.</summary>
+    internal string? ReadCertificateBundle()
+    {
+        var (certificate, key) = (Host["CAVRA_API_TLS__CERT"] ?? CertificatePath, Host["CAVRA_API_TLS__KEY"] ?? CertificatePath);
+        return Read(certificate) is { } chain ? chain + (key == certificate ? "" : "\n" + Read(key)) : null;
+    }
+
+    private JsonObject ParseSettings(string text)
+    {
+        try
+        {
+            var options = new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+            return JsonNode.Parse(text, new() { PropertyNameCaseInsensitive = true }, options) as JsonObject ?? throw new JsonException();
+        }
+        catch (JsonException e)
+        {
+            throw new CliFailureException($"{GetPath("settings.json")}:{e.LineNumber + 1 ?? 1} is not a valid JSON object. Correct it first.", ExitCodes.Usage);
+        }
+    }
+
+    // The file gets its final name only after it is on disk with its owner and mode, so the server never reads half of a change.
+    private async Task WriteAsync(string name, string content, UnixFileMode mode)
+    {
+        var path = GetPath(name);
+        var temporary = path + ".setup";
+        File.Delete(temporary);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            Options = FileOptions.WriteThrough,
+        };
+        await using (var writer = new StreamWriter(temporary, options)) await writer.WriteAsync(content);
+        await _shareWithServer(temporary);
+        File.SetUnixFileMode(temporary, mode);
+        File.Move(temporary, path, overwrite: true);
+    }
+}

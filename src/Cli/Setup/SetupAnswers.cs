@@ -1,0 +1,38 @@
+namespace Cavra.Actors.Cli.Setup;
+
+/// <summary>The validated answers. This is not a record, so that printing it cannot reveal its secrets.</summary>
+internal sealed class SetupAnswers
+{
+    /// <summary>The HTTPS URL at which users reach the server.</summary>
+    internal required Uri Url { get; init; }
+
+    /// <summary>The certificate chain, followed by the private key.</summary>
+    internal required string CertificatePem { get; init; }
+
+    internal required IdentityProviderProfile Provider { get; init; }
+
+    internal required string ClientId { get; init; }
+
+    internal required string CliClientId { get; init; }
+
+    internal required string[] Admins { get; init; }
+
+    internal required string Tenant { get; init; }
+
+    internal required string Preset { get; init; }
+
+    internal required string Environments { get; init; }
+
+    internal string? ClientSecret { get; init; }
+
+    internal string? CliSecret { get; init; }
+
+    /// <summary>The connection string of an existing database, or null to keep the current one or create one.</summary>
+    internal string? Database { get; init; }
+
+    internal bool HasLocalWorker { get; init; }
+
+    internal string? RemoteWorker { get; init; }
+
+    internal string Address => Url.GetLeftPart(UriPartial.Authority);
+}

@@ -1,0 +1,46 @@
+using System.CommandLine;
+
+namespace Cavra.Actors.Cli.Setup;
+
+/// <summary>Implements <c>cavra setup</c>, which turns the installed Debian package into a running server.</summary>
+internal static class SetupCommand
+{
+    private const string SettingsFolder = "/etc/cavra";
+
+    internal static Command Create(CliContext context)
+    {
+        var options = new SetupOptions();
+        var command = new Command(
+            "setup",
+            "Set up this machine as a server\n"
+                + "Run it with sudo after installing the Debian package. It asks for what the options omit, and is safe to run again.");
+        foreach (var option in options.All) command.Add(option);
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction((parsed, _) => ExecuteAsync(context, options, parsed));
+        return command;
+    }
+
+    private static async Task<int> ExecuteAsync(CliContext context, SetupOptions options, ParseResult parsed)
+    {
+        if (!OperatingSystem.IsLinux() || !Directory.Exists(SettingsFolder) || !Directory.Exists("/run/systemd/system"))
+            throw new CliFailureException($"setup requires the Debian package and systemd. To try Cavra without them, run `{context.CommandName} up`.");
+        if (!Environment.IsPrivilegedProcess) throw new CliFailureException("setup requires root. Run `sudo cavra setup`.", ExitCodes.Usage);
+        await using var exclusive = AcquireLock();
+        var files = new ServerConfigurationFiles(SettingsFolder, path => context.RunOrFailAsync(["chgrp", "cavra", path]));
+        var answers = await new SetupQuestionnaire(context, options, parsed, files).AskAsync();
+        return await new SetupInstaller(context, files, answers).InstallAsync(parsed.GetValue(options.InstallPostgres), !parsed.GetValue(options.NoLogin));
+    }
+
+    // `FileShare.None` takes an exclusive flock, which the kernel releases if the process dies.
+    private static FileStream AcquireLock()
+    {
+        try
+        {
+            return new FileStream("/run/cavra-setup.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException)
+        {
+            throw new CliFailureException("another `cavra setup` is running. Wait for it to finish.");
+        }
+    }
+}

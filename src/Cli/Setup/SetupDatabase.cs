@@ -1,0 +1,153 @@
+using System.Data.Common;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Setup;
+
+/// <summary>Checks an existing database, or creates one on this machine's PostgreSQL.</summary>
+internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles files)
+{
+    /// <summary>The state while the role and the database may exist only in part.</summary>
+    internal const string Creating = "creating";
+
+    private const int MinVersion = 150000;
+    private static readonly string[] Psql = ["psql", "-XAtqw", "-v", "ON_ERROR_STOP=1"];
+    private static readonly string[] LocalPsql = ["runuser", "-u", "postgres", "--", .. Psql];
+
+    private bool NeedsCreation => files.Database is null || files.State["DATABASE"] == Creating;
+
+    /// <summary>Fails if the database cannot be used. Its only changes are to install PostgreSQL, if allowed, and to start it.</summary>
+    internal async Task CheckAsync(string? existing, bool canInstall)
+    {
+        if (existing is not null)
+        {
+            await CheckExistingAsync(existing);
+            return;
+        }
+
+        if (!NeedsCreation) return;
+        if ((await context.RunAsync(LocalPsql, "SELECT 1")).Code != 0) await StartPostgresAsync(canInstall);
+        CheckVersion(await context.RunOrFailAsync(LocalPsql, "SHOW server_version_num"));
+        const string ConflictSql = "SELECT 1 FROM pg_database WHERE datname = 'cavra' UNION SELECT 1 FROM pg_roles WHERE rolname = 'cavra_owner'";
+        if (files.State["DATABASE"] != Creating && (await context.RunOrFailAsync(LocalPsql, ConflictSql)).Length > 0)
+            throw new CliFailureException(
+                "PostgreSQL already has the database cavra or the role cavra_owner. To use them, pass their connection string with --database-file.",
+                ExitCodes.Usage);
+    }
+
+    internal async Task SaveAsync(string? existing)
+    {
+        if (existing is not null)
+        {
+            files.State["DATABASE"] = null;
+            await files.SaveStateAsync();
+            await files.SaveDatabaseAsync(existing);
+            return;
+        }
+
+        if (!NeedsCreation) return;
+        context.Report("Creating the database cavra");
+        files.State["DATABASE"] = Creating;
+        await files.SaveStateAsync();
+        var password = RandomNumberGenerator.GetHexString(48, lowercase: true);
+        await context.RunOrFailAsync(LocalPsql, $"""
+            SELECT 'CREATE ROLE cavra_owner' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'cavra_owner') \gexec
+            ALTER ROLE cavra_owner LOGIN CREATEROLE PASSWORD '{ComputeScramVerifier(password)}';
+            SELECT 'CREATE DATABASE cavra OWNER cavra_owner TEMPLATE template0 ENCODING UTF8 LOCALE "C.UTF-8"'
+            WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'cavra') \gexec
+            """);
+        var port = await context.RunOrFailAsync(LocalPsql, "SHOW port");
+        await files.SaveDatabaseAsync($"Host=127.0.0.1;Port={port};Database=cavra;Username=cavra_owner;Password={password}");
+        files.State["DATABASE"] = null;
+        await files.SaveStateAsync();
+    }
+
+    // Send a verifier (RFC 5803) instead of the password, because PostgreSQL may log the statement.
+    private static string ComputeScramVerifier(string password)
+    {
+        var salt = RandomNumberGenerator.GetBytes(16);
+        var salted = Rfc2898DeriveBytes.Pbkdf2(password, salt, 4096, HashAlgorithmName.SHA256, 32);
+        var storedKey = Convert.ToBase64String(SHA256.HashData(HMACSHA256.HashData(salted, "Client Key"u8)));
+        return $"SCRAM-SHA-256$4096:{Convert.ToBase64String(salt)}${storedKey}:{Convert.ToBase64String(HMACSHA256.HashData(salted, "Server Key"u8))}";
+    }
+
+    private static void CheckVersion(string number)
+    {
+        if (int.TryParse(number, CultureInfo.InvariantCulture, out var version) && version < MinVersion)
+            throw new CliFailureException($"PostgreSQL {version / 10000} is too old. Cavra needs {MinVersion / 10000} or later.", ExitCodes.Usage);
+    }
+
+    private static DbConnectionStringBuilder Parse(string connectionString)
+    {
+        var error = new CliFailureException(
+            "the connection string must have the form Host=db.example.com;Database=cavra;Username=cavra_owner;Password=...", ExitCodes.Usage);
+        try
+        {
+            var parts = new DbConnectionStringBuilder { ConnectionString = connectionString };
+            return parts.ContainsKey("Host") || parts.ContainsKey("Server") ? parts : throw error;
+        }
+        catch (ArgumentException)
+        {
+            throw error;
+        }
+    }
+
+    private async Task StartPostgresAsync(bool canInstall)
+    {
+        if (!File.Exists("/usr/bin/pg_ctlcluster") || (await context.RunAsync(["pg_lsclusters", "--no-header"])).Output.Length == 0)
+        {
+            if (!canInstall && !(TerminalPrompt.IsAvailable(context)
+                && await TerminalPrompt.ConfirmAsync(context, "PostgreSQL is not installed. Install it?", context.CancellationToken)))
+                throw new CliFailureException("PostgreSQL is not installed. Add --install-postgresql, or use a database with --database-file.", ExitCodes.Usage);
+            context.Report("Installing PostgreSQL");
+            await context.RunOrFailAsync(["apt-get", "install", "-y", "postgresql"], variables: new() { ["DEBIAN_FRONTEND"] = "noninteractive" });
+        }
+
+        await context.RunOrFailAsync(["systemctl", "start", "postgresql"]);
+    }
+
+    private async Task CheckExistingAsync(string connectionString)
+    {
+        var parts = Parse(connectionString);
+        string? Get(params string[] keys) => keys.Select(key => parts.TryGetValue(key, out var value) ? value as string : null).FirstOrDefault(v => v is not null);
+        var hosts = (Get("Host", "Server") ?? "").Split(',', StringSplitOptions.TrimEntries)
+            .Select(host => host.Split(':') is [var name, var port] ? (Name: name, Port: port) : (Name: host, Port: Get("Port") ?? "5432")).ToList();
+        // Other ways to authenticate depend on the server's own user and files, so only the server can try them.
+        if (Get("Password", "PSW", "PWD") is { } password && Get("SSL Certificate", "SslCertificate") is null)
+        {
+            var (code, output, error) = await context.RunAsync(Psql, "SHOW server_version_num", new()
+            {
+                ["PGHOST"] = string.Join(',', hosts.Select(h => h.Name)),
+                ["PGPORT"] = string.Join(',', hosts.Select(h => h.Port)),
+                ["PGDATABASE"] = Get("Database", "DB"),
+                ["PGUSER"] = Get("Username", "User Name", "User Id", "UserId", "UID"),
+                ["PGPASSWORD"] = password,
+                ["PGSSLMODE"] = Get("SSL Mode", "SslMode")?.ToUpperInvariant() is "REQUIRE" or "VERIFYCA" or "VERIFYFULL" ? "require" : "prefer",
+                ["PGCONNECT_TIMEOUT"] = "10",
+            });
+            if (code == 2) throw new CliFailureException($"cannot connect to the database: {error}");
+            CheckVersion(output);
+            if (code == 0) return;
+        }
+
+        foreach (var (name, port) in hosts)
+            if (name.StartsWith('/') || await CanConnectAsync(name, port)) return;
+        throw new CliFailureException($"cannot connect to the database at {hosts[0].Name}:{hosts[0].Port}. Check the connection string's Host and Port.");
+    }
+
+    private async Task<bool> CanConnectAsync(string host, string port)
+    {
+        using var client = new TcpClient();
+        try
+        {
+            await client.ConnectAsync(host, ushort.Parse(port, CultureInfo.InvariantCulture), context.CancellationToken).AsTask()
+                .WaitAsync(TimeSpan.FromSeconds(10), context.CancellationToken);
+            return true;
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException or FormatException or OverflowException or ArgumentException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,200 @@
+using System.Net;
+using System.Net.Sockets;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Login;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Setup;
+
+/// <summary>Applies the answers to this machine. Each step skips what is already done, so running it again resumes an interrupted run.</summary>
+internal sealed class SetupInstaller(CliContext context, ServerConfigurationFiles files, SetupAnswers answers)
+{
+    internal const string LocalWorkerName = "local-1";
+
+    private const string ServerUnit = "cavra-host";
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
+
+    private Uri LocalUrl => new UriBuilder(
+        Uri.UriSchemeHttp, files.Host["CAVRA_API_ADDRESS"] is null or "0.0.0.0" or "::" ? "127.0.0.1" : files.Host["CAVRA_API_ADDRESS"],
+        int.Parse(files.Host["CAVRA_API_PORT"] ?? "8080", CultureInfo.InvariantCulture)).Uri;
+
+    private string[] CaArguments => File.Exists(files.ClientCaPath) ? ["--ca-file", files.ClientCaPath] : [];
+
+    internal async Task<int> InstallAsync(bool canInstallPostgres, bool shouldLogIn)
+    {
+        CheckPortIsFree();
+        var database = new SetupDatabase(context, files);
+        await database.CheckAsync(answers.Database, canInstallPostgres);
+
+        await files.BeginAsync(answers);
+        await database.SaveAsync(answers.Database);
+        foreach (var name in await files.SaveAnswersAsync(answers)) context.Report($"Keeping your value of {name} in {files.GetPath("host.env")}");
+        await StartServerAsync();
+        if (answers.HasLocalWorker) await AddLocalWorkerAsync();
+        PrintSummary();
+
+        var token = shouldLogIn ? await LogInAsync() : null;
+        if (token is not null) await WarnAboutRolesAndPresetAsync(token);
+        Dictionary<string, string?> variables = token is null ? [] : new() { ["CAVRA_API"] = ServerUrlParser.Format(LocalUrl), ["CAVRA_TOKEN"] = token };
+        context.Report("");
+        var hasPassed = await CliApplication.RunAsync(["doctor"], CreateContext(variables) with { Out = context.Error }) == ExitCodes.Ok;
+        if (answers.RemoteWorker is { } worker) await PrintJoinTokenAsync(worker);
+        // A server that still waits for its first worker cannot pass every check.
+        return (!shouldLogIn || token is not null) && (hasPassed || !answers.HasLocalWorker) ? ExitCodes.Ok : ExitCodes.Failed;
+    }
+
+    private void CheckPortIsFree()
+    {
+        if (files.Host["CAVRA_API_TLS__PORT"] == answers.Url.Port.ToString(CultureInfo.InvariantCulture)) return;
+        try
+        {
+            using var listener = new TcpListener(IPAddress.Any, answers.Url.Port);
+            listener.Start();
+        }
+        catch (SocketException e)
+        {
+            throw new CliFailureException(
+                $"cannot listen on port {answers.Url.Port}: {e.Message}. Stop the program that uses it, or pass another --port.", ExitCodes.Usage);
+        }
+    }
+
+    private async Task StartServerAsync()
+    {
+        // A restart disconnects users, so do it only for settings that the running server has not read.
+        var digest = files.ComputeDigest();
+        context.Report("Starting the server");
+        await context.RunOrFailAsync(["systemctl", "enable", ServerUnit]);
+        await context.RunOrFailAsync(["systemctl", files.State["STARTED_WITH"] == digest ? "start" : "restart", ServerUnit]);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
+        var (started, restarts) = (context.Time.GetTimestamp(), await CountRestartsAsync());
+        while (!await IsReadyAsync(http))
+        {
+            if (context.Time.GetElapsedTime(started) > StartTimeout || await CountRestartsAsync() > restarts + 1)
+            {
+                var log = await context.RunAsync(["journalctl", "-u", ServerUnit, "-n", "12", "-o", "cat", "--no-pager"]);
+                throw new CliFailureException($"the server did not start. Fix the cause, then run `sudo cavra setup` again.\n{log.Output}");
+            }
+
+            await context.Delay(TimeSpan.FromMilliseconds(500), context.CancellationToken);
+        }
+
+        files.State["STARTED_WITH"] = digest;
+        await files.SaveStateAsync();
+    }
+
+    private async Task<int> CountRestartsAsync() => int.TryParse(
+        (await context.RunAsync(["systemctl", "show", "--value", "-p", "NRestarts", ServerUnit])).Output, CultureInfo.InvariantCulture, out var count)
+        ? count
+        : 0;
+
+    private async Task<bool> IsReadyAsync(HttpClient http)
+    {
+        try
+        {
+            using var response = await http.GetAsync(new Uri(LocalUrl, "/readyz"), context.CancellationToken);
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !context.CancellationToken.IsCancellationRequested))
+        {
+            return false;
+        }
+    }
+
+    private async Task AddLocalWorkerAsync()
+    {
+        if (File.Exists(files.GetPath($"workers/{LocalWorkerName}/worker.crt")))
+        {
+            await context.RunOrFailAsync(["systemctl", "enable", "--now", "cavra-worker@" + LocalWorkerName]);
+            return;
+        }
+
+        context.Report($"Adding the worker {LocalWorkerName}");
+        var token = await CreateJoinTokenAsync(LocalWorkerName);
+        var joinContext = CreateContext([]) with
+        {
+            Out = context.Error,
+            In = new StringReader(token),
+            OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(token)),
+            HasPipedInput = () => true,
+        };
+        if (await CliApplication.RunAsync(["worker", "join"], joinContext) != ExitCodes.Ok)
+            throw new CliFailureException("the server is running, but its worker could not join. Fix the cause, then run `sudo cavra setup` again.");
+    }
+
+    private async Task<string> CreateJoinTokenAsync(string name)
+    {
+        await using var output = new StringWriter();
+        await using var error = new StringWriter();
+        string[] policy = answers.Preset == "team" ? ["--policy", "team"] : [];
+        var code = await CliApplication.RunAsync(
+            ["worker", "token", name, "--env", answers.Environments, "--tenant", answers.Tenant, .. policy],
+            CreateContext(new() { ["CAVRA_DATA"] = files.Host["CAVRA_DATA"] }) with { Out = output, Error = error, IsTerminal = false });
+        return code == ExitCodes.Ok ? output.ToString().Trim() : throw new CliFailureException($"cannot create a join token for {name}:\n{error}");
+    }
+
+    private async Task PrintJoinTokenAsync(string name)
+    {
+        var token = await CreateJoinTokenAsync(name);
+        context.Report("");
+        context.Report($"To add the worker {name}, install the package on its machine, run `sudo cavra worker join` and paste this token:");
+        await context.Out.WriteLineAsync(token);
+    }
+
+    private void PrintSummary()
+    {
+        context.Report("");
+        context.Report($"Cavra is running at {answers.Address}. Admins: {string.Join(", ", answers.Admins)}");
+        if (answers.Admins.Length == 1)
+            context.Report("Nobody can approve their own change. To add a second person, run setup again with --admin for each of you.");
+        if (ServerCertificateBundle.IsGenerated(answers.CertificatePem))
+            context.Report($"Browsers warn about the generated certificate. For `cavra login --ca-file`, give users {files.ClientCaPath}.");
+        foreach (var line in answers.Provider.DescribeRegistration(answers.Address, answers.ClientId, answers.CliClientId)) context.Report(line);
+    }
+
+    /// <summary>Logs in as the user who ran sudo, so that the saved login is theirs. Returns their token, or null if that failed.</summary>
+    private async Task<string?> LogInAsync()
+    {
+        // The CLI accepts a provider without HTTPS only from a server without HTTPS.
+        var server = answers.Provider.Issuer.StartsWith("http:", StringComparison.Ordinal) ? ServerUrlParser.Format(LocalUrl) : answers.Address;
+        var user = context.GetVariable("SUDO_USER") ?? "root";
+        var home = (await context.RunOrFailAsync(["getent", "passwd", "--", user])).Split(':')[5];
+        string[] login = ["login", server, .. CaArguments];
+        context.Report("");
+        context.Report($"Logging {user} in. To skip this step, pass --no-login.");
+        var (code, output, _) = await context.RunAsync(
+            ["runuser", "-u", user, "--", "cavra", .. login], variables: new() { ["XDG_CONFIG_HOME"] = null }, showsErrors: true);
+        foreach (var line in output.Split('\n', StringSplitOptions.RemoveEmptyEntries)) context.Report(line);
+        if (code != ExitCodes.Ok)
+        {
+            context.Report($"The server is running, but the login failed. Check the registration, then run: cavra {string.Join(' ', login)}");
+            return null;
+        }
+
+        var saved = new ContextStore(CreateContext(new() { ["HOME"] = home })).Read();
+        return saved.Find(saved.Current)?.Tokens?.Bearer;
+    }
+
+    private async Task WarnAboutRolesAndPresetAsync(string token)
+    {
+        using var api = new ApiClient(new ApiConnectionSettings(LocalUrl, token));
+        var me = await api.GetAsync("/api/v1/me", context.CancellationToken);
+        if (!me.GetItems("roles").Any(role => role.GetString() == "admin"))
+        {
+            var subject = me.GetText("subject");
+            context.Report($"warning: {subject} is not an admin. If the provider's tokens have no verified email address, run setup with --admin {subject}.");
+            return;
+        }
+
+        var active = (await api.GetAsync("/api/v1/policy/preset", context.CancellationToken)).GetText("current");
+        if (active != answers.Preset)
+            context.Report($"warning: the tenant already has a policy. To propose the preset to a second admin, run: cavra policy preset {answers.Preset}");
+    }
+
+    // Hide root's own logins and connection variables, which may point to another installation.
+    private CliContext CreateContext(Dictionary<string, string?> variables) => context with
+    {
+        CanPrompt = false,
+        GetVariable = name => variables.GetValueOrDefault(name)
+            ?? (name is "CAVRA_API" or "CAVRA_TOKEN" or "CAVRA_CONTEXT" or "CAVRA_DATA" or "HOME" or "XDG_CONFIG_HOME" ? null : context.GetVariable(name)),
+    };
+}

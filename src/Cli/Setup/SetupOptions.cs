@@ -1,0 +1,66 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Policy;
+
+namespace Cavra.Actors.Cli.Setup;
+
+/// <summary>The options of <c>cavra setup</c>. Each question has one.</summary>
+internal sealed class SetupOptions
+{
+    internal Option<string?> HostName { get; } = Define("--host-name", "NAME", "Name at which users and workers reach this server");
+
+    internal Option<string?> Port { get; } = Define("--port", "PORT", "HTTPS port (default: 443)");
+
+    internal Option<string?> Certificate { get; } = Define("--cert", "FILE", "Certificate and its intermediate CAs (PEM)");
+
+    internal Option<string?> Key { get; } = Define("--key", "FILE", "Private key of the certificate (PEM)");
+
+    internal Option<bool> GenerateCertificate { get; } = new("--generate-cert") { Description = "Generate a certificate for a trial" };
+
+    internal Option<string?> Issuer { get; } = Define("--issuer", "URL", "Issuer URL of the identity provider");
+
+    internal Option<string?> IssuerCa { get; } = Define("--issuer-ca", "FILE", "Private CA of the identity provider (PEM)");
+
+    internal Option<string?> Provider { get; } = Define("--provider", "NAME", "Kind of identity provider (default: detected)")
+        .AcceptOnlyFromAmong(IdentityProviderProfile.Kinds);
+
+    internal Option<string?> ClientId { get; } = Define("--client-id", "ID", "Client ID of the console (default: cavra-console)");
+
+    internal Option<string?> ClientSecretFile { get; } = Define("--client-secret-file", "FILE", "Client secret of the console, or - for standard input");
+
+    internal Option<string?> CliClientId { get; } = Define("--cli-client-id", "ID", "Client ID of the CLI (default: cavra-cli)");
+
+    internal Option<string?> CliSecretFile { get; } = Define("--cli-secret-file", "FILE", "Public secret of Google's desktop client");
+
+    internal Option<string[]> Admins { get; } = new("--admin")
+    {
+        Description = "Email address, user name or subject of an admin. Repeat it for each admin",
+        HelpName = "USER",
+    };
+
+    internal Option<string?> Tenant { get; } = Define("--tenant", "TENANT", "Tenant of all users (default: default)");
+
+    internal Option<string?> Preset { get; } = Define("--preset", "PRESET", "Policy preset: team or strict").AcceptOnlyFromAmong(PolicyPresetCommand.Names);
+
+    internal Option<string?> DatabaseFile { get; } = Define("--database-file", "FILE", "Connection string of an existing database, or - for standard input");
+
+    internal Option<bool> InstallPostgres { get; } = new("--install-postgresql") { Description = "Install PostgreSQL if it is missing" };
+
+    internal Option<string?> Environments { get; } = Define("--env", "LIST", "Environments of new workers (default: dev,staging,prod)");
+
+    internal Option<bool> NoLocalWorker { get; } = new("--no-local-worker") { Description = "Do not add a worker on this machine" };
+
+    internal Option<string?> RemoteWorker { get; } = Define("--remote-worker", "NAME", "Print a join token for a worker on another machine");
+
+    internal Option<bool> NoLogin { get; } = new("--no-login") { Description = "Do not log in afterward" };
+
+    internal Option<bool> Force { get; } = new("--force") { Description = "Change a manual installation, the tenant or the database" };
+
+    internal IEnumerable<Option> All =>
+    [
+        HostName, Port, Certificate, Key, GenerateCertificate, Issuer, IssuerCa, Provider, ClientId, ClientSecretFile, CliClientId, CliSecretFile,
+        Admins, Tenant, Preset, DatabaseFile, InstallPostgres, Environments, NoLocalWorker, RemoteWorker, NoLogin, Force,
+    ];
+
+    private static Option<string?> Define(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName };
+}

@@ -1,0 +1,189 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Setup;
+using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.Cli.Tests.Setup;
+
+/// <summary>Tests how <c>cavra setup</c> turns answers into files. The package tests cover the steps that need systemd.</summary>
+public sealed class SetupAnswerTests : IAsyncLifetime
+{
+    private const string Complete = "--host-name cavra.test --generate-cert --issuer ISSUER --admin ann@example.com --admin bob --preset team";
+    private readonly CliTestHarness _cli = new();
+    private OidcIssuerStandIn _issuer = null!;
+
+    private string Folder => Path.Combine(_cli.Folder, "etc");
+
+    private EnvironmentFile Host => new(File.ReadAllText(Path.Combine(Folder, "host.env")));
+
+    public async ValueTask InitializeAsync()
+    {
+        _issuer = await OidcIssuerStandIn.StartAsync();
+        _cli.WriteFile("etc/settings.json", """{"Database": ""}""");
+        _cli.WriteFile("etc/host.env", """
+            # A comment
+            CAVRA_JWKS=https://login.example/keys
+            CAVRA_ISSUER=https://login.example
+            CAVRA_PUBLIC_URL=https://cavra.example
+            CAVRA_AGENT_TLS__NAMES=cavra.example
+            """);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _issuer.DisposeAsync();
+        _cli.Dispose();
+    }
+
+    [Fact]
+    public async Task Save_NewInstallation_WritesSettingsAndKeepsSecretsPrivate()
+    {
+        _cli.WriteFile("secret", "s3cret\n");
+
+        await SaveAsync(Complete + " --port 9443 --client-secret-file secret");
+
+        (Host["CAVRA_PUBLIC_URL"], Host["CAVRA_ISSUER"]).ShouldBe(("https://cavra.test:9443", _issuer.Address));
+        (Host["CAVRA_ADMINS"], Host["CAVRA_AGENT_TLS__NAMES"]).ShouldBe(("ann@example.com,bob", "cavra.test"));
+        Host.ToString().ShouldStartWith("# A comment\n");
+        File.ReadAllText(Host["CAVRA_CONSOLE__CLIENT_SECRET_FILE"]!).ShouldBe("s3cret");
+        ServerCertificateBundle.FindProblem(File.ReadAllText(Host["CAVRA_API_TLS__KEY"]!), "cavra.test", DateTimeOffset.UtcNow).ShouldBeNull();
+        foreach (var file in new[] { Host["CAVRA_API_TLS__KEY"]!, Host["CAVRA_CONSOLE__CLIENT_SECRET_FILE"]! })
+            File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherRead).ShouldBeFalse();
+        File.ReadAllText(Path.Combine(Folder, "tls/ca.crt")).ShouldNotContain("PRIVATE");
+    }
+
+    [Fact]
+    public async Task Save_AgainWithoutOptions_ChangesNothing()
+    {
+        await SaveAsync(Complete + " --no-local-worker --env prod --tenant acme");
+        var before = ReadAllFiles();
+
+        await SaveAsync("");
+
+        ReadAllFiles().ShouldBe(before);
+    }
+
+    [Fact]
+    public async Task Save_AfterManualEdit_KeepsEditAndUpdatesTheRest()
+    {
+        await SaveAsync(Complete);
+        File.AppendAllText(Path.Combine(Folder, "host.env"), "CAVRA_CLAIMS__SUBJECT=upn\nCAVRA_LOG_LEVEL=DEBUG\n");
+
+        await SaveAsync("--client-id web --host-name new.test");
+
+        (Host["CAVRA_CLAIMS__SUBJECT"], Host["CAVRA_LOG_LEVEL"]).ShouldBe(("upn", "DEBUG"));
+        (Host["CAVRA_AUDIENCE"], Host["CAVRA_AGENT_TLS__NAMES"]).ShouldBe(("cavra,web,cavra-cli", "new.test,cavra.test"));
+        ServerCertificateBundle.FindProblem(File.ReadAllText(Host["CAVRA_API_TLS__CERT"]!), "new.test", DateTimeOffset.UtcNow).ShouldBeNull();
+        (await Should.ThrowAsync<CliFailureException>(() => SaveAsync("--tenant other"))).Message.ShouldContain("--force");
+    }
+
+    [Fact]
+    public async Task Save_ManualInstallation_NeedsForceAndKeepsClaimMapping()
+    {
+        _cli.WriteFile("etc/host.env", $"CAVRA_ISSUER={_issuer.Address}\nCAVRA_AUDIENCE=mine\n");
+        (await Should.ThrowAsync<CliFailureException>(() => SaveAsync(Complete))).Message.ShouldContain("manual installation");
+
+        await SaveAsync(Complete + " --force --tenant acme");
+        await SaveAsync("");
+
+        Host["CAVRA_AUDIENCE"].ShouldBe("mine");
+        Host["CAVRA_CLAIMS__TENANT"].ShouldBeNull();
+        Host["CAVRA_CLAIMS__DEFAULT_TENANT"].ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Save_InterruptedAtAnyWrite_NextRunCompletes()
+    {
+        for (var allowed = 0; allowed < 6; allowed++)
+        {
+            Directory.Delete(Folder, recursive: true);
+            Directory.CreateDirectory(Folder);
+            var remaining = allowed;
+            await Should.ThrowAsync<IOException>(() => SaveAsync(Complete, _ => remaining-- > 0 ? Task.CompletedTask : throw new IOException()));
+
+            await SaveAsync(Complete);
+
+            File.Exists(Host["CAVRA_API_TLS__CERT"]).ShouldBeTrue();
+            Host["CAVRA_AUDIENCE"].ShouldBe("cavra,cavra-console,cavra-cli");
+            Directory.GetFiles(Folder, "*.setup", SearchOption.AllDirectories).ShouldBeEmpty();
+        }
+    }
+
+    [Theory]
+    [InlineData("--host-name cavra.test ", "", "--host-name is required")]
+    [InlineData("cavra.test", "https://cavra.test", "must be a host name")]
+    [InlineData("--generate-cert", "--cert other.pem", "is not valid for cavra.test")]
+    [InlineData("--generate-cert", "--cert expired.pem", "expired at")]
+    [InlineData("--generate-cert", "--cert etc/host.env --key other.pem", "is not valid for cavra.test")]
+    [InlineData("--generate-cert", "--cert etc/host.env --key etc/host.env", "is not a PEM certificate")]
+    [InlineData("ISSUER", "ftp://127.0.0.1", "must be an HTTPS URL")]
+    [InlineData("ISSUER", "ISSUER/wrong", "Check --issuer")]
+    [InlineData("bob", "b\"ob", "without spaces, commas, quotes")]
+    [InlineData("team", "team --port 8443", "other ports")]
+    [InlineData("team", "team --env qa", "must list dev, staging or prod")]
+    [InlineData("team", "team --issuer-ca etc/host.env", "contains no PEM certificate")]
+    [InlineData("team", "team --provider entra", "--client-id is required")]
+    [InlineData("team", "team --database-file Host=db;Password=hunter2", "does not exist")]
+    public async Task Ask_InvalidAnswer_FailsAndChangesNothing(string valid, string invalid, string message)
+    {
+        _cli.WriteFile("other.pem", ServerCertificateBundle.Generate("other.test", DateTimeOffset.UtcNow));
+        _cli.WriteFile("expired.pem", ServerCertificateBundle.Generate("cavra.test", DateTimeOffset.UtcNow.AddYears(-2)));
+        var before = ReadAllFiles();
+
+        var failure = await Should.ThrowAsync<CliFailureException>(() => SaveAsync(Complete.Replace(valid, invalid, StringComparison.Ordinal)));
+
+        failure.Message.ShouldContain(message);
+        failure.Message.ShouldNotContain("hunter2");
+        ReadAllFiles().ShouldBe(before);
+    }
+
+    [Fact]
+    public async Task Ask_OnTerminal_AsksAgainAfterInvalidAnswerAndOffersDefaults()
+    {
+        using var terminal = new CliTestHarness
+        {
+            IsTerminal = true,
+            CanPrompt = true,
+            Input = $"not a host\ncavra.test\ngenerate\n{_issuer.Address}\n\n\n\nann@example.com, bob\n\n\n",
+        };
+
+        var answers = await AskAsync(terminal, "", new ServerConfigurationFiles(Folder, _ => Task.CompletedTask));
+
+        (answers.Address, answers.ClientId, answers.Preset).ShouldBe(("https://cavra.test", "cavra-console", "team"));
+        answers.Admins.ShouldBe(["ann@example.com", "bob"]);
+        terminal.Error.ShouldContain("https://cavra.test/auth/callback");
+    }
+
+    [Theory]
+    [InlineData("https://login.microsoftonline.com/t/v2.0", "{}", "entra")]
+    [InlineData("https://accounts.google.com", "{}", "google")]
+    [InlineData("https://acme.eu.auth0.com/", "{}", "auth0")]
+    [InlineData("https://id.test/oauth2/default", """{"jwks_uri":"https://id.test/oauth2/default/v1/keys"}""", "okta")]
+    [InlineData("https://id.test/realms/a", """{"token_endpoint":"https://id.test/realms/a/protocol/openid-connect/token"}""", "keycloak")]
+    [InlineData("https://id.test", """{"issuer":"https://id.test","jwks_uri":"https://id.test/keys","device_authorization_endpoint":"/device/code"}""", "dex")]
+    [InlineData("https://id.test", "{}", "generic")]
+    public void DetectKind_DiscoveryDocument_NamesProvider(string issuer, string metadata, string kind) =>
+        IdentityProviderProfile.DetectKind(new Uri(issuer), JsonElement.Parse(metadata)).ShouldBe(kind);
+
+    private string[] ReadAllFiles() =>
+        [.. Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal).Select(path => path + File.ReadAllText(path))];
+
+    private Task<SetupAnswers> AskAsync(CliTestHarness cli, string arguments, ServerConfigurationFiles files)
+    {
+        var options = new SetupOptions();
+        var command = new Command("setup");
+        foreach (var option in options.All) command.Add(option);
+        var parsed = command.Parse(arguments.Replace("ISSUER", _issuer.Address, StringComparison.Ordinal).Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        parsed.Errors.ShouldBeEmpty();
+        return new SetupQuestionnaire(cli.CreateContext(), options, parsed, files).AskAsync();
+    }
+
+    private async Task SaveAsync(string arguments, Func<string, Task>? onWrite = null)
+    {
+        var files = new ServerConfigurationFiles(Folder, onWrite ?? (_ => Task.CompletedTask));
+        var answers = await AskAsync(_cli, arguments, files);
+        await files.BeginAsync(answers);
+        await files.SaveDatabaseAsync("Host=db");
+        await files.SaveAnswersAsync(answers);
+    }
+}
