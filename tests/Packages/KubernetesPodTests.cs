@@ -25,6 +25,8 @@ public sealed class KubernetesPodTests : IDisposable
         output.ShouldContain("worker: OpenSSH");
         output.ShouldContain("worker: ansible-playbook [core");
         output.ShouldContain("worker: Client Version");
+        output.ShouldContain("worker: version.BuildInfo");
+        output.ShouldContain("worker: jq-");
 
         (code, output) = await shell.RunCommandAsync($"nice '{Scripts}/pods' . || {{ tail -n 40 containers.log pods.log kubelet.log; false; }}");
 

@@ -75,7 +75,7 @@ public sealed class SystemdTests(BuiltPackagesFixture packages)
           - {name: wait, command: [sleep, "15"], confidence_score: 1.0}
         """;
 
-    [ProgramsFact("debootstrap")]
+    [ProgramsFact("debootstrap", "python3")]
     public async Task DebianPackage_UnderSystemd_SurvivesRebootRestartAndReinstall()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "machine")).FullName;
