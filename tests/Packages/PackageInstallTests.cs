@@ -4,7 +4,10 @@ using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>Builds the tarball and the Debian package for this machine's architecture once, for all tests in the collection.</summary>
+/// <summary>
+/// Builds the tarball and the Debian package for this machine's architecture once, for all tests in the collection.
+/// <c>CAVRA_TEST_PACKAGES</c> names a folder of packages to test instead, such as a release.
+/// </summary>
 [CollectionDefinition(Name)]
 public sealed class BuiltPackagesFixture : IAsyncLifetime, ICollectionFixture<BuiltPackagesFixture>
 {
@@ -15,6 +18,16 @@ public sealed class BuiltPackagesFixture : IAsyncLifetime, ICollectionFixture<Bu
     public async ValueTask InitializeAsync()
     {
         File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
+        if (Environment.GetEnvironmentVariable("CAVRA_TEST_PACKAGES") is { Length: > 0 } release)
+        {
+            foreach (var pattern in new[] { $"cavra-*-linux-{Architecture}.tar.gz", $"cavra_*_{(Architecture == "x64" ? "amd64" : "arm64")}.deb" })
+            {
+                var file = Directory.GetFiles(release, pattern).ShouldHaveSingleItem();
+                File.Copy(file, Path.Combine(Folder, Path.GetFileName(file)));
+            }
+            return;
+        }
+
         var build = await new IsolatedShell(Folder, TimeSpan.FromMinutes(20)) { Variables = { ["HOME"] = Environment.GetEnvironmentVariable("HOME")! } }.RunCommandAsync(
             $"CAVRA_HOME='{DeployFiles.RepositoryRoot}' '{DeployFiles.GetPath("packages/build")}' --output . --only tarball,deb --architecture {Architecture}"
         );

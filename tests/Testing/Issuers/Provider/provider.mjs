@@ -1,8 +1,11 @@
 // Runs oidc-provider, a certified OpenID provider, on a free loopback port and prints its issuer URL. Exits when standard input closes.
+// With PROVIDER_URL, it serves that HTTPS address, using the certificate and key in the file PROVIDER_CERTIFICATE.
 // Only the user directory, the HTML pages and the /test routes are ours. The pages load nothing from other hosts.
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
 import { text } from 'node:stream/consumers'
 import Provider from 'oidc-provider'
 
@@ -12,14 +15,18 @@ const rolesByUser = {
   bob: ['approver'],
   carol: ['admin', 'approver'],
   dave: ['viewer'],
+  erin: [],
+  frank: [],
 }
 /** @type {Map<string, Set<string>>} */
 const grantIdsByUser = new Map()
 const state = { tokenLifetime: 3600, refreshCount: 0, refusalCount: 0 }
 
-const server = createServer().listen(0, '127.0.0.1')
+const { PROVIDER_URL: url, PROVIDER_CERTIFICATE: certificateFile, PROVIDER_CONSOLE_URL: consoleUrl = 'http://127.0.0.1' } = process.env
+const pem = url && readFileSync(certificateFile)
+const server = url ? createTlsServer({ cert: pem, key: pem }).listen(new URL(url).port) : createServer().listen(0, '127.0.0.1')
 await once(server, 'listening')
-const issuer = `http://127.0.0.1:${server.address().port}`
+const issuer = url ?? `http://127.0.0.1:${server.address().port}`
 
 /** @type {(title: string, body: string) => string} */
 const renderPage = (title, body) =>
@@ -43,7 +50,7 @@ const provider = new Provider(issuer, {
       ...publicClient,
       client_id: 'cavra-console',
       grant_types: ['authorization_code', 'refresh_token'],
-      redirect_uris: ['http://127.0.0.1/auth/callback'],
+      redirect_uris: [`${consoleUrl}/auth/callback`],
     },
     {
       ...publicClient,

@@ -1,0 +1,67 @@
+using Cavra.Actors.Deploy;
+using Cavra.Actors.Deploy.Packages;
+
+namespace Cavra.Actors.Packages;
+
+/// <summary>Installs, upgrades and restores a server under a real systemd, with a real OpenID provider. The scripts are in <c>lifecycle</c>.</summary>
+[Collection(BuiltPackagesFixture.Name)]
+public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
+{
+    private const string LatestRelease = "cba4f6c1";
+    private const int MaxCommands = 5;
+    private static readonly string Scripts = Path.Combine(DeployFiles.RepositoryRoot, "tests/Packages");
+
+    [ProgramsFact("debootstrap", "python3", "npm")]
+    public async Task NewServer_OnDebian13_MakesApprovedProdChangeThroughRemoteWorkerAndRestores()
+    {
+        var output = await RunAsync("new-server", $"MACHINE_SUITE=trixie '{Scripts}/lifecycle/two-machines' .");
+
+        output.Split('\n').Count(line => line.StartsWith("$ ", StringComparison.Ordinal)).ShouldBeInRange(1, MaxCommands, output);
+        output.ShouldContain("changed by user 4242");
+        output.ShouldContain("run 1: completed in prod-standard");
+        output.ShouldContain("runs after the restore: 1\n");
+        output.ShouldContain("server done");
+        output.ShouldContain("worker done");
+    }
+
+    [ProgramsFact("debootstrap", "python3", "npm", "git")]
+    public async Task LatestRelease_UpgradedUnattendedThenRestored_FinishesWaitingRunBothTimes()
+    {
+        var history = await new IsolatedShell(packages.Folder).RunCommandAsync($"git -C '{Scripts}' cat-file -e {LatestRelease}");
+        Assert.SkipUnless(history.Code == 0, "needs the Git history of the latest release");
+
+        var output = await RunAsync("upgraded-server", $$"""
+            bin=$('{{DeployFiles.RepositoryRoot}}/.ci/former' {{LatestRelease}})
+            mkdir programs dotnet
+            cp -R "$bin"/Cli/release/. "$bin"/ApiHost/release/. programs/
+            ln -s Cavra.Actors.Cli programs/cavra
+            cp -R "$(dirname "$(readlink -f "$(command -v dotnet)")")"/{dotnet,host,shared} dotnet/
+            '{{Scripts}}/assemble' {{LatestRelease}} 0.1.0.1552 programs former.deb
+            '{{Scripts}}/machine' . '. /mnt/upgrade'
+            """);
+
+        output.ShouldContain("upgraded: active active, 2 runs");
+        output.ShouldContain("downgraded: 1 run");
+        output.ShouldContain("all done");
+    }
+
+    /// <summary>Runs a script in a new folder that has the Debian package, the provider and the machines' scripts.</summary>
+    private async Task<string> RunAsync(string name, string script)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, name)).FullName;
+        var shell = new IsolatedShell(folder, TimeSpan.FromMinutes(23)) { Variables = { ["HOME"] = Environment.GetEnvironmentVariable("HOME")! } };
+
+        var (code, output) = await shell.RunCommandAsync($"""
+            set -e
+            ln ../cavra_*.deb .
+            cp '{Scripts}'/lifecycle/* .
+            cp -R '{DeployFiles.RepositoryRoot}/tests/Testing/Issuers/Provider' provider
+            (cd provider && npm ci --ignore-scripts --loglevel=error >/dev/null)
+            {script}
+            """);
+
+        TestContext.Current.TestOutputHelper!.WriteLine(output);
+        code.ShouldBe(0, output);
+        return output;
+    }
+}
