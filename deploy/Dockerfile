@@ -25,7 +25,7 @@ RUN npm run build -- --outDir /published/console --emptyOutDir
 
 FROM ${NODE} AS manual
 WORKDIR /source
-COPY CHANGELOG.md CONTRIBUTING.md ./
+COPY CHANGELOG.md CONTRIBUTING.md SECURITY.md ./
 COPY deploy/manual deploy/manual
 COPY deploy/proxy deploy/proxy
 COPY docs docs

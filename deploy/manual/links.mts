@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import type { MarkdownRenderer } from 'vitepress'
 
 const repository = process.env.CAVRA_HOME!
-const rootPages = ['CHANGELOG.md', 'CONTRIBUTING.md']
+const rootPages = ['CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']
 const linkedFiles = new Map<string, string>()
 
 /** Returns the site's path for a file of the repository, or undefined if the site does not include it. */
