@@ -38,6 +38,11 @@ public sealed class ReadOnlyProgramTests
     [InlineData("gh pr list --label bug; gh run view 7 --log-failed; gh api repos/a/b/hooks --jq '.[].id'; terraform -chdir=/srv state list")]
     [InlineData("git tag --list --sort=-creatordate 'v*'; git branch -r --list 'fix*'; git tag --contains HEAD; git rev-list -n 1 HEAD -- f")]
     [InlineData("helm lint ./chart -f v.yaml; helm template web ./chart; helm show values repo/web")]
+    [InlineData("ceph orch ps --daemon_type mon; ceph orch ls osd; ceph orch device ls web-1; radosgw-admin sync status; ceph fs volume ls")]
+    [InlineData("ipmitool -U admin -E -H bmc -I lanplus power status; ovs-vsctl show; hdfs dfsadmin -report; klist")]
+    [InlineData("stern -n shop web --since 30m; istioctl pc routes web -n shop; calicoctl get ippool -o wide; oc adm upgrade; hubble observe")]
+    [InlineData("gcloud projects describe shop; gcloud container node-pools describe a --cluster b; az aks nodepool list -g a; aws kms list-keys")]
+    [InlineData("git config --global http.sslCAInfo; git config --get user.email; kafka-configs.sh --describe --bootstrap-server b:9092")]
     public void Compile_EverydayRead_IsProvenInProd(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("automatic");
 
@@ -73,6 +78,17 @@ public sealed class ReadOnlyProgramTests
     [InlineData("terraform output -json")]
     [InlineData("git ls-remote origin")]
     [InlineData("kubectl --as=ada -n shop get pods")]
+    [InlineData("ceph orch ls --format yaml")]
+    [InlineData("crictl info")]
+    [InlineData("nomad alloc status -json 1")]
+    [InlineData("openstack server show web")]
+    [InlineData("ipmitool lan print")]
+    [InlineData("perf top -g -p 1")]
+    [InlineData("pip index versions requests")]
+    [InlineData("sqlfluff lint changes --dialect postgres")]
+    [InlineData("liquibase validate")]
+    [InlineData("git config http.extraHeader")]
+    [InlineData("gcloud compute instances describe web")]
     public void Compile_UnprovenRead_NeedsApprovalButNoRollback(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("approval");
 
@@ -141,6 +157,22 @@ public sealed class ReadOnlyProgramTests
     [InlineData("kubectl --as=ada get secrets")]
     [InlineData("aws sqs receive-message --queue-url q")]
     [InlineData("aws ssm get-parameter --name db")]
+    [InlineData("git config user.name ada")]
+    [InlineData("git config user.name --global")]
+    [InlineData("git config edit")]
+    [InlineData("ceph orch ls --export")]
+    [InlineData("ceph orch osd rm 1")]
+    [InlineData("ceph orch device zap web-1 /dev/sdb")]
+    [InlineData("radosgw-admin user info --uid a")]
+    [InlineData("ipmitool -E power off")]
+    [InlineData("oc adm upgrade --to-latest")]
+    [InlineData("perf stat touch f")]
+    [InlineData("sqlfluff fix changes")]
+    [InlineData("liquibase update")]
+    [InlineData("hdfs dfsadmin -report -safemode enter")]
+    [InlineData("kafka-configs.sh --describe --alter")]
+    [InlineData("gcloud secrets versions access latest")]
+    [InlineData("istioctl pc log web --level debug")]
     public void Compile_ChangeOrSecretNextToARead_IsDenied(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("policy_denied");
 
@@ -154,6 +186,18 @@ public sealed class ReadOnlyProgramTests
     [InlineData("kubectl exec web -- touch /data/ready")]
     public void Compile_AllowedCommandThatIsNotARead_NeedsRollback(string script) =>
         GetOutcome(CreateRequest(Policy, FormatScriptStep(script))).ShouldBe("rollback_required");
+
+    [Theory]
+    [InlineData("numactl -l")]
+    [InlineData("numactl -N 0 --membind=0")]
+    [InlineData("cgexec -g cpu:batch")]
+    [InlineData("gosu app")]
+    [InlineData("systemd-inhibit --why cleanup chronic")]
+    public void Evaluate_DeniedCommandUnderWrapper_IsDenied(string wrapper)
+    {
+        Evaluate($"{wrapper} ls", PolicyData.Default, EnvironmentProfile.DevFlex).Verdict.ShouldNotBe(Verdict.Deny);
+        Evaluate($"{wrapper} rm -rf /", PolicyData.Default, EnvironmentProfile.DevFlex).Verdict.ShouldBe(Verdict.Deny);
+    }
 
     [Theory]
     [InlineData("fdisk -l", false)]

@@ -11,11 +11,14 @@ internal sealed class CommandGenerator(int seed)
         + "psql mysql mariadb pg_dump pg_isready sqlite3 dig host nslookup nc kubectl oc docker podman helm redis-cli apt apt-cache lsof findmnt "
         + "watch pip pip3 java jps jstat jcmd keytool prometheus knife wget whois drill mtr fping arping ncat netcat "
         + "ntpdate ssh-keyscan tcpdump iftop showmount rpcinfo mysqladmin mariadb-admin amtool busctl machinectl networkctl resolvectl nmcli "
-        + "docker-compose nerdctl crictl ctr virsh kubeadm istioctl flux argocd velero consul nomad vault etcdctl ceph rados rbd snap")
+        + "docker-compose nerdctl crictl ctr virsh kubeadm istioctl flux argocd velero consul nomad vault etcdctl ceph rados rbd snap "
+        + "perf npm zypper hdfs stern linkerd cmctl calicoctl cilium cilium-dbg hubble argo tkn kind rpk nats barman sqlfluff liquibase tailscale "
+        + "ipmitool radosgw-admin ceph-volume")
         .Split(' ');
 
     // These look for credentials and a metadata service as soon as they start, so they must never run here.
-    private static readonly string[] CloudPrograms = ["aws", "az", "bq", "gcloud", "gh", "gsutil", "openstack", "terraform", "tofu"];
+    private static readonly string[] CloudPrograms =
+        ["aws", "az", "bq", "eksctl", "gcloud", "gh", "gsutil", "openstack", "terraform", "tofu", "wal-g"];
 
     private static readonly string[] BlockingOptions = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
 

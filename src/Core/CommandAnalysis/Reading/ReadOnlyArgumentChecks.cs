@@ -11,8 +11,11 @@ internal static partial class ReadOnlyArgumentChecks
     // Without a scheme, curl picks the protocol from these host name prefixes.
     private static readonly string[] GuessedProtocols = ["dict.", "ftp.", "imap.", "ldap.", "pop3.", "smtp."];
 
+    // Git settings whose names contain these words can hold a credential.
+    private static readonly string[] SecretSettingWords = ["auth", "credential", "header", "key", "pass", "proxy", "secret", "token", "url"];
+
     public static Predicate<ParsedCommandArguments>? FindByName(string name) =>
-        FindGeneralCheck(name) ?? FindLanguageCheck(name) ?? FindProgramCheck(name);
+        FindGeneralCheck(name) ?? FindLanguageCheck(name) ?? FindProgramCheck(name) ?? FindGitCheck(name);
 
     private static Predicate<ParsedCommandArguments>? FindGeneralCheck(string name) => name switch
     {
@@ -81,6 +84,15 @@ internal static partial class ReadOnlyArgumentChecks
         // The response to a dry run contains the whole object, so a dry run on a Secret would read it.
         "dry-run" => parsed => parsed.GetOptionValues("--dry-run").ToList() is [{ Dynamic: false, Text: "server" or "client" }]
             && !parsed.HasEndMarker && !parsed.Operands.Exists(KubectlArguments.NamesSecrets),
+        _ => null,
+    };
+
+    private static Predicate<ParsedCommandArguments>? FindGitCheck(string name) => name switch
+    {
+        // A word without a dot is a subcommand, such as `edit`.
+        "git-config-key" => parsed => parsed.Operands.TrueForAll(key => !key.Dynamic && key.Text.Contains('.', StringComparison.Ordinal)),
+        "git-config-without-secret" => parsed =>
+            !parsed.Operands.Exists(key => Array.Exists(SecretSettingWords, word => key.Text.Contains(word, StringComparison.OrdinalIgnoreCase))),
         // Git's revision parser is not getopt, so it may read a value as an option.
         "no-git-output" => parsed => !parsed.SeparateValues.Exists(value => value.Text.StartsWith("--ou", StringComparison.Ordinal)),
         "git-revisions" => parsed => !parsed.SeparateValues.Exists(ReadOnlyProgramRule.MayBeOption)
