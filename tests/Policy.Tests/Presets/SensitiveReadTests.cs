@@ -61,6 +61,15 @@ public sealed class SensitiveReadTests
     [InlineData("find /etc -type f -exec zmore {} +")]
     [InlineData("cat /etc/ceph/ceph.client.admin.keyring")]
     [InlineData("cat /var/lib/rabbitmq/.erlang.cookie")]
+    [InlineData("docker inspect web")]
+    [InlineData("docker container inspect --format json web")]
+    [InlineData("docker service inspect web")]
+    [InlineData("docker inspect -f '{{json .Config}}' web")]
+    [InlineData("docker inspect --format='{{.Config.Env}}' web")]
+    [InlineData("docker inspect -f '{{json .}}' web")]
+    [InlineData("docker inspect -f '{{.Id}}' -f '{{json $}}' web")]
+    [InlineData("docker exec web env")]
+    [InlineData("docker compose exec web /usr/bin/printenv DATABASE_URL")]
     public void Compile_ReadOfCredentials_NeedsOneApproval(string script)
     {
         var plan = Compile(CreateRequest([FormatScriptStep(script)]));
@@ -125,6 +134,8 @@ public sealed class SensitiveReadTests
     [InlineData("ps aux; ps -ef; ps -u postgres -o user; ps axo user")]
     [InlineData("docker top web; docker container top web aux; docker exec -w /app web cat VERSION; cat /etc/ceph/ceph.conf")]
     [InlineData("df /dev/sda1; journalctl -u nginx -n 50")]
+    [InlineData("docker inspect -f '{{.State.Status}} {{.Config.Image}}' web; docker network inspect bridge")]
+    [InlineData("docker inspect --format='{{json .State.Health}}' web; docker exec web grep env /app/README")]
     public void Compile_OrdinaryRead_NeedsNoApproval(string script)
     {
         var plan = Compile(CreateRequest([FormatScriptStep(script)]));
@@ -149,6 +160,14 @@ public sealed class SensitiveReadTests
             plan.Gates[0].Rules.ShouldContain(hit => hit.Id == rule);
         }
     }
+
+    [Theory]
+    [InlineData("get, secrets", true)]
+    [InlineData("-n, shop, get, secret/db, -o, yaml", true)]
+    [InlineData("get, pods", false)]
+    public void Evaluate_KubectlOnHost_WarnsAboutSecrets(string arguments, bool warns) =>
+        Compile(CreateRequest([$"{{name: S, command: [kubectl, {arguments}], hosts: web-1, rollback: {{command: [uptime]}}}}"]))
+            .Gates[0].Rules.Any(rule => rule.Id == SensitiveReadRule.CredentialRuleId).ShouldBe(warns);
 
     [Theory]
     [InlineData("credential_files: [/srv/app/secrets]", "cat /srv/app/secrets/token", Verdict.RequireApproval)]

@@ -49,6 +49,8 @@ internal sealed class CredentialReadFinder
             return "the shadow database";
         if (ShowsEnvironments(GetPsArguments(command)))
             return "the environment of processes";
+        if (ContainerSecretDetector.ShowsEnvironment(command, _facts))
+            return "the environment of a container";
         if (!FileOperandCatalog.CanPrint(command))
             return null;
         var isPrinter = FileOperandCatalog.IsPrinter(command.Program);

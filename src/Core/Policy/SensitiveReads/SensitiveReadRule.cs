@@ -26,6 +26,9 @@ internal static class SensitiveReadRule
         // reading_asks_nobody has always covered every proven read.
         if (!data.GetApprovalSettings(question.Profile).ShouldAutoApproveReads || data.ReadAutoApprovalProfiles.Contains(question.Profile))
             return null;
+        // On a host, no proxy masks the values. Such a command is never a proven read, but its approver should know what it prints.
+        if (question.IsOnHosts && facts.Commands.Any(ContainerSecretDetector.ReadsKubernetesSecret))
+            return new RuleHit(CredentialRuleId, "The command can reveal credentials, because it reads Kubernetes Secrets.");
         var hit = CredentialReadFinder.FindRead(question, facts, data) is { } read
             ? new RuleHit(CredentialRuleId, $"The command can reveal credentials, because it reads {read}.")
             : facts.Commands.FirstOrDefault(command => DatabaseClients.Contains(command.Program)) is { } client

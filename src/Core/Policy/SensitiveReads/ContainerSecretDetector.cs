@@ -1,0 +1,43 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
+
+namespace Cavra.Actors.Policy.SensitiveReads;
+
+/// <summary>Finds commands that print the credentials that containers receive: their environment variables, or Kubernetes Secrets.</summary>
+internal static partial class ContainerSecretDetector
+{
+    public static bool ShowsEnvironment(AnalyzedCommand command, CommandAnalysisResult facts) => command.Program is "docker" or "podman"
+        && (InspectsEnvironment(command.Arguments)
+            || (command.Arguments.Any(word => word.Text == "exec") && facts.Commands.Any(inner => IsEnvironmentPrinter(inner, command))));
+
+    public static bool ReadsKubernetesSecret(AnalyzedCommand command) => command.Program is "kubectl" or "oc"
+        && command.Arguments.SkipWhile(word => word.Text is not ("get" or "describe" or "extract")).Any(KubectlArguments.NamesSecrets);
+
+    private static bool IsEnvironmentPrinter(AnalyzedCommand inner, AnalyzedCommand client) =>
+        inner.Program is "env" or "printenv" && client.Arguments.Any(word => word.Text == inner.Path);
+
+    private static bool InspectsEnvironment(IReadOnlyList<ShellWord> arguments)
+    {
+        if (arguments.Select(word => word.Text).Where(text => text is not ['-', ..]).ToList()
+            is not (["inspect", ..] or ["container" or "service", "inspect", ..]))
+            return false;
+        var formats = arguments.TakeWhile(word => word.Text != "--")
+            .Select((word, index) => FindFormat(word, arguments.ElementAtOrDefault(index + 1))).OfType<ShellWord>().ToList();
+        // A format without an action, such as `json`, prints everything.
+        return formats.Count == 0 || formats.Exists(format =>
+            format.Dynamic || format.Text?.Contains("{{", StringComparison.Ordinal) != true || EnvironmentFieldRegex().IsMatch(format.Text));
+    }
+
+    private static ShellWord? FindFormat(ShellWord word, ShellWord next) => word.Text switch
+    {
+        "-f" or "-sf" or "--format" => next,
+        ['-', 'f', ..] or ['-', 's', 'f', ..] => word,
+        _ => word.Text.StartsWith("--format=", StringComparison.Ordinal) ? word : null,
+    };
+
+    /// <summary>Matches the environment, an object that contains it, and the whole document, which is <c>.</c> or <c>$</c>.</summary>
+    [GeneratedRegex(
+        @"Env|CreateCommand|\.(Config|\w*Spec|TaskTemplate)\b(?!\.\w)|(?<!\w)\.(?!\w)|\$(?![\w.])", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex EnvironmentFieldRegex();
+}
