@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Notifications.Egress;
 
 namespace Cavra.Actors.Silo.Sources;
@@ -28,9 +29,7 @@ internal static class LfsHttpHandlerFactory
     {
         var caFile = Environment.GetEnvironmentVariable("GIT_SSL_CAINFO");
         if (certificate is not X509Certificate2 leaf || presented is null || !File.Exists(caFile)) return false;
-        using var chain = new X509Chain { ChainPolicy = presented.ChainPolicy.Clone() };
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.ImportFromPemFile(caFile);
-        return chain.Build(leaf);
+        var authorities = CertificateChainValidator.ParsePem(File.ReadAllText(caFile));
+        return CertificateChainValidator.GetChainErrors(leaf, presented, authorities) == X509ChainStatusFlags.NoError;
     }
 }

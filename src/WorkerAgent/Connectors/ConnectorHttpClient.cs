@@ -1,7 +1,7 @@
 using System.Net;
-using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.WorkerAgent.Connectors;
 
@@ -24,13 +24,7 @@ internal sealed class ConnectorHttpClient : IDisposable
                 return ValueTask.FromResult(connection.PlaintextStream);
             },
         };
-        if (authorities is not null)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.AddRange(authorities);
-            handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
-        }
-
+        if (authorities is not null) handler.SslOptions = CertificateChainValidator.CreateExclusiveOptions(authorities);
         Http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 

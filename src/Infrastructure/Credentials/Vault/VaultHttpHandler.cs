@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Credentials.Vault;
 
@@ -77,7 +78,7 @@ public sealed class VaultHttpHandler : DelegatingHandler
 
     private static SocketsHttpHandler CreateTransport(VaultOptions options, Action<SslClientAuthenticationOptions>? configureTls)
     {
-        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = options.CaFile is { } file ? LoadCustomTrustPolicy(file) : null };
+        var tls = options.CaFile is { } file ? CertificateChainValidator.CreateExclusiveOptions(LoadAuthorities(file)) : new();
         configureTls?.Invoke(tls);
         return new SocketsHttpHandler
         {
@@ -90,19 +91,19 @@ public sealed class VaultHttpHandler : DelegatingHandler
         };
     }
 
-    private static X509ChainPolicy LoadCustomTrustPolicy(string file)
+    private static X509Certificate2Collection LoadAuthorities(string file)
     {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        var authorities = new X509Certificate2Collection();
         try
         {
-            policy.CustomTrustStore.ImportFromPemFile(file);
+            authorities.ImportFromPemFile(file);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new VaultSettingException("CA_FILE", $"cannot be read: {error.Message}");
         }
 
-        return policy;
+        return authorities;
     }
 
     private static bool IsConnectFailure(HttpRequestException error) =>
@@ -119,7 +120,8 @@ public sealed class VaultHttpHandler : DelegatingHandler
         SetHeader(request, "X-Vault-Request", "true");
         SetHeader(request, "User-Agent", "cavra");
         SetHeader(request, VaultCorrelation.HeaderName, VaultCorrelation.Current);
-        if (_options.Namespace is { } name) SetHeader(request, "X-Vault-Namespace", name);
+        // The health endpoint exists only in the root namespace.
+        if (_options.Namespace is { } name && request.RequestUri!.AbsolutePath != "/v1/sys/health") SetHeader(request, "X-Vault-Namespace", name);
     }
 
     // Resending is safe even for non-idempotent calls: an unreachable node never received the request, and a redirecting standby did not

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
@@ -130,18 +131,9 @@ internal sealed class KubernetesApiClient : IDisposable
 
     private static SslClientAuthenticationOptions CreateTlsOptions(KubernetesConnection connection)
     {
-        var options = new SslClientAuthenticationOptions();
-        if (connection.CaPem is { } authorities)
-        {
-            options.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-                DisableCertificateDownloads = true,
-            };
-            options.CertificateChainPolicy.CustomTrustStore.ImportFromPem(authorities);
-        }
-
+        var options = connection.CaPem is { } pem
+            ? CertificateChainValidator.CreateExclusiveOptions(CertificateChainValidator.ParsePem(pem), canDownloadIssuers: false)
+            : new();
         if (connection.ClientCertificatePem is { } certificates)
         {
             var chain = new X509Certificate2Collection();
