@@ -71,6 +71,9 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>The required <c>iss</c> claim of tokens.</summary>
     public string Issuer { get; init; } = DevelopmentTokenIssuer.DefaultIssuer;
 
+    /// <summary>The PEM certificates of additional CAs for the identity provider, or null to trust only the system's.</summary>
+    public string? IssuerCaPem { get; init; }
+
     /// <summary>The accepted audiences. A token's <c>aud</c> claim must contain one of them.</summary>
     public ImmutableArray<string> Audiences { get; init; } = [DevelopmentTokenIssuer.DefaultAudience];
 
@@ -165,6 +168,7 @@ internal sealed record ApiSettings : ServerSettings
             Tls = ApiTlsListener.FromConfiguration(configuration, currentDirectory),
             WorkerPortNumber = HostSettings.WorkerPortNumber.GetValue(configuration),
             Issuer = HostSettings.Issuer.GetText(configuration)!,
+            IssuerCaPem = ReadIssuerCa(configuration, currentDirectory),
             Audiences = [.. HostSettings.Audience.GetText(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
             // The development issuer always uses the default claim names.
             Claims = server.IsDevelopment ? TokenClaimMapping.Default : ClaimSettingsReader.ReadClaimMap(configuration),
@@ -238,6 +242,19 @@ internal sealed record ApiSettings : ServerSettings
                     + $"Set {ServerSettingTable.Jwks.VariableName} to your identity provider's keys, "
                     + $"or set {HostSettings.AllowRemoteDevelopmentTokens.VariableName}=true if the port is on a private network that only you can reach"
             );
+    }
+
+    private static string? ReadIssuerCa(IConfiguration configuration, string currentDirectory)
+    {
+        if (HostSettings.IssuerCa.GetText(configuration) is not { } file) return null;
+        try
+        {
+            return CertificateChainValidator.ReadCaFile(Path.GetFullPath(file, currentDirectory));
+        }
+        catch (InvalidDataException e)
+        {
+            throw new SettingException(HostSettings.IssuerCa.VariableName, $"refers to {file}, which {e.Message}");
+        }
     }
 
     private static string[] ReadListSetting(IConfiguration configuration, Setting setting) =>

@@ -31,6 +31,8 @@ internal static class HostSettings
         "URL of a ticket in your ticket system, such as https://example.atlassian.net/browse/{ticket}. The console links each run to its ticket.");
     public static readonly Setting<int> LocalWorkerCount = Setting.DefineInteger("WORKERS", 1, 0, 64, "Number of workers that `cavra up` starts.");
     public static readonly Setting Issuer = new("ISSUER", DevelopmentTokenIssuer.DefaultIssuer, "text", "Expected `iss` claim of tokens.");
+    public static readonly Setting IssuerCa = new("ISSUER_CA", "", "a path",
+        "PEM file with CA certificates that the server trusts for the identity provider, in addition to the system's.");
     public static readonly Setting Audience = new("AUDIENCE", DevelopmentTokenIssuer.DefaultAudience, "comma-separated strings",
         "Accepted audiences. A token's `aud` claim must contain one of them.");
     public static readonly Setting SubjectClaim = new("CLAIMS:SUBJECT", "sub", "a claim",
@@ -50,11 +52,11 @@ internal static class HostSettings
     public static readonly Setting ConsoleSecretFile = new("CONSOLE:CLIENT_SECRET_FILE", "", "a path",
         "File that contains the console's client secret, if the identity provider requires one.");
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "space-separated scopes",
-        "Scopes that the console requests from the identity provider.");
+        "Scopes that the console requests from the identity provider. The default also includes `email` or `profile` if the subject claim needs it.");
     public static readonly Setting CliClientId = new("CLI:CLIENT_ID", "", "text",
         "The CLI's client ID at the identity provider. Setting it enables `cavra login` (docs/guides/cli-login.md).");
     public static readonly Setting CliScope = new("CLI:SCOPE", "openid offline_access", "space-separated scopes",
-        "Scopes that the CLI requests from the identity provider.");
+        "Scopes that the CLI requests from the identity provider. The default is extended in the same way as the console's.");
     public static readonly Setting CliRedirectUri = new("CLI:REDIRECT_URI", "http://127.0.0.1/callback", "an http URL on 127.0.0.1 or localhost",
         "The CLI's redirect URI. If it has no port, the CLI uses a free one.");
     public static readonly Setting CliPrompt = new("CLI:PROMPT", "consent", "consent, login or select_account",

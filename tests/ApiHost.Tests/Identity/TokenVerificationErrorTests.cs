@@ -42,7 +42,9 @@ public sealed class TokenVerificationErrorTests : IDisposable
         (await GetVerificationErrorAsync(CreateToken(ValidRequest with { ExpiresIn = TimeSpan.Zero }))).ShouldBe($"its claim exp shows that it expired at {_time.GetUtcNow():u}");
         // To allow for clock skew, a token can be used up to a minute early, but never after it expires.
         (await GetVerificationErrorAsync(CreateToken(ValidRequest with { NotBefore = TimeSpan.FromSeconds(59) }))).ShouldBeNull();
-        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldBe("its claim nbf is in the future or is not a timestamp");
+        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldEndWith(
+            $"but the server's time is {_time.GetUtcNow():u}. Synchronize the clocks of the server and the identity provider");
+        (await GetVerificationErrorAsync("opaque")).ShouldEndWith("add the client ID to CAVRA_AUDIENCE to use ID tokens");
     }
 
     [Fact]

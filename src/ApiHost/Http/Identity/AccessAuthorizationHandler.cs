@@ -1,5 +1,7 @@
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
+using Cavra.Actors.OnCall;
 using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Authorization;
 
@@ -11,6 +13,8 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// </summary>
 internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts, IGrainFactory grains) : IAuthorizationHandler
 {
+    private const int MaxListedGroups = 50;
+
     public async Task HandleAsync(AuthorizationHandlerContext context)
     {
         if (context.User.FindCaller()?.Actor is not { } actor)
@@ -49,10 +53,21 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         foreach (var requirement in requirements.OfType<RoleRequirement>().Reverse())
         {
             if (requirement.Roles.Any(role => actor.HasRole(role)) || await IsAllowedByBreakGlassAsync(requirement, actor)) continue;
-            return new(this, ApiError.Forbidden, $"This action requires one of these roles: {string.Join(", ", requirement.Roles)}.");
+            return new(this, ApiError.Forbidden, $"This action requires one of these roles: {string.Join(", ", requirement.Roles)}.{ExplainMissingRole(actor)}");
         }
 
         return null;
+    }
+
+    // A user without a role cannot even call `/api/v1/me`, so this is the only place where they can see which groups their token has.
+    private static string ExplainMissingRole(Actor actor)
+    {
+        if (actor.IsProgram || Roles.All.Any(role => actor.HasRole(role))) return "";
+        var groups = actor.Roles.Where(role => !OnCallRole.IsOnCallRole(role)).ToList();
+        if (groups.Count == 0) return $" The token of {actor.Subject} has no roles or groups. Ask an admin to assign one, or to check CAVRA_CLAIMS__ROLES.";
+        var omitted = groups.Count > MaxListedGroups ? $" and {groups.Count - MaxListedGroups} more" : "";
+        return $" None of the groups of {actor.Subject} has a role: {string.Join(", ", groups.Take(MaxListedGroups))}{omitted}. "
+            + "Ask an admin to add one of them to a setting such as CAVRA_ROLES__OPERATOR.";
     }
 
     private async ValueTask<bool> IsAllowedByBreakGlassAsync(RoleRequirement requirement, Actor actor) =>

@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Operations;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
@@ -12,7 +13,8 @@ internal static class AccessControlExtensions
 {
     public static IServiceCollection AddAccessControl(this IServiceCollection services, ApiSettings settings)
     {
-        services.AddHttpClient(nameof(JwksKeyCache), JwksKeyCache.ConfigureHttpClient);
+        services.AddHttpClient(nameof(JwksKeyCache), JwksKeyCache.ConfigureHttpClient)
+            .UseSocketsHttpHandler((handler, _) => handler.SslOptions = CertificateChainValidator.CreateAdditionalOptions(settings.IssuerCaPem));
         services.AddTokenValidation(settings);
         services.AddSingleton(s => new RequestRateLimiterCache(s.GetRequiredService<TimeProvider>(), settings.RateLimit, settings.RateBurst));
         services.AddSingleton<DeniedRequestAuditor>().AddHostedService(s => s.GetRequiredService<DeniedRequestAuditor>());

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using Cavra.Actors.Installation.Keys;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
@@ -17,6 +18,9 @@ internal sealed partial class JwksKeyCache(string source, HttpClient http, TimeP
     private readonly SemaphoreSlim _reloadLock = new(1, 1);
     private volatile FrozenDictionary<string, SecurityKey> _keys = FrozenDictionary<string, SecurityKey>.Empty;
     private long _loadedAtTicks;
+
+    /// <summary>Why the last download failed, or null if it succeeded. Callers without a valid token see it, so it has no details.</summary>
+    public string? LoadFailure { get; private set; }
 
     /// <summary>Sets the timeout and response size limit of the HTTP client that downloads the keys.</summary>
     public static void ConfigureHttpClient(HttpClient client) =>
@@ -36,7 +40,7 @@ internal sealed partial class JwksKeyCache(string source, HttpClient http, TimeP
         {
             // Start anyway, because active sessions depend on this server and need no token. The first request with a token retries the
             // download.
-            LogKeyRefreshFailed(source, e.Message);
+            RecordFailure(e);
             return;
         }
         catch (Exception e) when (e is IOException or HttpRequestException or FormatException or UnauthorizedAccessException or TaskCanceledException)
@@ -82,17 +86,29 @@ internal sealed partial class JwksKeyCache(string source, HttpClient http, TimeP
         {
             if (!IsCacheOlderThan(age)) return;
             _keys = JwksParser.ParseSigningKeys(await FetchJwksDocumentAsync(cancellationToken));
+            LoadFailure = null;
             Interlocked.Exchange(ref _loadedAtTicks, time.GetUtcNow().UtcTicks);
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
             Interlocked.Exchange(ref _loadedAtTicks, time.GetUtcNow().UtcTicks);
-            LogKeyRefreshFailed(source, e.Message);
+            RecordFailure(e);
         }
         finally
         {
             _reloadLock.Release();
         }
+    }
+
+    private void RecordFailure(Exception error)
+    {
+        var isUntrusted = CertificateChainValidator.IsUntrustedCertificateError(error);
+        LoadFailure = isUntrusted
+            ? "the server does not trust the identity provider's TLS certificate (CAVRA_ISSUER_CA)"
+            : "the server cannot load the identity provider's keys (CAVRA_JWKS); its log has the reason";
+        var isTlsError = error is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
+        var cause = isTlsError ? error.GetBaseException().Message : error.Message;
+        LogKeyRefreshFailed(source, isUntrusted ? $"{cause}. Set CAVRA_ISSUER_CA to a file with the certificate of the provider's CA." : cause);
     }
 
     // Timeouts, connection errors, 5xx and 429 responses are transient. Other responses, such as 404, indicate a configuration error.

@@ -20,7 +20,8 @@ internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims
     /// <summary>Verifies a token and returns its actor and expiration time, or the reason why it was rejected.</summary>
     public async ValueTask<TokenClaimsResult> VerifyTokenAsync(string token, CancellationToken cancellationToken)
     {
-        if (token.Length > MaxTokenLength || token.AsSpan().Count('.') != 2) return CreateRejection("form", "is not a valid JWT, or is too long");
+        if (token.Length > MaxTokenLength) return new(null, default, TokenValidationError.Oversized);
+        if (token.AsSpan().Count('.') != 2) return new(null, default, TokenValidationError.Opaque);
         try
         {
             return await VerifySignatureAndClaimsAsync(new JsonWebToken(token), cancellationToken);
@@ -37,6 +38,7 @@ internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims
         if (string.IsNullOrEmpty(token.Kid) || header.RootElement.TryGetProperty("crit", out _)) return CreateRejection(
             "header", "has no key ID, or requires a JWT extension that this server does not support");
         var key = await keys.FindSigningKeyAsync(token.Kid, cancellationToken);
+        if (key is null && keys.LoadFailure is { } failure) return CreateRejection("signature", $"cannot be verified, because {failure}");
         if (key is null) return CreateRejection("signature", "uses a key that the identity provider does not publish (CAVRA_JWKS)");
         if (token.Alg != JwksParser.GetSigningAlgorithm(key)) return CreateRejection("header", "specifies an algorithm that does not match the key");
         var result = await Handler.ValidateTokenAsync(token, claims.CreateValidationParameters(key));

@@ -21,7 +21,7 @@ internal sealed class TokenClaimsValidator(
     private const int MaxNameLength = 200;
     private const int MaxRoles = 1000;
     private const string InvalidExpiryMessage = "is missing or is not a timestamp";
-    private const string InvalidNotBeforeMessage = "is in the future or is not a timestamp";
+    private const string InvalidNotBeforeMessage = "is not a timestamp";
 
     // The client ID claim from RFC 9068, followed by the names that Keycloak, Entra ID, Google and Okta use.
     private static readonly string[] ClientIdClaims = ["client_id", "azp", "appid", "cid"];
@@ -96,6 +96,8 @@ internal sealed class TokenClaimsValidator(
         SecurityTokenInvalidLifetimeException { Expires: null } => CreateClaimFailure("exp", InvalidExpiryMessage),
         SecurityTokenInvalidLifetimeException { Expires: { } expires } when expires <= time.GetUtcNow().UtcDateTime => CreateClaimFailure(
             "exp", $"shows that it expired at {expires:u}"),
+        SecurityTokenInvalidLifetimeException { NotBefore: { } start } => CreateClaimFailure(
+            "nbf", $"is {start:u}, but the server's time is {time.GetUtcNow():u}. Synchronize the clocks of the server and the identity provider"),
         SecurityTokenInvalidLifetimeException => CreateClaimFailure("nbf", InvalidNotBeforeMessage),
         _ => CreateClaimFailure("signature", "cannot be verified"),
     };
@@ -167,6 +169,12 @@ internal readonly record struct TokenClaimsResult(Actor? Actor, DateTimeOffset E
 /// <param name="Problem">A description of the problem, phrased to follow the claim name. It must never contain the token.</param>
 internal sealed record TokenValidationError(string Claim, string Problem)
 {
+    public static TokenValidationError Oversized { get; } = new(
+        "form", $"is longer than {JwtVerifier.MaxTokenLength} characters. Configure the identity provider to include fewer groups");
+
+    public static TokenValidationError Opaque { get; } = new(
+        "form", "is not a valid JWT. If the identity provider issues opaque access tokens, add the client ID to CAVRA_AUDIENCE to use ID tokens");
+
     /// <summary>The stable API error code.</summary>
     public ApiError Code { get; init; } = ApiError.Unauthorized;
 

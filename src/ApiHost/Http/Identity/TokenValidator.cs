@@ -30,8 +30,7 @@ internal sealed partial class TokenValidator(
         string? token, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(token)) return default;
-        if (token.Length > JwtVerifier.MaxTokenLength)
-            return RejectToken(new TokenValidationError("form", $"is longer than {JwtVerifier.MaxTokenLength} characters"));
+        if (token.Length > JwtVerifier.MaxTokenLength) return RejectToken(TokenValidationError.Oversized);
         if (AccountTokenValidator.IsServiceAccountToken(token))
         {
             var (account, fault) = await accountTokens.ValidateTokenAsync(token, cancellationToken);

@@ -36,21 +36,23 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
     }
 
     /// <summary>
-    /// Validates the tokens from an identity provider sign-in and prepares them for the cookie. Returns null if the API accepts none of the
-    /// tokens.
+    /// Validates the tokens from an identity provider sign-in and prepares them for the cookie. Returns an empty list if the API accepts
+    /// one of the tokens, and otherwise the reason for each rejection.
     /// </summary>
-    public async ValueTask<AuthenticatedCaller?> AcceptIssuerTokensAsync(AuthenticationProperties properties, CancellationToken cancellationToken)
+    public async ValueTask<List<TokenValidationError>> AcceptIssuerTokensAsync(
+        AuthenticationProperties properties, CancellationToken cancellationToken)
     {
         var (accessToken, idToken) = (properties.GetTokenValue(OpenIdConnectParameterNames.AccessToken),
             properties.GetTokenValue(OpenIdConnectParameterNames.IdToken));
-        if (await FindFirstValidTokenAsync(accessToken, idToken, cancellationToken) is not var (caller, token))
-            return null;
+        List<TokenValidationError> faults = [];
+        if (await FindFirstValidTokenAsync(accessToken, idToken, faults, cancellationToken) is not var (caller, token))
+            return faults.Count > 0 ? faults : [new TokenValidationError("form", "is missing")];
         SetTokens(properties, token, properties.GetTokenValue(OpenIdConnectParameterNames.RefreshToken), idToken);
         var now = clock.Time.GetUtcNow();
         SetExpiration(properties, properties.GetTokenValue(OpenIdConnectParameterNames.RefreshToken) is null
             ? caller.TokenExpiresAt
             : now + MaxSessionLifetime);
-        return caller;
+        return [];
     }
 
     /// <summary>Returns the browser's token, and refreshes it first if it is about to expire.</summary>
@@ -66,12 +68,19 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
             return new BrowserToken(caller, token);
         var (tokens, isRefused) = await tokenRefresher.RefreshTokensAsync(refreshToken, context.RequestAborted);
         if (tokens is not null
-            && await FindFirstValidTokenAsync(tokens.AccessToken, tokens.IdToken, context.RequestAborted) is var (renewedCaller, renewedToken))
+            && await FindFirstValidTokenAsync(tokens.AccessToken, tokens.IdToken, [], context.RequestAborted) is var (renewedCaller, renewedToken))
         {
             SetTokens(properties, renewedToken, tokens.RefreshToken ?? refreshToken,
                 tokens.IdToken ?? properties.GetTokenValue(OpenIdConnectParameterNames.IdToken));
             await IssueCookieAsync(context, properties, properties.ExpiresUtc ?? renewedCaller.TokenExpiresAt);
             return new BrowserToken(renewedCaller, renewedToken);
+        }
+
+        // A provider can omit the ID token from a refresh, but still use up the refresh token. Keep the new one for the next attempt.
+        if (caller is not null && tokens?.RefreshToken is { } rotated)
+        {
+            SetTokens(properties, token, rotated, properties.GetTokenValue(OpenIdConnectParameterNames.IdToken));
+            await IssueCookieAsync(context, properties, properties.ExpiresUtc ?? caller.TokenExpiresAt);
         }
 
         // Use the old token until it expires. After that, keep the session only if the identity provider is unavailable, because a later
@@ -88,12 +97,13 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
     // Some identity providers, such as Google, issue access tokens only for their own APIs. Fall back to the ID token, which is accepted if
     // it matches `CAVRA_AUDIENCE`.
     private async ValueTask<(AuthenticatedCaller Caller, string Token)?> FindFirstValidTokenAsync(
-        string? accessToken, string? idToken, CancellationToken cancellationToken)
+        string? accessToken, string? idToken, List<TokenValidationError> faults, CancellationToken cancellationToken)
     {
         foreach (var token in new[] { accessToken, idToken })
         {
-            var caller = await validator.FindCallerAsync(token, cancellationToken);
+            var (caller, fault) = await validator.ValidateAsync(token, cancellationToken);
             if (caller is not null) return (caller, token!);
+            if (fault is not null) faults.Add(fault);
         }
 
         return null;

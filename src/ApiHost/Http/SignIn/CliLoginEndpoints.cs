@@ -32,7 +32,7 @@ internal sealed class CliLoginEndpoints(ApiSettings settings)
             json.WriteString("issuer", settings.Issuer);
             json.WriteString("client_id", login.ClientId);
             json.WriteString("client_secret", login.PublicSecret);
-            json.WriteString("scope", login.Scope);
+            json.WriteString("scope", IssuerScopes.GetCliScope(settings, login.Scope));
             json.WriteString("redirect_uri", login.RedirectUri);
             json.WriteString("prompt", login.Prompt);
             json.WriteEndObject();

@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using Cavra.Actors.Installation.Keys;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
@@ -61,5 +62,10 @@ internal static class IssuerHttpDefaults
     /// <summary>
     /// Creates a handler that does not follow redirects, so that codes and secrets are sent only to the configured identity provider.
     /// </summary>
-    public static SocketsHttpHandler CreateHandler() => new() { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
+    public static SocketsHttpHandler CreateHandler(string? caPem) => new()
+    {
+        AllowAutoRedirect = false,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        SslOptions = CertificateChainValidator.CreateAdditionalOptions(caPem),
+    };
 }

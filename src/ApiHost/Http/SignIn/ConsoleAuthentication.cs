@@ -37,7 +37,7 @@ internal static class ConsoleAuthentication
         if (settings.ConsoleClientId is null) return services;
         authentication.AddOpenIdConnect(OidcScheme, options => ConfigureOpenIdConnect(options, settings));
         services.AddOptions<OpenIdConnectOptions>(OidcScheme).Configure<WallClock>((options, clock) => options.TimeProvider = clock.Time);
-        services.AddHttpClient(OidcScheme).ConfigurePrimaryHttpMessageHandler(IssuerHttpDefaults.CreateHandler);
+        services.AddHttpClient(OidcScheme).ConfigurePrimaryHttpMessageHandler(() => IssuerHttpDefaults.CreateHandler(settings.IssuerCaPem));
         services.AddOptions<OpenIdConnectOptions>(OidcScheme).Configure<IHttpMessageHandlerFactory>(
             (options, handlers) => ConfigureBackchannel(options, settings, handlers.CreateHandler(OidcScheme)));
         return services;
@@ -96,7 +96,10 @@ internal static class ConsoleAuthentication
         options.TokenValidationParameters.ValidIssuer = settings.Issuer;
         options.Scope.Clear();
         options.Scope.Add("openid");
-        foreach (var scope in settings.ConsoleScope.Split(' ', StringSplitOptions.RemoveEmptyEntries)) options.Scope.Add(scope);
+        foreach (var scope in IssuerScopes.GetConsoleScope(settings).Split(' ', StringSplitOptions.RemoveEmptyEntries)) options.Scope.Add(scope);
+        // Google issues a refresh token only with this parameter, and only when it asks for consent. Other providers ignore the parameter.
+        options.AdditionalAuthorizationParameters["access_type"] = "offline";
+        if (IssuerScopes.IsGoogle(settings)) options.Prompt = OpenIdConnectPrompt.Consent;
         foreach (var cookie in new[] { options.CorrelationCookie, options.NonceCookie })
         {
             cookie.SameSite = SameSiteMode.Lax;

@@ -1,4 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Installation.Keys;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
@@ -15,7 +17,14 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSessionM
         && GetExceptionChain(failure).Any(e => e is HttpRequestException or IOException or OperationCanceledException or InvalidOperationException);
 
     /// <summary>Returns the message of the innermost exception, sanitized for logging.</summary>
-    public static string GetRootCauseMessage(Exception failure) => SanitizeForLog(GetExceptionChain(failure).Last().Message);
+    public static string GetRootCauseMessage(Exception failure) => SanitizeForLog(GetExceptionChain(failure).Last().Message)
+        + (CertificateChainValidator.IsUntrustedCertificateError(failure) ? ". Set CAVRA_ISSUER_CA to a file with the certificate of the provider's CA." : "");
+
+    /// <summary>Returns the code that selects the sign-in page's message for a failed request to the identity provider.</summary>
+    public static string GetErrorCode(Exception failure) =>
+        CertificateChainValidator.IsUntrustedCertificateError(failure) ? "issuer_untrusted"
+        : GetExceptionChain(failure).Any(e => e is SecurityTokenExpiredException or SecurityTokenNotYetValidException) ? "clock_skew"
+        : "issuer_unavailable";
 
     /// <summary>Removes control characters from untrusted text and truncates it to 300 characters.</summary>
     public static string SanitizeForLog(string text) => new([.. text.Where(c => !char.IsControl(c)).Take(300)]);
@@ -41,15 +50,19 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSessionM
             || GetExceptionChain(failure).Any(e => e is OpenIdConnectProtocolException or SecurityTokenException)))
             return RedirectWithErrorAsync(context, "refused");
         LogSignInFailed(logger, GetRootCauseMessage(failure));
-        return RedirectWithErrorAsync(context, "issuer_unavailable");
+        return RedirectWithErrorAsync(context, GetErrorCode(failure));
     }
 
     /// <inheritdoc/>
     public override async Task TicketReceived(TicketReceivedContext context)
     {
-        if (await sessions.AcceptIssuerTokensAsync(context.Properties!, context.HttpContext.RequestAborted) is not null) return;
-        LogSignInFailed(logger, "the API rejected the identity provider's access token; see the previous log entry for the claim that failed");
-        await RedirectWithErrorAsync(context, "token_refused");
+        if (await sessions.AcceptIssuerTokensAsync(context.Properties!, context.HttpContext.RequestAborted) is not [var first, ..] faults) return;
+        LogSignInFailed(logger, "the API rejected the identity provider's tokens: " + string.Join("; ", faults.Distinct()));
+        // The tokens were issued a moment ago, so only a wrong clock can make their lifetime invalid.
+        await RedirectWithErrorAsync(context, faults.Exists(fault => fault.Claim is "exp" or "nbf") ? "clock_skew"
+            : faults.Contains(TokenValidationError.Oversized) ? "token_too_large"
+            : first == TokenValidationError.Opaque && faults[^1].Claim == "aud" ? "token_opaque"
+            : "token_refused");
     }
 
     private static Task RedirectWithErrorAsync<TOptions>(HandleRequestContext<TOptions> context, string errorCode)

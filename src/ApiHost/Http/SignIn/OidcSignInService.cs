@@ -35,7 +35,7 @@ internal sealed class OidcSignInService(ApiSettings settings, IOptionsMonitor<Op
         catch (Exception e) when (IssuerEvents.IsIssuerUnavailable(e, context))
         {
             IssuerEvents.LogSignInFailed(logger, IssuerEvents.GetRootCauseMessage(e));
-            context.Response.Redirect("/?sign_in=issuer_unavailable");
+            context.Response.Redirect("/?sign_in=" + IssuerEvents.GetErrorCode(e));
         }
     }
 

@@ -8,6 +8,10 @@ import './signin.css'
 const refusals: Record<string, string> = {
   refused: 'The identity provider rejected the sign-in, or it timed out. Try again.',
   issuer_unavailable: 'Cannot reach the identity provider. Try again in a moment, or check the server log for details.',
+  issuer_untrusted: "The server does not trust the identity provider's TLS certificate. Ask an admin to set CAVRA_ISSUER_CA.",
+  clock_skew: 'The clocks of the server and the identity provider differ too much. Ask an admin to synchronize them.',
+  token_opaque: "The identity provider's access token is not a JWT. Ask an admin to add the console's client ID to CAVRA_AUDIENCE.",
+  token_too_large: 'Your token is too large. Ask an admin to include fewer groups in it.',
   token_refused: 'The identity provider signed you in, but Cavra rejected its token. An admin can find the reason in the server log.',
 }
 
