@@ -98,6 +98,7 @@ internal static class CliApplication
         }
         try
         {
+            LinuxOnlyCommands.EnsureSupported(context, result);
             var configuration = new InvocationConfiguration
             {
                 Output = context.Out,

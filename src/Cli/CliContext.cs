@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli;
@@ -48,6 +49,9 @@ internal sealed record CliContext
     /// </summary>
     internal string CommandName => GetCommandName(GetVariable("CAVRA_HOME"), CurrentDirectory);
 
+    internal OSPlatform Platform { get; init; } =
+        OperatingSystem.IsLinux() ? OSPlatform.Linux : OperatingSystem.IsWindows() ? OSPlatform.Windows : OSPlatform.OSX;
+
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Opens a URL in the user's browser. Returns false if there is no browser.</summary>
@@ -70,8 +74,8 @@ internal sealed record CliContext
         Error = Console.Error,
         In = Console.In,
         HasPipedInput = Investigations.PipedInputReader.IsStdinRedirected,
-        IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"),
-        IsErrorTerminal = !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"),
+        IsTerminal = !Console.IsOutputRedirected && SupportsEscapeSequences(),
+        IsErrorTerminal = !Console.IsErrorRedirected && SupportsEscapeSequences(),
         CanPrompt = !Console.IsInputRedirected,
         Width = TerminalSizeDetector.GetWidth(),
         Height = TerminalSizeDetector.GetHeight(),
@@ -81,6 +85,11 @@ internal sealed record CliContext
         CurrentDirectory = Environment.CurrentDirectory,
         CancellationToken = ShutdownSignalHandler.RegisterHandlers(),
     };
+
+    // Windows does not set TERM. Spectre.Console asks the console instead, and turns escape sequences on.
+    private static bool SupportsEscapeSequences() => GetProcessVariable("TERM") is { } terminal
+        ? terminal != "dumb"
+        : OperatingSystem.IsWindows() && Spectre.Console.AnsiConsole.Profile.Capabilities.Ansi;
 
     private static string? GetProcessVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Cavra.Actors.Cli;
 
@@ -30,6 +31,7 @@ internal static partial class ManagedCliLauncher
 
     private static int ExecManagedCli()
     {
+        if (!OperatingSystem.IsLinux()) throw new PlatformNotSupportedException("The native CLI is built only for Linux.");
         var program = Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.Cli");
         // Restore the default SIGPIPE handling. An ignored signal would stay ignored in the managed CLI and in every process that it
         // starts.
@@ -38,10 +40,12 @@ internal static partial class ManagedCliLauncher
         throw new CliFailureException($"cannot start {program}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int NativeExecv(string program, string?[] arguments);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "signal")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial nint SetSignalHandler(int signal, nint handler);

@@ -1,5 +1,8 @@
 using Cavra.Actors.Cli;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Network;
 
+// Windows defaults to a legacy code page, which would corrupt JSON output and the MCP bridge.
+if (OperatingSystem.IsWindows()) WindowsConsole.UseUtf8();
 LoopbackBypassProxy.InstallAsDefaultProxy();
 return await CliApplication.RunAsync(args, CliContext.ForCurrentProcess());

@@ -109,7 +109,7 @@ internal sealed class ApiClient : IDisposable
         catch (HttpRequestException e)
         {
             throw new CliFailureException(
-                $"the connection to the server at {Target.BaseUrl} failed: {e.Message}{UnreachableHint}");
+                $"the connection to the server at {Target.BaseUrl} failed: {TlsErrorFormatter.Format(e) ?? e.Message + UnreachableHint}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -234,7 +234,7 @@ internal sealed class ApiClient : IDisposable
         }
         catch (HttpRequestException e)
         {
-            throw new ApiUnreachableException($"cannot reach the server at {Target.BaseUrl}: {e.Message}{UnreachableHint}");
+            throw new ApiUnreachableException($"cannot reach the server at {Target.BaseUrl}: {TlsErrorFormatter.Format(e) ?? e.Message + UnreachableHint}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

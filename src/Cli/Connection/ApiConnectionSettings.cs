@@ -10,6 +10,9 @@ internal sealed record ApiConnectionSettings(Uri BaseUrl, string Token)
     /// <summary>The saved login that keeps the token fresh, or null if the token is fixed.</summary>
     internal SavedLogin? Login { get; init; }
 
+    /// <summary>The PEM certificates of the CAs that are trusted for the server besides the system's, or null.</summary>
+    internal string? CaPem { get; init; }
+
     /// <summary>Where the token came from, for display.</summary>
     internal string TokenOrigin { get; init; } = "";
 

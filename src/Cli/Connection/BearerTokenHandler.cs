@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -7,8 +8,7 @@ namespace Cavra.Actors.Cli.Connection;
 /// Adds the bearer token to each request. If the server rejects the token of a saved login, refreshes it and resends the request once.
 /// Redirects are not followed, so that the token reaches only the selected server.
 /// </summary>
-internal sealed class BearerTokenHandler(ApiConnectionSettings target)
-    : DelegatingHandler(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false })
+internal sealed class BearerTokenHandler(ApiConnectionSettings target) : DelegatingHandler(CreateTransport(target.CaPem))
 {
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -25,6 +25,13 @@ internal sealed class BearerTokenHandler(ApiConnectionSettings target)
             var reason = ApiErrorTranslator.GetTokenRejectionReason(error.Problem);
             throw login.CreateExpiredError(reason.Length > 0 ? "The server rejected the token: " + reason : "");
         }
+    }
+
+    private static SocketsHttpHandler CreateTransport(string? caPem)
+    {
+        var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false };
+        if (caPem is not null) handler.SslOptions = CertificateChainValidator.CreateAdditionalOptions(caPem);
+        return handler;
     }
 
     private Task<HttpResponseMessage> SendWithTokenAsync(HttpRequestMessage request, string token, CancellationToken cancellationToken)

@@ -26,10 +26,10 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         var (server, selected) = SelectServer();
         if (arguments.Identity is null)
         {
-            if (arguments.Token is { } token) return new(server, token) { TokenOrigin = "--token" };
+            if (arguments.Token is { } token) return new(server, token) { TokenOrigin = "--token", CaPem = FindCaPem(server, selected) };
             // CAVRA_TOKEN belongs to the server in the environment, not to one that --context selects.
             if (arguments.ContextName is null && context.GetVariable("CAVRA_TOKEN") is { } variable && FindOtherTokenServer(server) is null)
-                return new(server, variable) { TokenOrigin = "CAVRA_TOKEN" };
+                return new(server, variable) { TokenOrigin = "CAVRA_TOKEN", CaPem = FindCaPem(server, selected) };
             var isLocal = (arguments.ContextName ?? context.GetVariable("CAVRA_CONTEXT")) == ContextStore.LocalContextName;
             if ((selected ?? (isLocal ? null : SavedContexts.FindLoginForServer(server))) is { } saved) return UseSavedLogin(saved);
         }
@@ -72,6 +72,19 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         return selected is not null && IsSameInstallation(selected, server) ? null : "CAVRA_CONTEXT";
     }
 
+    private string? FindCaPem(Uri server, SavedContext? selected)
+    {
+        try
+        {
+            return selected is not null || server.Scheme != "https" ? selected?.CaPem : SavedContexts.FindCaPem(server);
+        }
+        catch (Exception e) when (e is CliFailureException or IOException or UnauthorizedAccessException)
+        {
+            // A script that supplies the server and the token must work even if the saved contexts are unreadable.
+            return null;
+        }
+    }
+
     private bool IsSameInstallation(string address, Uri server) =>
         IsSameServer(address, server)
         || (Uri.TryCreate(address, UriKind.Absolute, out var other)
@@ -102,7 +115,7 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
     }
 
     private ApiConnectionSettings UseSavedLogin(SavedContext saved) => saved.Tokens is { } tokens
-        ? new(saved.Server, tokens.Bearer) { Login = new SavedLogin(context, saved, tokens), TokenOrigin = "context " + saved.Name }
+        ? new(saved.Server, tokens.Bearer) { Login = new SavedLogin(context, saved, tokens), TokenOrigin = "context " + saved.Name, CaPem = saved.CaPem }
         : throw new LoginRequiredException(
             $"you are not logged in to {ServerUrlParser.Format(saved.Server)}. Run `{SavedLogin.FormatLoginCommand(context, saved)}`.");
 

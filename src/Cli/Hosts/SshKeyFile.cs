@@ -59,7 +59,8 @@ internal sealed class SshKeyFile : IDisposable
     private static async Task<SecretBuffer> ReadContentAsync(CliContext context, string path)
     {
         // The shell does not expand the tilde in --key-file=~/.ssh/id_ed25519.
-        var expanded = path is ['~', '/', .. var rest] && context.GetVariable("HOME") is { Length: > 0 } home ? Path.Combine(home, rest) : path;
+        var home = context.GetVariable("HOME") ?? context.GetVariable("USERPROFILE");
+        var expanded = path is ['~', '/' or '\\', .. var rest] && home is { Length: > 0 } ? Path.Combine(home, rest) : path;
         try
         {
             await using var file = new FileStream(

@@ -15,8 +15,9 @@ internal static class SshKeyScanner
     /// <exception cref="CliFailureException">The host returned no keys.</exception>
     internal static async Task<IReadOnlyList<string>> ScanHostKeysAsync(CliContext context, string address, int port)
     {
-        var folders = (context.GetVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
-        var program = folders.Select(p => Path.Combine(p, ExecutableName)).FirstOrDefault(File.Exists)
+        var folders = (context.GetVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
+        var fileName = OperatingSystem.IsWindows() ? ExecutableName + ".exe" : ExecutableName;
+        var program = folders.Select(p => Path.Combine(p, fileName)).FirstOrDefault(File.Exists)
             ?? throw new CliFailureException($"{ExecutableName} was not found. Install the OpenSSH client (Debian: openssh-client).");
         string[] arguments = ["-T", "5", "-p", port.ToString(CultureInfo.InvariantCulture), address];
         var startInfo = new ProcessStartInfo(

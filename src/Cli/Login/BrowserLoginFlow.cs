@@ -38,6 +38,10 @@ internal static class BrowserLoginFlow
     internal static CliFailureException CreateProviderError(string error) =>
         new($"login failed: the identity provider returned {TerminalTextEscaper.EscapeLine(error)}.");
 
+    internal static string CreateRandomString() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
+
+    internal static string CreateCodeChallenge(string verifier) => Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(verifier)));
+
     private static async Task<NameValueCollection> WaitForRedirectAsync(
         CliContext context, LoopbackRedirectListener listener, CancellationToken cancellationToken)
     {
@@ -61,13 +65,13 @@ internal static class BrowserLoginFlow
             ("redirect_uri", redirectUri),
             ("scope", provider.Scope),
             ("prompt", provider.Prompt),
+            // Google uses this parameter instead of the `offline_access` scope. Other providers ignore it.
+            ("access_type", "offline"),
             ("state", state),
-            ("code_challenge", Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(verifier)))),
+            ("code_challenge", CreateCodeChallenge(verifier)),
             ("code_challenge_method", "S256"),
         ];
         return provider.AuthorizationEndpoint.AbsoluteUri + (provider.AuthorizationEndpoint.Query.Length > 0 ? "&" : "?")
             + string.Join('&', parameters.Where(p => p.Value.Length > 0).Select(p => $"{p.Name}={Uri.EscapeDataString(p.Value)}"));
     }
-
-    private static string CreateRandomString() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
 }

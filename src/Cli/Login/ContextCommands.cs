@@ -49,7 +49,7 @@ internal static class ContextCommands
             }, cancellationToken);
             var printer = new CliOutputPrinter(context, isJson: false);
             printer.PrintLine($"{(tokens is null ? "Already logged" : "Logged")} out of {ServerUrlParser.Format(saved.Server)}.");
-            await RevokeAsync(context, printer, saved.Client, tokens, cancellationToken);
+            await RevokeAsync(context, printer, saved, tokens, cancellationToken);
             if (context.GetVariable("CAVRA_TOKEN") is not null) printer.PrintStatus("warning: CAVRA_TOKEN is still set, and commands will use it.");
             return ExitCodes.Ok;
         });
@@ -124,7 +124,7 @@ internal static class ContextCommands
             }, cancellationToken);
             var printer = new CliOutputPrinter(context, isJson: false);
             printer.PrintLine($"Deleted context {saved.Name}.");
-            await RevokeAsync(context, printer, saved.Client, saved.Tokens, cancellationToken);
+            await RevokeAsync(context, printer, saved, saved.Tokens, cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
@@ -151,10 +151,10 @@ internal static class ContextCommands
     }
 
     private static async Task RevokeAsync(
-        CliContext context, CliOutputPrinter printer, OAuthClientSettings? settings, SavedTokens? tokens, CancellationToken cancellationToken)
+        CliContext context, CliOutputPrinter printer, SavedContext saved, SavedTokens? tokens, CancellationToken cancellationToken)
     {
-        if (settings is null || tokens?.Refresh is not { } refreshToken) return;
-        using var client = new OAuthClient(settings, context.Time);
+        if (saved.Client is not { } settings || tokens?.Refresh is not { } refreshToken) return;
+        using var client = new OAuthClient(settings, context.Time, saved.CaPem);
         if (!await client.TryRevokeAsync(refreshToken, cancellationToken))
             printer.PrintStatus("warning: your tokens were deleted from this machine, but the identity provider did not revoke the refresh token.");
     }

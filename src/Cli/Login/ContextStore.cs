@@ -1,5 +1,8 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -16,6 +19,7 @@ internal sealed class ContextStore(CliContext context)
     /// <summary>The path of the file, or null if the process has no home directory.</summary>
     internal string? FilePath { get; } =
         context.GetVariable("XDG_CONFIG_HOME") is { } config && Path.IsPathRooted(config) ? Path.Combine(config, "cavra", "contexts.json")
+        : context.Platform == OSPlatform.Windows && context.GetVariable("LOCALAPPDATA") is { } data ? Path.Combine(data, "cavra", "contexts.json")
         : context.GetVariable("HOME") is { } home ? Path.Combine(home, ".config", "cavra", "contexts.json")
         : null;
 
@@ -26,9 +30,9 @@ internal sealed class ContextStore(CliContext context)
         try
         {
             var list = JsonSerializer.Deserialize(File.ReadAllBytes(FilePath), SavedContextJsonContext.Default.SavedContextList);
-            return list is not null && list.Contexts.TrueForAll(c => c is { Server.IsAbsoluteUri: true }) ? list : throw new JsonException();
+            return list is not null && list.Contexts.TrueForAll(IsValid) ? list : throw new JsonException();
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or CryptographicException)
         {
             throw new CliFailureException($"{FilePath} is not a valid list of contexts. Delete the file, then run `{context.CommandName} login`.");
         }
@@ -41,8 +45,9 @@ internal sealed class ContextStore(CliContext context)
         PrivateFile.CreateFolder(Path.GetDirectoryName(path)!);
         await using var fileLock = await AcquireLockAsync(Path.ChangeExtension(path, ".lock"), cancellationToken);
         var list = Read();
+        using var next = new ReservedFile(path);
         var result = await update(list);
-        PrivateFile.WriteAtomically(path, JsonSerializer.Serialize(list, SavedContextJsonContext.Default.SavedContextList) + "\n");
+        await next.CommitAsync([.. JsonSerializer.SerializeToUtf8Bytes(list, SavedContextJsonContext.Default.SavedContextList), (byte)'\n']);
         return result;
     }
 
@@ -53,16 +58,14 @@ internal sealed class ContextStore(CliContext context)
             : $"Saved contexts: {string.Join(", ", list.Contexts.Select(c => c.Name))}."),
         ExitCodes.Usage);
 
+    private static bool IsValid(SavedContext? saved) =>
+        saved is { Server.IsAbsoluteUri: true } && (saved.CaPem is null || CertificateChainValidator.ParsePem(saved.CaPem).Count > 0);
+
     // `FileShare.None` takes an exclusive flock, which the kernel releases if the process dies.
     private static async Task<FileStream> AcquireLockAsync(string path, CancellationToken cancellationToken)
     {
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.OpenOrCreate,
-            Access = FileAccess.ReadWrite,
-            Share = FileShare.None,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        };
+        var options = PrivateFile.CreateOptions(FileMode.OpenOrCreate, FileAccess.ReadWrite);
+        options.Share = FileShare.None;
         var started = Stopwatch.GetTimestamp();
         while (true)
         {

@@ -17,7 +17,15 @@ internal static class DeviceLoginFlow
     {
         var endpoint = provider.DeviceEndpoint ?? throw new CliFailureException(
             $"the identity provider {provider.Client.Issuer} does not support the device flow. Use --browser instead.");
-        var (status, device) = await client.PostAsync(endpoint, new() { ["scope"] = provider.Scope }, cancellationToken);
+        // RFC 8628 does not define PKCE, but some providers require it. Go by the discovery document, and try the other way if refused.
+        var verifier = provider.AdvertisesPkce ? BrowserLoginFlow.CreateRandomString() : null;
+        var (status, device) = await client.PostAsync(endpoint, CreateStartForm(provider.Scope, verifier), cancellationToken);
+        if (status == 400)
+        {
+            verifier = verifier is null ? BrowserLoginFlow.CreateRandomString() : null;
+            var retried = await client.PostAsync(endpoint, CreateStartForm(provider.Scope, verifier), cancellationToken);
+            if (retried.Status == 200) (status, device) = retried;
+        }
         if (status != 200 || device.GetText("device_code").Length == 0)
             throw new CliFailureException($"cannot start the device flow: the identity provider returned {OAuthClient.FormatError(status, device)}. "
                 + $"Ask an admin to enable the device flow for the client {provider.Client.ClientId}, or use --browser.");
@@ -26,23 +34,29 @@ internal static class DeviceLoginFlow
             text => text.Length > 0);
         await context.Error.WriteLineAsync($"To sign in, open this URL on any device:\n  {TerminalTextEscaper.EscapeLine(url)}\n"
             + $"Your one-time code is {TerminalTextEscaper.EscapeLine(device.GetText("user_code"))}. Waiting for you to sign in...");
-        return await PollForTokensAsync(context, client, device, cancellationToken);
+        return await PollForTokensAsync(context, client, device, verifier, cancellationToken);
     }
 
+    private static Dictionary<string, string> CreateStartForm(string scope, string? verifier) => verifier is null
+        ? new() { ["scope"] = scope }
+        : new() { ["scope"] = scope, ["code_challenge"] = BrowserLoginFlow.CreateCodeChallenge(verifier), ["code_challenge_method"] = "S256" };
+
     private static async Task<JsonElement> PollForTokensAsync(
-        CliContext context, OAuthClient client, JsonElement device, CancellationToken cancellationToken)
+        CliContext context, OAuthClient client, JsonElement device, string? verifier, CancellationToken cancellationToken)
     {
         var interval = OAuthClient.ReadSeconds(device, "interval", MaxPollIntervalSeconds) ?? DefaultPollInterval;
         var deadline = context.Time.GetUtcNow()
             + (OAuthClient.ReadSeconds(device, "expires_in", MaxCodeLifetimeSeconds) ?? TimeSpan.FromSeconds(MaxCodeLifetimeSeconds));
+        var form = new Dictionary<string, string>
+        {
+            ["grant_type"] = "urn:ietf:params:oauth:grant-type:device_code",
+            ["device_code"] = device.GetText("device_code"),
+        };
+        if (verifier is not null) form["code_verifier"] = verifier;
         while (context.Time.GetUtcNow() < deadline)
         {
             await context.Delay(interval, cancellationToken);
-            var (status, response) = await client.PostAsync(client.Settings.TokenEndpoint, new()
-            {
-                ["grant_type"] = "urn:ietf:params:oauth:grant-type:device_code",
-                ["device_code"] = device.GetText("device_code"),
-            }, cancellationToken);
+            var (status, response) = await client.PostAsync(client.Settings.TokenEndpoint, form, cancellationToken);
             if (status == 200) return response;
             var error = response.GetText("error");
             if (error == "expired_token") break;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Login;
@@ -9,7 +10,7 @@ namespace Cavra.Actors.Cli.Login;
 internal sealed class LoginCommand(CliContext context)
 {
     private const int MaxContextNameLength = 100;
-    private const int MaxTokenBytes = 16 << 10;
+    private const int MaxInputBytes = 64 << 10;
     private static readonly string[] OverridingVariables = ["CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT", "CAVRA_DATA"];
     private readonly ContextStore _store = new(context);
 
@@ -32,6 +33,11 @@ internal sealed class LoginCommand(CliContext context)
     {
         Description = "Read a token, such as a service account token, from standard input and save it instead of signing in",
     };
+    private readonly Option<string?> _caFile = new("--ca-file")
+    {
+        Description = "PEM file with CA certificates to trust for the server and its identity provider. They are saved with the context.",
+        HelpName = "FILE",
+    };
     private readonly Option<bool> _allowHttp = new("--allow-http") { Description = "Allow logging in to a remote server that does not use HTTPS" };
     private readonly Option<bool> _allowSharedClient = new(ProviderConfirmation.OptionName)
     {
@@ -46,7 +52,7 @@ internal sealed class LoginCommand(CliContext context)
             "Log in to a Cavra server\n"
                 + "You sign in with the server's identity provider. The login is saved as the current context and is refreshed automatically.")
         {
-            login._server, login._name, login._device, login._browser, login._withToken, login._allowHttp, login._allowSharedClient,
+            login._server, login._name, login._device, login._browser, login._withToken, login._caFile, login._allowHttp, login._allowSharedClient,
         };
         command.Validators.Add(result =>
         {
@@ -60,9 +66,10 @@ internal sealed class LoginCommand(CliContext context)
     private async Task<int> ExecuteAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var (server, name) = await SelectServerAndNameAsync(parsed, cancellationToken);
+        var target = new LoginTarget(name, server, ReadCaPem(parsed.GetValue(_caFile), name, server));
         var saved = parsed.GetValue(_withToken)
-            ? await VerifyTokenAsync(name, server, null, new SavedTokens { Bearer = await ReadTokenAsync(cancellationToken) }, cancellationToken)
-            : await SignInAsync(parsed, name, server, cancellationToken);
+            ? await VerifyTokenAsync(target, null, new SavedTokens { Bearer = await ReadTokenAsync(cancellationToken) }, cancellationToken)
+            : await SignInAsync(parsed, target, cancellationToken);
         await _store.UpdateAsync(list =>
         {
             list.Contexts.RemoveAll(c => c.Name == name);
@@ -106,44 +113,80 @@ internal sealed class LoginCommand(CliContext context)
         return (server, name);
     }
 
-    private async Task<SavedContext> SignInAsync(ParseResult parsed, string name, Uri server, CancellationToken cancellationToken)
+    private string? ReadCaPem(string? file, string name, Uri server)
     {
-        var provider = await ProviderDiscovery.DiscoverAsync(context, server, cancellationToken);
+        if (file is null)
+        {
+            var list = _store.Read();
+            return list.Find(name)?.CaPem ?? list.FindCaPem(server);
+        }
+        try
+        {
+            return CertificateChainValidator.ReadCaFile(Path.GetFullPath(file, context.CurrentDirectory));
+        }
+        catch (InvalidDataException e)
+        {
+            throw new CliFailureException($"--ca-file {file} {e.Message}.", ExitCodes.Usage);
+        }
+    }
+
+    private async Task<SavedContext> SignInAsync(ParseResult parsed, LoginTarget target, CancellationToken cancellationToken)
+    {
+        var provider = await ProviderDiscovery.DiscoverAsync(context, target.Server, target.CaPem, cancellationToken);
         await ProviderConfirmation.ConfirmAsync(
-            context, _store.Read(), server, provider.Client, parsed.GetValue(_allowSharedClient), cancellationToken);
-        using var client = new OAuthClient(provider.Client, context.Time);
+            context, _store.Read(), target.Server, provider.Client, parsed.GetValue(_allowSharedClient), cancellationToken);
+        using var client = new OAuthClient(provider.Client, context.Time, target.CaPem);
         var useDevice = parsed.GetValue(_device)
             || (!parsed.GetValue(_browser) && provider.DeviceEndpoint is not null && !BrowserLauncher.IsAvailable(context.GetVariable));
         var response = useDevice
             ? await DeviceLoginFlow.RunAsync(context, provider, client, cancellationToken)
             : await BrowserLoginFlow.RunAsync(context, provider, client, cancellationToken);
-        // As in the console, fall back to the ID token if the server does not accept the access token.
-        string? rejection = null;
-        foreach (var tokens in new[] { client.ReadTokens(response, useIdToken: false), client.ReadTokens(response, useIdToken: true) })
+        return await SelectTokenAsync(target, client, response, cancellationToken);
+    }
+
+    /// <summary>As in the console, falls back to the ID token if the server does not accept the access token.</summary>
+    private static async Task<SavedContext> SelectTokenAsync(
+        LoginTarget target, OAuthClient client, JsonElement response, CancellationToken cancellationToken)
+    {
+        List<string> problems = [];
+        foreach (var useIdToken in new[] { false, true })
         {
             try
             {
-                if (tokens is not null) return await VerifyTokenAsync(name, server, provider.Client, tokens, cancellationToken);
+                if (client.ReadTokens(response, useIdToken) is { } tokens)
+                    return await VerifyTokenAsync(target, client.Settings, tokens, cancellationToken);
+                problems.Add(OAuthClient.ExplainMissingToken(response, useIdToken));
             }
             catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
             {
-                rejection ??= e.Message;
+                problems.Add(e.Message);
             }
         }
-        throw new CliFailureException(rejection is null
-            ? "login failed: the identity provider returned no token."
-            : $"you signed in, but {rejection}\n  Ask an admin to check the server's identity provider settings.");
+        var fallback = problems[1] == problems[0] || response.GetText("id_token").Length == 0 ? "" : $"\n  With the ID token instead, {problems[1]}";
+        var advice = problems.Exists(problem => problem.Contains("shows that it expired", StringComparison.Ordinal))
+            ? "The token was just issued, so ask an admin to synchronize the clocks of the server and the identity provider."
+            : "Ask an admin to check the server's identity provider settings.";
+        throw new CliFailureException($"you signed in, but {problems[0]}{fallback}\n  {advice}");
     }
 
     /// <summary>Asks the server who the token belongs to, and returns the context to save.</summary>
     private static async Task<SavedContext> VerifyTokenAsync(
-        string name, Uri server, OAuthClientSettings? client, SavedTokens tokens, CancellationToken cancellationToken)
+        LoginTarget target, OAuthClientSettings? client, SavedTokens tokens, CancellationToken cancellationToken)
     {
-        using var api = new ApiClient(new ApiConnectionSettings(server, tokens.Bearer));
+        using var api = new ApiClient(new ApiConnectionSettings(target.Server, tokens.Bearer) { CaPem = target.CaPem });
         try
         {
             var me = await api.GetAsync("/api/v1/me", cancellationToken);
-            return new() { Name = name, Server = server, User = me.GetText("subject"), Tenant = me.GetText("tenant"), Client = client, Tokens = tokens };
+            return new()
+            {
+                Name = target.Name,
+                Server = target.Server,
+                CaPem = target.CaPem,
+                User = me.GetText("subject"),
+                Tenant = me.GetText("tenant"),
+                Client = client,
+                Tokens = tokens,
+            };
         }
         catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
         {
@@ -156,9 +199,15 @@ internal sealed class LoginCommand(CliContext context)
     {
         if (context.CanPrompt)
             throw new CliFailureException($"pipe the token to this command, as in `{context.CommandName} login SERVER --with-token < FILE`.", ExitCodes.Usage);
-        var token = Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(context, "-", MaxTokenBytes, "16 KiB", cancellationToken)).Trim();
+        var token = Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(context, "-", MaxInputBytes, "64 KiB", cancellationToken)).Trim();
+        if (token.Length > OAuthClient.MaxTokenLength)
+            throw new CliFailureException(
+                $"the token has {token.Length} characters, but the limit is {OAuthClient.MaxTokenLength}. Ask an admin to include fewer groups in it.",
+                ExitCodes.Usage);
         return OAuthClient.IsValidBearerToken(token)
             ? token
             : throw new CliFailureException("standard input must contain exactly one token.", ExitCodes.Usage);
     }
+
+    private sealed record LoginTarget(string Name, Uri Server, string? CaPem);
 }

@@ -1,20 +1,30 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Installation.Network;
 
 namespace Cavra.Actors.Cli.Login;
 
 /// <summary>Sends requests to an identity provider's token, device authorization and revocation endpoints.</summary>
-internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider time) : IDisposable
+internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider time, string? caPem) : IDisposable
 {
+    /// <summary>The length of the longest token that the server accepts.</summary>
+    internal const int MaxTokenLength = 24 * 1024;
+
     private const long MaxTokenLifetimeSeconds = 366 * 86_400;
-    private readonly HttpClient _http = CreateHttpClient();
+    private readonly HttpClient _http = CreateHttpClient(caPem);
 
     internal OAuthClientSettings Settings => settings;
 
     public void Dispose() => _http.Dispose();
 
     /// <summary>Creates a client that follows no redirects, because a redirect could send a token to another host.</summary>
-    internal static HttpClient CreateHttpClient() => new(
-        new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AllowAutoRedirect = false })
+    internal static HttpClient CreateHttpClient(string? caPem = null) => new(new SocketsHttpHandler
+    {
+        ConnectTimeout = TimeSpan.FromSeconds(5),
+        AllowAutoRedirect = false,
+        SslOptions = CertificateChainValidator.CreateAdditionalOptions(caPem),
+    })
     {
         Timeout = TimeSpan.FromSeconds(20),
         MaxResponseContentBufferSize = 1 << 20,
@@ -39,7 +49,7 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
         }
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            var reason = e is HttpRequestException ? e.GetBaseException().Message : "The request timed out.";
+            var reason = e is HttpRequestException failure ? TlsErrorFormatter.Format(failure) ?? e.GetBaseException().Message : "The request timed out.";
             throw new ApiUnreachableException($"cannot reach {peer} at {request.RequestUri!.GetLeftPart(UriPartial.Authority)}: {reason}");
         }
     }
@@ -60,11 +70,16 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
     /// </summary>
     internal async Task<SavedTokens?> RefreshAsync(SavedTokens old)
     {
-        var (status, body) = await PostAsync(
-            settings.TokenEndpoint, new() { ["grant_type"] = "refresh_token", ["refresh_token"] = old.Refresh! }, CancellationToken.None);
-        if (status == 200 && ReadTokens(body, old.IsIdToken, old.Refresh) is { } tokens) return tokens;
-        if (status is 400 or 401 && body.GetText("error") is "invalid_grant" or "invalid_client" or "unauthorized_client" or "interaction_required")
-            return null;
+        var form = new Dictionary<string, string> { ["grant_type"] = "refresh_token", ["refresh_token"] = old.Refresh! };
+        if (settings.Scope is { Length: > 0 } scope) form["scope"] = scope;
+        var (status, body) = await PostAsync(settings.TokenEndpoint, form, CancellationToken.None);
+        if (OAuthRefreshRules.ShouldRetryWithoutScope(body.GetText("error")) && form.Remove("scope"))
+            (status, body) = await PostAsync(settings.TokenEndpoint, form, CancellationToken.None);
+        // A provider can omit the ID token from a refresh. The old one may still be valid, and the new refresh token must be kept.
+        if (status == 200 && body.ValueKind == JsonValueKind.Object)
+            return ReadTokens(body, old.IsIdToken, old.Refresh)
+                ?? CreateTokens(body, old.Bearer, old.IsIdToken, old.Refresh, ExplainMissingToken(body, old.IsIdToken));
+        if (OAuthRefreshRules.IsLoginEnded(status, body.GetText("error"))) return null;
         throw new ApiUnreachableException(
             $"cannot refresh your login: the identity provider returned {FormatError(status, body)}. Try again later, or run `{CliExecutable.Name} login`.");
     }
@@ -90,16 +105,20 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
     {
         var bearer = response.GetText(useIdToken ? "id_token" : "access_token");
         if (!IsValidBearerToken(bearer)) return null;
-        return new SavedTokens
-        {
-            Bearer = bearer,
-            IsIdToken = useIdToken,
-            Refresh = response.GetText("refresh_token") is { Length: > 0 } refresh ? refresh : oldRefreshToken,
-            ExpiresAt = ReadSeconds(response, "expires_in", MaxTokenLifetimeSeconds) is { } lifetime ? time.GetUtcNow() + lifetime : null,
-        };
+        return CreateTokens(response, bearer, useIdToken, oldRefreshToken, null);
     }
 
-    internal static bool IsValidBearerToken(string token) => token.Length is > 0 and <= 16_384 && token.All(c => c is > ' ' and <= '~');
+    /// <summary>Explains why <see cref="ReadTokens"/> returned null.</summary>
+    internal static string ExplainMissingToken(JsonElement response, bool useIdToken)
+    {
+        var kind = useIdToken ? "ID token" : "access token";
+        var length = response.GetText(useIdToken ? "id_token" : "access_token").Length;
+        return length > MaxTokenLength
+            ? $"the identity provider's {kind} has {length} characters, but the limit is {MaxTokenLength}. Ask an admin to include fewer groups in it."
+            : $"the identity provider returned no {kind}.";
+    }
+
+    internal static bool IsValidBearerToken(string token) => token.Length is > 0 and <= MaxTokenLength && token.All(c => c is > ' ' and <= '~');
 
     /// <summary>Reads a positive number of seconds, which some providers send as a string.</summary>
     internal static TimeSpan? ReadSeconds(JsonElement response, string name, long max) =>
@@ -112,4 +131,13 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
 
     internal static string FormatError(string error, string? description) =>
         string.IsNullOrEmpty(description) ? error : $"{error} ({description.Split('\r', '\n')[0].TrimEnd('.')})";
+
+    private SavedTokens CreateTokens(JsonElement response, string bearer, bool isIdToken, string? oldRefreshToken, string? problem) => new()
+    {
+        Bearer = bearer,
+        IsIdToken = isIdToken,
+        Refresh = response.GetText("refresh_token") is { Length: > 0 } refresh ? refresh : oldRefreshToken,
+        ExpiresAt = ReadSeconds(response, "expires_in", MaxTokenLifetimeSeconds) is { } lifetime ? time.GetUtcNow() + lifetime : null,
+        RefreshProblem = problem,
+    };
 }

@@ -7,14 +7,18 @@ namespace Cavra.Actors.Cli.Login;
 /// <param name="RedirectUri">A loopback URL. If it has no port, the CLI uses a free one.</param>
 /// <param name="Prompt">The OpenID Connect <c>prompt</c> parameter.</param>
 internal sealed record DiscoveredProvider(
-    OAuthClientSettings Client, Uri AuthorizationEndpoint, Uri? DeviceEndpoint, string Scope, Uri RedirectUri, string Prompt);
+    OAuthClientSettings Client, Uri AuthorizationEndpoint, Uri? DeviceEndpoint, string Scope, Uri RedirectUri, string Prompt)
+{
+    /// <summary>Whether the discovery document lists the PKCE method S256.</summary>
+    internal bool AdvertisesPkce { get; init; }
+}
 
 /// <summary>Finds out from a server which identity provider its users log in to.</summary>
 internal static class ProviderDiscovery
 {
-    internal static async Task<DiscoveredProvider> DiscoverAsync(CliContext context, Uri server, CancellationToken cancellationToken)
+    internal static async Task<DiscoveredProvider> DiscoverAsync(CliContext context, Uri server, string? caPem, CancellationToken cancellationToken)
     {
-        using var http = OAuthClient.CreateHttpClient();
+        using var http = OAuthClient.CreateHttpClient(caPem);
         var (status, settings) = await GetAsync(http, ServerUrlParser.Format(server) + "/auth/cli", "the server", cancellationToken);
         if (status != 200 || settings.GetText("client_id").Length == 0) throw CreateUnavailableError(context, server, status, settings);
         var issuer = settings.GetText("issuer");
@@ -33,12 +37,16 @@ internal static class ProviderDiscovery
             Issuer = issuer,
             ClientId = settings.GetText("client_id"),
             ClientSecret = settings.GetText("client_secret") is { Length: > 0 } secret ? secret : null,
+            Scope = settings.GetText("scope"),
             TokenEndpoint = GetEndpoint("token_endpoint"),
             RevocationEndpoint = FindEndpoint("revocation_endpoint"),
         };
         return new DiscoveredProvider(
             client, GetEndpoint("authorization_endpoint"), FindEndpoint("device_authorization_endpoint"), settings.GetText("scope"), redirect,
-            settings.GetText("prompt"));
+            settings.GetText("prompt"))
+        {
+            AdvertisesPkce = metadata.GetItems("code_challenge_methods_supported").Any(method => method.ToString() == "S256"),
+        };
 
         Uri GetEndpoint(string name) => ParseProviderUrl(server, metadata.GetText(name), name);
 

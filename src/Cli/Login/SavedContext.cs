@@ -15,6 +15,10 @@ internal sealed class SavedContextList
     /// <summary>Returns a context that is logged in to the server, preferring the current one.</summary>
     internal SavedContext? FindLoginForServer(Uri server) =>
         Contexts.Where(c => c.Tokens is not null && c.Server == server).OrderByDescending(c => c.Name == Current).FirstOrDefault();
+
+    /// <summary>Returns the CAs that were saved for the server, preferring those of the current context.</summary>
+    internal string? FindCaPem(Uri server) =>
+        Contexts.Where(c => c.CaPem is not null && c.Server == server).OrderByDescending(c => c.Name == Current).FirstOrDefault()?.CaPem;
 }
 
 /// <summary>A named server and the user's login to it.</summary>
@@ -28,6 +32,9 @@ internal sealed class SavedContext
     public required string User { get; init; }
 
     public required string Tenant { get; init; }
+
+    /// <summary>The PEM certificates of the CAs that are trusted for the server and its identity provider, besides the system's.</summary>
+    public string? CaPem { get; init; }
 
     /// <summary>The OAuth client that obtained the tokens, or null if the user supplied a token.</summary>
     public OAuthClientSettings? Client { get; init; }
@@ -49,6 +56,9 @@ internal sealed class SavedTokens
 
     /// <summary>When the bearer token expires according to this machine's clock, or null if unknown.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>Why the refresh that returned this object left the bearer token unchanged, or null. It is not saved.</summary>
+    internal string? RefreshProblem { get; init; }
 }
 
 /// <summary>
@@ -62,6 +72,9 @@ internal sealed class OAuthClientSettings
 
     /// <summary>The secret that Google requires from desktop apps. It is not confidential.</summary>
     public string? ClientSecret { get; init; }
+
+    /// <summary>The scopes that were requested at login, or null for a login that an earlier release saved.</summary>
+    public string? Scope { get; init; }
 
     public required Uri TokenEndpoint { get; init; }
 

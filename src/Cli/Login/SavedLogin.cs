@@ -13,31 +13,18 @@ internal sealed class SavedLogin(CliContext context, SavedContext saved, SavedTo
     {
         var current = _tokens;
         return current.Refresh is not null && current.ExpiresAt - RefreshMargin <= context.Time.GetUtcNow()
-            ? RenewTokenAsync(current.Bearer, cancellationToken)
+            ? RenewTokenAsync(current.Bearer, isRejected: false, cancellationToken)
             : Task.FromResult(current.Bearer);
     }
 
     /// <summary>
-    /// Replaces an expired or rejected token. Identity providers revoke the whole login if a single-use refresh token is sent twice, so the
+    /// Replaces a rejected token. Identity providers revoke the whole login if a single-use refresh token is sent twice, so the
     /// refresh runs under the store's lock, and is skipped if another process has already saved a newer token.
     /// </summary>
     /// <exception cref="LoginRequiredException">The login has expired or was revoked.</exception>
     /// <exception cref="ApiUnreachableException">The identity provider is unavailable. The login is kept.</exception>
-    internal async Task<string> RenewTokenAsync(string staleToken, CancellationToken cancellationToken)
-    {
-        var renewed = await new ContextStore(context).UpdateAsync(async list =>
-        {
-            // The context may have been deleted, or replaced by a login to another server or as another user.
-            if (list.Find(saved.Name) is not { Tokens: { } stored } current
-                || current.Server != saved.Server || current.User != saved.User || current.Tenant != saved.Tenant) return null;
-            if (stored.Bearer != staleToken && !(stored.ExpiresAt <= context.Time.GetUtcNow())) return stored;
-            if (stored.Refresh is null || current.Client is null) return null;
-            using var client = new OAuthClient(current.Client, context.Time);
-            return current.Tokens = await client.RefreshAsync(stored);
-        }, cancellationToken);
-        _tokens = renewed ?? throw CreateExpiredError();
-        return renewed.Bearer;
-    }
+    internal Task<string> RenewTokenAsync(string staleToken, CancellationToken cancellationToken) =>
+        RenewTokenAsync(staleToken, isRejected: true, cancellationToken);
 
     internal LoginRequiredException CreateExpiredError(string serverDetail = "") => new(
         $"your login to {ServerUrlParser.Format(saved.Server)} has expired or was revoked. Run `{FormatLoginCommand(context, saved)}`."
@@ -46,6 +33,24 @@ internal sealed class SavedLogin(CliContext context, SavedContext saved, SavedTo
     /// <summary>Returns the command that logs in to a context again.</summary>
     internal static string FormatLoginCommand(CliContext context, SavedContext saved) =>
         $"{context.CommandName} login --context {saved.Name}{(saved.Client is null ? " --with-token" : "")}";
+
+    private async Task<string> RenewTokenAsync(string staleToken, bool isRejected, CancellationToken cancellationToken)
+    {
+        var renewed = await new ContextStore(context).UpdateAsync(async list =>
+        {
+            // The context may have been deleted, or replaced by a login to another server or as another user.
+            if (list.Find(saved.Name) is not { Tokens: { } stored } current
+                || current.Server != saved.Server || current.User != saved.User || current.Tenant != saved.Tenant) return null;
+            if (stored.Bearer != staleToken && !(stored.ExpiresAt <= context.Time.GetUtcNow())) return stored;
+            if (stored.Refresh is null || current.Client is null) return null;
+            using var client = new OAuthClient(current.Client, context.Time, current.CaPem);
+            return current.Tokens = await client.RefreshAsync(stored);
+        }, cancellationToken);
+        _tokens = renewed ?? throw CreateExpiredError();
+        return isRejected && renewed.RefreshProblem is { } problem
+            ? throw CreateExpiredError("It cannot be refreshed, because " + problem)
+            : renewed.Bearer;
+    }
 }
 
 /// <summary>Thrown when the user must run <c>cavra login</c> before the command can succeed.</summary>

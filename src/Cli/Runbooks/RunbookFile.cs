@@ -36,6 +36,9 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
             || fullPath.StartsWith("/proc/", StringComparison.Ordinal);
         try
         {
+            // Windows has no path for standard input.
+            if (OperatingSystem.IsWindows() && fullPath is "/dev/stdin")
+                return new(path, UserTextFileReader.ConvertToUtf8(path, ReadInput(context)), false) { Folder = context.CurrentDirectory };
             var length = new FileInfo(fullPath).Length;
             if (length > MaxBytes)
                 throw new CliFailureException($"{path} is {length} bytes; the limit for a runbook is {MaxBytes}.", ExitCodes.Usage);
@@ -202,4 +205,12 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         matchTimeoutMilliseconds: 1000
     )]
     private static partial Regex YamlIdRegex();
+
+    private static byte[] ReadInput(CliContext context)
+    {
+        using var input = context.OpenInput();
+        var buffer = new byte[MaxBytes + 1];
+        var length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+        return length <= MaxBytes ? buffer[..length] : throw new IOException($"the limit for a runbook is {MaxBytes} bytes.");
+    }
 }

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
 using System.Net.WebSockets;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -37,11 +40,17 @@ internal sealed class StandInApi : IAsyncDisposable
     /// <summary>Headers that are added to every file response.</summary>
     internal Dictionary<string, string> FileHeaders { get; } = [];
 
-    internal static async Task<StandInApi> StartAsync()
+    internal static async Task<StandInApi> StartAsync(X509Certificate2? certificate = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener =>
+        {
+            if (certificate is null) return;
+            // With a callback, Kestrel also serves a certificate that is not meant for servers.
+            var tls = new SslServerAuthenticationOptions { ServerCertificate = certificate };
+            listener.UseHttps((_, _, _, _) => ValueTask.FromResult(tls), tls);
+        }));
         var app = builder.Build();
         var api = new StandInApi(app);
         app.UseWebSockets();

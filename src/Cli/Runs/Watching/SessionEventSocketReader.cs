@@ -1,13 +1,14 @@
 using System.Net;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
 /// <summary>
 /// Reads events from one WebSocket connection to <c>/ws/executions/{id}</c> until it closes. <see cref="CloseCode"/> then gives the reason.
 /// </summary>
-internal sealed class SessionEventSocketReader(Uri server, string token, long sessionId, long lastEventId) : IDisposable
+internal sealed class SessionEventSocketReader(Uri server, string token, long sessionId, long lastEventId, string? caPem) : IDisposable
 {
     // An event has at most 32 KiB of output, or six times that if every byte must be escaped.
     private const int MaxMessageBytes = 4 << 20;
@@ -50,6 +51,8 @@ internal sealed class SessionEventSocketReader(Uri server, string token, long se
         _socket.Options.SetRequestHeader("last_event_id", lastEventId.ToString(CultureInfo.InvariantCulture));
         _socket.Options.KeepAliveInterval = KeepAliveInterval;
         _socket.Options.KeepAliveTimeout = KeepAliveInterval;
+        _socket.Options.RemoteCertificateValidationCallback =
+            CertificateChainValidator.CreateAdditionalOptions(caPem).RemoteCertificateValidationCallback;
         _socket.Options.CollectHttpResponseDetails = true;
         try
         {

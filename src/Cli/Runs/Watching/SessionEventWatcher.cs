@@ -93,7 +93,7 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
 
     private async Task<(int Code, string Text)?> ReadUntilDisconnectedAsync(string token)
     {
-        using var socket = new SessionEventSocketReader(call.Api.Target.BaseUrl, token, run.Id, run.LastEventId);
+        using var socket = new SessionEventSocketReader(call.Api.Target.BaseUrl, token, run.Id, run.LastEventId, call.Api.Target.CaPem);
         await foreach (var envelope in socket.ReadEventsAsync(call.CancellationToken))
         {
             if (envelope.GetText("event") == "stream.gap") break;

@@ -1,10 +1,12 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Cavra.Actors.Credentials.Memory;
 
 /// <summary>
-/// Allocates native memory pages that are never swapped (<c>mlock</c>), included in a core dump or copied to a child process. Linux only.
+/// Allocates native memory pages that are never swapped (<c>mlock</c>), included in a core dump or copied to a child process.
+/// On other systems, where only the CLI runs and holds a secret for the length of one request, it allocates ordinary native memory.
 /// </summary>
 internal static unsafe partial class LockedPageAllocator
 {
@@ -20,6 +22,7 @@ internal static unsafe partial class LockedPageAllocator
     {
         var pageSize = (nuint)Environment.SystemPageSize;
         var length = ((nuint)Math.Max(bytes, 1) + pageSize - 1) / pageSize * pageSize;
+        if (!OperatingSystem.IsLinux()) return ((nint)NativeMemory.AllocZeroed(length), length);
         var start = MapMemory(0, length, ReadWrite, PrivateAnonymous, -1, 0);
         if (start == -1)
             throw CreateLockException("mmap");
@@ -34,7 +37,11 @@ internal static unsafe partial class LockedPageAllocator
     }
 
     /// <summary>Unmaps the pages. The caller must wipe them first.</summary>
-    internal static void Free(nint start, nuint length) => _ = UnmapMemory(start, length);
+    internal static void Free(nint start, nuint length)
+    {
+        if (OperatingSystem.IsLinux()) _ = UnmapMemory(start, length);
+        else NativeMemory.Free((void*)start);
+    }
 
     private static SecretMemoryException CreateLockException(string syscallName) =>
         new(
@@ -42,15 +49,19 @@ internal static unsafe partial class LockedPageAllocator
                 + "with ulimit -l, or set LimitMEMLOCK= in the systemd unit."
         );
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport(Library, EntryPoint = "mmap", SetLastError = true)]
     private static partial nint MapMemory(nint address, nuint length, int protection, int flags, int fd, nint offset);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport(Library, EntryPoint = "munmap", SetLastError = true)]
     private static partial int UnmapMemory(nint address, nuint length);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport(Library, EntryPoint = "mlock", SetLastError = true)]
     private static partial int LockMemory(nint address, nuint length);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport(Library, EntryPoint = "madvise", SetLastError = true)]
     private static partial int AdviseMemory(nint address, nuint length, int advice);
 }

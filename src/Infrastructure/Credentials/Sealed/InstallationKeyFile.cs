@@ -12,7 +12,6 @@ namespace Cavra.Actors.Credentials.Sealed;
 internal static class InstallationKeyFile
 {
     private const int MaxFileBytes = 4096;
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Returns the keys in a file, in file order.</summary>
     /// <param name="isMounted">
@@ -53,7 +52,7 @@ internal static class InstallationKeyFile
             var folder = Path.GetDirectoryName(path)!;
             PrivateFile.CreateFolder(folder);
             var tempPath = Path.Combine(folder, $".{Path.GetFileName(path)}.{Path.GetRandomFileName()}");
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
+            var options = PrivateFile.CreateOptions(FileMode.CreateNew, FileAccess.Write);
             using (var file = new FileStream(tempPath, options))
             {
                 file.Write(text.GetSpan());

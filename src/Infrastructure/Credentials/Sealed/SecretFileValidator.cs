@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
@@ -21,6 +22,7 @@ internal static unsafe partial class SecretFileValidator
     /// </param>
     internal static string? FindSecurityProblem(string path, bool isMounted = false)
     {
+        if (!OperatingSystem.IsLinux()) return $"{path} can be used only on Linux";
         // `struct statx` has the same layout on every architecture: the UID is at offset 20 and the mode at offset 28.
         Span<byte> status = stackalloc byte[256];
         int result;
@@ -42,9 +44,11 @@ internal static unsafe partial class SecretFileValidator
                 + "have been exposed";
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int directoryFd, string path, int flags, uint mask, byte* status);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint GetEffectiveUserId();
 }

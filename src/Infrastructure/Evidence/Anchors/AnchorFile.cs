@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Installation.Files;
 using Microsoft.Win32.SafeHandles;
@@ -9,6 +10,7 @@ namespace Cavra.Actors.Evidence.Anchors;
 /// also rewrite the checkpoints. Each file has one writer; additional processes in the same data directory write <c>anchor-2.log</c> and so
 /// on. Not thread-safe.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public sealed class AnchorFile : IDisposable
 {
     private const int MaxFiles = 64;

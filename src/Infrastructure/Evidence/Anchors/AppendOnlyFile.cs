@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.Evidence.Anchors;
@@ -8,6 +9,7 @@ namespace Cavra.Actors.Evidence.Anchors;
 /// Opens and writes files with <c>O_APPEND</c>, which .NET streams do not support. The kernel appends every write at the end of the file,
 /// even when other processes also write to it.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public static partial class AppendOnlyFile
 {
     private const int ReadWrite = 0x2;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Cavra.Actors.Installation.Files;
 
@@ -18,14 +19,22 @@ public static partial class AtomicFileMover
     {
         try
         {
-            if (CreateHardLink(sourcePath, destinationPath) == 0) return true;
-            if (Marshal.GetLastPInvokeError() == ErrorFileExists) return false;
-            // Some file systems do not support hard links, but most of those support a non-replacing rename.
-            if (RenameAt2(AtCurrentDirectory, sourcePath, AtCurrentDirectory, destinationPath, NoReplace) == 0) return true;
-            if (Marshal.GetLastPInvokeError() == ErrorFileExists) return false;
+            if (OperatingSystem.IsLinux())
+            {
+                if (CreateHardLink(sourcePath, destinationPath) == 0) return true;
+                if (Marshal.GetLastPInvokeError() == ErrorFileExists) return false;
+                // Some file systems do not support hard links, but most of those support a non-replacing rename.
+                if (RenameAt2(AtCurrentDirectory, sourcePath, AtCurrentDirectory, destinationPath, NoReplace) == 0) return true;
+                if (Marshal.GetLastPInvokeError() == ErrorFileExists) return false;
+            }
+
             // Fall back to a plain move if neither is supported. It also throws a descriptive exception for any other error.
             File.Move(sourcePath, destinationPath, overwrite: false);
             return true;
+        }
+        catch (IOException) when (File.Exists(destinationPath))
+        {
+            return false;
         }
         finally
         {
@@ -33,9 +42,11 @@ public static partial class AtomicFileMover
         }
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int CreateHardLink(string existing, string name);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "renameat2", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int RenameAt2(int oldDirectoryFd, string oldPath, int newDirectoryFd, string newPath, uint flags);
 }

@@ -142,7 +142,8 @@ public sealed record DataDirectory(string Root)
     public void EnsureCreated()
     {
         const UnixFileMode traverseOnly = UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
-        if (!Directory.Exists(Root))
+        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(Root);
+        else if (!Directory.Exists(Root))
             Directory.CreateDirectory(Root, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | traverseOnly);
     }
 

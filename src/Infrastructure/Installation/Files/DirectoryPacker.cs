@@ -77,7 +77,9 @@ public static class DirectoryPacker
         var type = entry.LinkTarget is not null ? TarEntryType.SymbolicLink
             : entry is DirectoryInfo ? TarEntryType.Directory
             : TarEntryType.RegularFile;
-        var isExecutable = type != TarEntryType.RegularFile || entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute);
+        var script = OperatingSystem.IsWindows() && entry is FileInfo { LinkTarget: null } source ? WindowsScriptReader.ReadScript(source) : null;
+        var isExecutable = type != TarEntryType.RegularFile || script is not null
+            || (!OperatingSystem.IsWindows() && entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute));
         var tarEntry = new GnuTarEntry(type, name)
         {
             ModificationTime = DateTimeOffset.UnixEpoch,
@@ -86,15 +88,16 @@ public static class DirectoryPacker
         if (entry.LinkTarget is { } target)
         {
             var resolvedTarget = Path.GetFullPath(target, Path.GetDirectoryName(entry.FullName)!);
-            if (Path.IsPathRooted(target) || !(resolvedTarget + "/").StartsWith(root + "/", StringComparison.Ordinal))
+            var separator = Path.DirectorySeparatorChar;
+            if (Path.IsPathRooted(target) || !(resolvedTarget + separator).StartsWith(root + separator, StringComparison.Ordinal))
                 throw new IOException(
                     $"{name} is a symbolic link to {target}, which is outside the directory and would be missing on other machines.");
-            tarEntry.LinkName = target;
+            tarEntry.LinkName = target.Replace(separator, '/');
         }
         else if (entry is FileInfo { Length: > 0 } file)
         {
             // Empty files are not opened, because a named pipe looks like one and would block.
-            using var content = file.OpenRead();
+            using Stream content = script is null ? file.OpenRead() : new MemoryStream(script);
             tarEntry.DataStream = content;
             writer.WriteEntry(tarEntry);
             return;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Cavra.Actors.Installation.Files;
 
@@ -16,10 +17,12 @@ public readonly partial record struct FileIdentity(ulong Device, ulong Inode, lo
     private const uint StatxBirthTime = 0x800;
 
     /// <summary>
-    /// Returns the identity of the file at a path, following symbolic links. Returns null if the file is missing or inaccessible.
+    /// Returns the identity of the file at a path, following symbolic links. Returns null if the file is missing or inaccessible,
+    /// or if the system is not Linux.
     /// </summary>
     public static unsafe FileIdentity? FromPath(string path)
     {
+        if (!OperatingSystem.IsLinux()) return null;
         var stat = stackalloc byte[StatBytes];
         if (StatX(AtCurrentDirectory, path, 0, StatxBasicAndBirthTime, stat) != 0) return null;
         var bytes = new ReadOnlySpan<byte>(stat, StatBytes);
@@ -33,6 +36,7 @@ public readonly partial record struct FileIdentity(ulong Device, ulong Inode, lo
     /// <summary>Returns whether two paths refer to the same file or directory.</summary>
     public static bool AreSameFile(string firstPath, string secondPath) => FromPath(firstPath) is { } identity && FromPath(secondPath) == identity;
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int StatX(int directoryFd, string path, int flags, uint mask, byte* stat);
 }

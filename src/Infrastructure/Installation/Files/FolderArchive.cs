@@ -37,18 +37,9 @@ public sealed class FolderArchive : IDisposable
     /// <exception cref="IOException">The directory cannot be packed. The message is suitable for users.</exception>
     public static FolderArchive Create(string folder, string tempDirectory, long maxBytes, int maxPartBytes, string? additions = null)
     {
-        var path = Path.Combine(tempDirectory, $"cavra-{Guid.NewGuid():N}.tar");
-        var file = new FileStream(path, new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-            BufferSize = 1 << 16,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        });
+        var file = PrivateFile.CreateTemporary(tempDirectory, bufferSize: 1 << 16);
         try
         {
-            // Remove the name at once, so that not even a crash leaves the file behind.
-            File.Delete(path);
             DirectoryPacker.WriteTarArchive(folder, file, maxBytes, additions);
             return new(file, maxPartBytes);
         }

@@ -13,9 +13,29 @@ public static class PrivateFile
         var folder = Path.GetDirectoryName(path)!;
         CreateFolder(folder);
         var temporary = Path.Combine(folder, $".{Path.GetFileName(path)}.{Environment.ProcessId}.{Path.GetRandomFileName()}");
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
-        using (var writer = new StreamWriter(temporary, options)) writer.Write(content);
+        using (var writer = new StreamWriter(temporary, CreateOptions(FileMode.CreateNew, FileAccess.Write))) writer.Write(content);
         File.Move(temporary, path, overwrite: true);
+    }
+
+    /// <summary>Returns options that create a file with mode 0600. On Windows, the file inherits the permissions of its directory.</summary>
+    public static FileStreamOptions CreateOptions(FileMode mode, FileAccess access)
+    {
+        var options = new FileStreamOptions { Mode = mode, Access = access };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = OwnerOnly;
+        return options;
+    }
+
+    /// <summary>Creates a file that disappears when it is closed, even if the process crashes.</summary>
+    public static FileStream CreateTemporary(string folder, int bufferSize = 4096)
+    {
+        var path = Path.Combine(folder, $"cavra-{Guid.NewGuid():N}");
+        var options = CreateOptions(FileMode.CreateNew, FileAccess.ReadWrite);
+        options.BufferSize = bufferSize;
+        // Windows cannot unlink an open file.
+        if (OperatingSystem.IsWindows()) options.Options = FileOptions.DeleteOnClose;
+        var file = new FileStream(path, options);
+        if (!OperatingSystem.IsWindows()) File.Delete(path);
+        return file;
     }
 
     /// <summary>
@@ -24,7 +44,8 @@ public static class PrivateFile
     /// </summary>
     public static void CreateFolder(string folder)
     {
-        if (!Directory.Exists(folder)) Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
+        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(folder);
+        else if (!Directory.Exists(folder)) Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
     }
 
     /// <summary>

@@ -33,6 +33,8 @@ public sealed class InstalledRequirements : IDisposable
     public static async Task<InstalledRequirements> InstallAsync(
         string folder, IReadOnlyList<string> files, string tempDirectory, GalaxyOptions options, CancellationToken cancellationToken)
     {
+        if (!OperatingSystem.IsLinux())
+            throw new IOException("installing Ansible requirements needs Linux. Use a Linux machine, or copy the roles and collections into the folder.");
         const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         var output = Directory.CreateDirectory(Path.Combine(tempDirectory, $"cavra-requirements-{Guid.NewGuid():N}"), OwnerOnly);
         var installed = new InstalledRequirements(output.FullName);
