@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 IScenario[] defaults =
 [
     new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
-    new RedactionThroughputScenario(), new RepeatedCommandScenario(), new PlaybookScenario(), new FleetScenario(), new LargeRunScenario(),
+    new RedactionThroughputScenario(), new QuietServerScenario(), new FleetScenario(), new LargeRunScenario(),
     new ResponseSizeScenario(), new EvidenceExportScenario(),
 ];
 IScenario[] peers = [new PeerComparisonScenario()];
@@ -16,7 +16,7 @@ IScenario[] optional =
 [
     new FleetComparisonScenario(), new TenantGrainsScenario(), new ClusterThroughputScenario(), new SiloFailoverScenario(),
     new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
-    new IdleUsageScenario(), new KubernetesProxyScenario(),
+    new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new PlaybookScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name));
@@ -33,6 +33,11 @@ var beside = new Option<string?>("--beside")
 {
     Description = "instead of all else compare with the build in this checkout, by turns on this machine: what it gives over what that one gives",
 };
+var package = new Option<string?>("--package")
+{
+    Description = "release archive (.tar.gz), or the folder that it was unpacked to, for quiet and rest (default: build one)",
+};
+var idle = new Option<string?>("--idle") { Description = "measure quiet again after this idle time, such as 10m, and report idle CPU" };
 var root = new RootCommand("Measures this build on this machine, as ratios against a peer or a limit in the same run.")
 {
     only,
@@ -41,6 +46,8 @@ var root = new RootCommand("Measures this build on this machine, as ratios again
     withPeers,
     soak,
     beside,
+    package,
+    idle,
 };
 root.SetAction(
     async (arguments, cancellation) =>
@@ -52,7 +59,19 @@ root.SetAction(
             return 2;
         }
 
-        var context = new BenchContext { Duration = soakDuration > TimeSpan.Zero ? soakDuration : TimeSpan.FromSeconds(arguments.GetValue(seconds)) };
+        var idleDuration = TimeSpan.Zero;
+        if (arguments.GetValue(idle) is { } idleText && !DurationFormat.TryParse(idleText, out idleDuration))
+        {
+            await Console.Error.WriteLineAsync($"bench: --idle {idleText}: not a duration such as 90s or 10m");
+            return 2;
+        }
+
+        var context = new BenchContext
+        {
+            Duration = soakDuration > TimeSpan.Zero ? soakDuration : TimeSpan.FromSeconds(arguments.GetValue(seconds)),
+            Package = arguments.GetValue(package),
+            IdleDuration = idleDuration,
+        };
         var names = arguments.GetValue(only) ?? [];
         IScenario[] available =
             names.Length > 0 ? [.. defaults, .. peers, .. optional]

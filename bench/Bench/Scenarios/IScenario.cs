@@ -28,6 +28,12 @@ internal sealed class BenchContext
     /// </summary>
     internal TimeSpan WarmUpDuration => Duration * 10;
 
+    /// <summary>A release archive or the folder that it was unpacked to, or null to build one.</summary>
+    internal string? Package { get; init; }
+
+    /// <summary>How long the <c>quiet</c> scenario leaves the servers idle before it measures again. Zero skips that part.</summary>
+    internal TimeSpan IdleDuration { get; init; }
+
     /// <summary>The results of this and earlier scenarios.</summary>
     internal IReadOnlyList<Measurement> Results => _results;
 

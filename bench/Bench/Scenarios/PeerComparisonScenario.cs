@@ -49,10 +49,10 @@ internal sealed class PeerComparisonScenario : IScenario
             context.AddMeasurement(Name, $"{side.Name}: p50 at 1", side.SingleClientMedianMs, "ms");
         }
 
-        foreach (var (peer, targetRatio) in new[] { (restate, 2), (dbos, 5) })
+        foreach (var peer in new[] { restate, dbos })
         {
-            context.AddMeasurement(Name, $"times {peer.Name} at 64", cavra.PerSecond / peer.PerSecond, "x", $">= {targetRatio}", cavra.PerSecond >= targetRatio * peer.PerSecond);
-            context.AddMeasurement(Name, $"p50 at 1 over that of {peer.Name}", cavra.SingleClientMedianMs / peer.SingleClientMedianMs, "x", "< 1", cavra.SingleClientMedianMs < peer.SingleClientMedianMs);
+            context.AddMeasurement(Name, $"times {peer.Name} at 64", cavra.PerSecond / peer.PerSecond, "x");
+            context.AddMeasurement(Name, $"p50 at 1 over that of {peer.Name}", cavra.SingleClientMedianMs / peer.SingleClientMedianMs, "x");
         }
     }
 

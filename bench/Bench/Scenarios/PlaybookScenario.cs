@@ -15,13 +15,12 @@ namespace Cavra.Actors.Bench.Scenarios;
 /// </summary>
 internal sealed class PlaybookScenario : IScenario
 {
-    private const int HostCount = 3;
+    internal const int HostCount = 3;
     private const int TaskCount = 8;
-    private const int ColdRounds = 3;
     private const int Rounds = 7;
     private const int LargeFolderFileCount = 5000;
     private const int LargeFolderFileBytes = 8 * 1024;
-    private const double TargetRatio = 1.1;
+    internal const double MaxRatio = 1.05;
     private const string CredentialName = "cred-bench-ssh";
 
     public string Name => "playbook";
@@ -52,18 +51,14 @@ internal sealed class PlaybookScenario : IScenario
     {
         // The first round fills the page cache and the worker's folder cache.
         await MeasureRoundsAsync(1);
-        var cold = await MeasureRoundsAsync(ColdRounds);
         await WarmUpAsync(installation, context.WarmUpDuration, cancellationToken);
         var warm = await MeasureRoundsAsync(Rounds);
 
-        const int ExpectedTasks = (1 + ColdRounds + Rounds) * 3 * TaskCount;
-        if (hosts.All.FirstOrDefault(host => Directory.GetFiles(Path.Combine(host.Root, "tmp"), "task-*").Length != ExpectedTasks) is { } skipped)
-            throw new InvalidOperationException($"{skipped.Name} did not run exactly {ExpectedTasks} tasks");
+        EnsureTasksRan(hosts, (1 + Rounds) * 3);
         var ratio = GetMedian(warm, round => round.Small / round.Bare);
         context.AddMeasurement(Name, "ansible-playbook, median", GetMedian(warm, round => round.Bare.TotalMilliseconds), "ms");
         context.AddMeasurement(Name, "Cavra, median", GetMedian(warm, round => round.Small.TotalMilliseconds), "ms");
-        context.AddMeasurement(Name, "time over ansible-playbook", ratio, "x", "<= 1.1", ratio <= TargetRatio);
-        context.AddMeasurement(Name, "on a server that has just started, time over ansible-playbook", GetMedian(cold, r => r.Small / r.Bare), "x");
+        context.AddMeasurement(Name, "time over ansible-playbook", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
         context.AddMeasurement(Name, "folder of 5,000 files, median", GetMedian(warm, round => round.Large.TotalMilliseconds), "ms");
         context.AddMeasurement(Name, "folder of 5,000 files, time over ansible-playbook", GetMedian(warm, round => round.Large / round.Bare), "x");
 
@@ -80,6 +75,13 @@ internal sealed class PlaybookScenario : IScenario
 
             return rounds;
         }
+    }
+
+    internal static void EnsureTasksRan(SshHostFixture hosts, int playbookRuns)
+    {
+        var expected = playbookRuns * TaskCount;
+        if (hosts.All.FirstOrDefault(host => Directory.GetFiles(Path.Combine(host.Root, "tmp"), "task-*").Length != expected) is { } skipped)
+            throw new InvalidOperationException($"{skipped.Name} did not run exactly {expected} tasks");
     }
 
     /// <summary>Runs other work first, as the other scenarios do, because a new server spends much of its time on JIT compilation.</summary>
@@ -101,7 +103,7 @@ internal sealed class PlaybookScenario : IScenario
         return samples.GetPercentile(50);
     }
 
-    private static async Task<TimeSpan> MeasureSessionAsync(RunningInstallation installation, string name, CancellationToken cancellationToken)
+    internal static async Task<TimeSpan> MeasureSessionAsync(RunningInstallation installation, string name, CancellationToken cancellationToken)
     {
         using var approver = installation.CreateClient("approver");
         var clock = Stopwatch.StartNew();
@@ -125,7 +127,7 @@ internal sealed class PlaybookScenario : IScenario
         }
     }
 
-    private static async Task<TimeSpan> MeasureAnsibleAsync(SshHostFixture hosts, string folder, CancellationToken cancellationToken)
+    internal static async Task<TimeSpan> MeasureAnsibleAsync(SshHostFixture hosts, string folder, CancellationToken cancellationToken)
     {
         var sockets = Directory.CreateDirectory(Path.Combine(folder, "sockets")).FullName;
         Dictionary<string, string> settings = new()
@@ -145,7 +147,7 @@ internal sealed class PlaybookScenario : IScenario
         return elapsed;
     }
 
-    private static async Task ApplyRunbookAsync(
+    internal static async Task ApplyRunbookAsync(
         RunningInstallation installation, string folder, string name, int extraFileCount, CancellationToken cancellationToken)
     {
         var playbooks = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
@@ -170,7 +172,7 @@ internal sealed class PlaybookScenario : IScenario
         await RunProgramAsync(folder, "dotnet", [cli, "runbook", "apply", "runbook.yaml"], settings, cancellationToken);
     }
 
-    private static async Task AddHostsAsync(RunningInstallation installation, SshHostFixture hosts, CancellationToken cancellationToken)
+    internal static async Task AddHostsAsync(RunningInstallation installation, SshHostFixture hosts, CancellationToken cancellationToken)
     {
         using var admin = installation.CreateClient("admin");
         using var key = new ByteArrayContent(await File.ReadAllBytesAsync(hosts.KeyFile, cancellationToken));

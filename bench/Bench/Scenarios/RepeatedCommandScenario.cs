@@ -6,15 +6,15 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// The <c>do</c> scenario: repeats <c>cavra do</c> with the packaged CLI on one SSH host, alternating with a fresh <c>ssh host command</c>.
-/// Both are timed from the start of the client process. Set <c>CAVRA_BENCH_CLI</c> to the path of a packaged CLI to skip building one.
+/// The <c>do</c> scenario: repeats <c>cavra do</c> with the packaged CLI on a warmed-up server, alternating with a fresh
+/// <c>ssh host command</c>. Both are timed from the start of the client process.
+/// Set <c>CAVRA_BENCH_CLI</c> to the path of a packaged CLI to skip building one.
 /// </summary>
 internal sealed class RepeatedCommandScenario : IScenario
 {
-    private const int ColdIterations = 11;
     private const int Iterations = 30;
-    private const double MaxRatio = 0.4;
-    private const string HostName = "web-1";
+    internal const double MaxRatio = 0.3;
+    internal const string HostName = "web-1";
     private const string CredentialName = "cred-bench-ssh";
 
     public string Name => "do";
@@ -27,13 +27,11 @@ internal sealed class RepeatedCommandScenario : IScenario
         await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(HostName));
         await using var installation = await BenchInstallation.StartAsync(noop: false, samples: false);
         await BenchInstallation.WaitForWorkersAsync(installation, 1);
-        await OpenInvestigationAsync(program, installation, hosts, cancellationToken);
+        await AddHostAsync(program, installation, hosts, cancellationToken);
 
-        var cavra = CreateCliStartInfo(program, installation, "operator", "do", "--hosts", HostName, "--", "uname");
-        var ssh = new ProcessStartInfo("ssh", ["-F", hosts.SshConfigPath, HostName, "uname"]);
-        var (coldTimes, coldSshTimes) = await CompareAsync(cavra, ssh, ColdIterations, cancellationToken);
+        var (cavra, ssh) = CreateCommands(program, installation, hosts);
         // Just-in-time compilation dominates a new server's first commands, so warm it up as the other scenarios do.
-        var commandCount = ColdIterations + Iterations;
+        var commandCount = Iterations;
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < context.WarmUpDuration; commandCount++)
             await RunProgramAsync(cavra, cancellationToken);
         var (cavraTimes, sshTimes) = await CompareAsync(cavra, ssh, Iterations, cancellationToken);
@@ -45,15 +43,20 @@ internal sealed class RepeatedCommandScenario : IScenario
             context.AddMeasurement(Name, $"{label}, median to exit", times.Exit.GetPercentile(50), "ms");
         }
 
-        var logins = (await File.ReadAllLinesAsync(Path.Combine(hosts[HostName].Root, "var/log/auth.log"), cancellationToken))
-            .Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
-        context.AddMeasurement(Name, $"logins for {commandCount} commands", logins - ColdIterations - Iterations, "");
-        var coldRatio = coldTimes.Exit.GetPercentile(50) / coldSshTimes.Exit.GetPercentile(50);
-        context.AddMeasurement(Name, "on a server that has just started, time over fresh ssh", coldRatio, "x");
+        context.AddMeasurement(Name, $"logins for {commandCount} commands", await CountLoginsAsync(hosts, cancellationToken) - Iterations, "");
         context.AddMeasurement(Name, "repeated cavra do, time over fresh ssh", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
     }
 
-    private static async Task<(CommandTimes Cavra, CommandTimes Ssh)> CompareAsync(
+    internal static (ProcessStartInfo Cavra, ProcessStartInfo Ssh) CreateCommands(
+        string program, RunningInstallation installation, SshHostFixture hosts) =>
+        (CreateCliStartInfo(program, installation, "operator", "do", "--hosts", HostName, "--", "uname"),
+            new ProcessStartInfo("ssh", ["-F", hosts.SshConfigPath, HostName, "uname"]));
+
+    internal static async Task<int> CountLoginsAsync(SshHostFixture hosts, CancellationToken cancellationToken) =>
+        (await File.ReadAllLinesAsync(Path.Combine(hosts[HostName].Root, "var/log/auth.log"), cancellationToken))
+            .Count(line => line.Contains("Accepted publickey", StringComparison.Ordinal));
+
+    internal static async Task<(CommandTimes Cavra, CommandTimes Ssh)> CompareAsync(
         ProcessStartInfo cavra, ProcessStartInfo ssh, int iterations, CancellationToken cancellationToken)
     {
         var (cavraTimes, sshTimes) = (new CommandTimes(), new CommandTimes());
@@ -66,7 +69,7 @@ internal sealed class RepeatedCommandScenario : IScenario
         return (cavraTimes, sshTimes);
     }
 
-    private static async Task OpenInvestigationAsync(
+    internal static async Task AddHostAsync(
         string program, RunningInstallation installation, SshHostFixture hosts, CancellationToken cancellationToken)
     {
         using var admin = installation.CreateClient("admin");
@@ -80,8 +83,6 @@ internal sealed class RepeatedCommandScenario : IScenario
                 program, installation, "admin", "host", "add", HostName, "--address", host.Address, "--user", host.User, "--env", "dev",
                 "--key", CredentialName, "--host-key", host.HostKey),
             cancellationToken);
-        await RunProgramAsync(
-            CreateCliStartInfo(program, installation, "operator", "investigate", "INC-1", "--env", "dev", "--reason", "bench"), cancellationToken);
     }
 
     private static ProcessStartInfo CreateCliStartInfo(string program, RunningInstallation installation, string role, params string[] arguments) =>
@@ -114,7 +115,7 @@ internal sealed class RepeatedCommandScenario : IScenario
             : throw new InvalidOperationException($"{startInfo.FileName} {startInfo.ArgumentList[0]}: {await error}{output}");
     }
 
-    private sealed class CommandTimes
+    internal sealed class CommandTimes
     {
         public LatencySamples FirstByte { get; } = new();
 
