@@ -147,6 +147,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.RunbookProposals);
         services.AddStore(s => s.PolicyProposals);
         services.AddStore(s => s.InitialPresets);
+        services.AddStore(s => s.WorkerKeys);
     }
 
     private static void AddStores(this IServiceCollection services)

@@ -35,6 +35,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # Each pod gets a new certificate key, so the name is bound to a key in the data volume.
+            - { name: CAVRA_WORKER__IDENTITY, value: data }
             - { name: CAVRA_WORKER__CERT, value: /etc/cavra/worker/tls.crt }
             - { name: CAVRA_WORKER__KEY, value: /etc/cavra/worker/tls.key }
             - { name: CAVRA_WORKER__CA, value: /etc/cavra/worker/ca.crt }
@@ -69,7 +71,7 @@ spec:
               csi.cert-manager.io/organizations: demo
               csi.cert-manager.io/key-usages: client auth
               csi.cert-manager.io/duration: 720h
-              # A worker's name belongs to one key.
+              # The key must not change while the pod runs.
               csi.cert-manager.io/reuse-private-key: "true"
               csi.cert-manager.io/fs-group: "10001"
   # The journal of what ran: without it a step that ended while the channel was away would be unknown.

@@ -56,6 +56,7 @@ internal static class DevelopmentFileWriter
         var file = settings.CreateDevFile(apiUrl, connectionString) with
         {
             Agent = workerUrl,
+            Tenant = settings.AdminTenant ?? settings.Claims.DefaultTenant,
             AgentHosts = portCertificate is null || IPAddress.IsLoopback(settings.WorkerPortAddress)
                 ? null
                 : string.Join(',', portCertificate.ServerNames),

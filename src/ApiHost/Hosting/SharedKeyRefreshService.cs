@@ -11,6 +11,7 @@ internal sealed partial class SharedKeyRefreshService(
     /// <inheritdoc/>
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
+        foreach (var authoritySet in authorities) authoritySet.RenewPortCertificateIfDue(TimeProvider.System.GetUtcNow());
         if (storage.Secrets.Values.HasKeyFile) await storage.Secrets.ReloadEvidenceKeysAsync(cancellationToken);
         foreach (var authoritySet in authorities) await authoritySet.ReloadAuthoritiesAsync(storage.Secrets.Values, cancellationToken);
     }

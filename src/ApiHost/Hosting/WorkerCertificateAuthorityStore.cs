@@ -70,6 +70,14 @@ internal sealed class WorkerCertificateAuthorityStore(ApiSettings settings) : ID
         WriteAuthorityFiles();
     }
 
+    /// <summary>Replaces the worker port's certificate once half of its lifetime has passed.</summary>
+    public void RenewPortCertificateIfDue(DateTimeOffset now)
+    {
+        if (_portCertificate?.IsRenewalDue(now) != true) return;
+        _portCertificate = WorkerTlsFiles.IssueServerCertificate(
+            GetPortIssuingAuthority(), settings.WorkerPortAddress, settings.WorkerPortHostNames, TrustBundlePem);
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

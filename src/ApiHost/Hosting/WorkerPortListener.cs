@@ -41,10 +41,10 @@ internal static class WorkerPortListener
 
     /// <summary>
     /// Returns true if the certificate is signed by a worker CA for client authentication, is within its validity period and identifies one
-    /// worker.
+    /// worker or is a join token.
     /// </summary>
     public static bool IsTrustedWorkerCertificate(X509Certificate2 certificate, LoadedCertificate portCertificate) =>
         // Validity is checked against the system clock. `CAVRA_CLOCK_OFFSET` applies to tokens but not to TLS.
         portCertificate.IsPeerTrusted(certificate, WorkerCertificateAuthority.ClientAuthOid)
-            && WorkerCertificateSubject.FromCertificate(certificate) is not null;
+            && (WorkerCertificateSubject.FromCertificate(certificate) is not null || WorkerJoinGrant.FromCertificate(certificate) is not null);
 }

@@ -74,6 +74,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Page<CredentialReference>))]
 [JsonSerializable(typeof(Page<NotificationConnectorView>))]
 [JsonSerializable(typeof(WorkerEnrollment))]
+[JsonSerializable(typeof(IssuedWorkerToken))]
 [JsonSerializable(typeof(ControlReport))]
 [JsonSerializable(typeof(CatalogPage))]
 [JsonSerializable(typeof(Page<Person>))]

@@ -22,7 +22,8 @@ internal sealed record WorkerConnectionIdentity : WorkerIdentity
             ?? throw new InvalidOperationException("the TLS handshake on the worker port accepted a client without a certificate");
         var subject = WorkerCertificateSubject.FromCertificate(certificate)
             ?? throw new InvalidOperationException("the TLS handshake on the worker port accepted a certificate without a name");
-        var identity = new WorkerConnectionIdentity(FromCertificate(certificate, subject.WorkerId, subject.Tenant));
+        var identity = new WorkerConnectionIdentity(
+            FromCertificate(certificate, subject.WorkerId, subject.Tenant, subject.Environments, subject.Policy));
         context.Features.Set(identity);
         context.RequestServices.GetRequiredService<IWorkerCertificateMonitor>().RecordCertificate(subject.WorkerId, certificate);
         return identity;

@@ -19,6 +19,9 @@ internal static class WorkerPortExtensions
         .AddSingleton<LongPollEndpoints>()
         .AddHostedService(s => s.GetRequiredService<LongPollEndpoints>());
 
-    public static void MapWorkerPortEndpoints(this IEndpointRouteBuilder routes) =>
+    public static void MapWorkerPortEndpoints(this IEndpointRouteBuilder routes)
+    {
         routes.GetOrCreateEndpoints<WorkerProtocolEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<WorkerCertificateEndpoints>().Map(routes);
+    }
 }

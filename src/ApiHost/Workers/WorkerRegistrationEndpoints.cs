@@ -46,7 +46,9 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
         var (reported, workerId) = ReadRegistration(body);
         var registration = identity.ApplyToRegistration(reported);
         if (!await body.ValidateOrWriteProblemAsync(context) || !await identity.ValidateIdOrWriteProblemAsync(context, workerId)) return;
-        var reply = await GetWorkerPort(identity).RegisterWorkerAsync(registration);
+        var reply = identity.FindRegistrationRefusal(registration) is { } exceeded
+            ? new WorkerReply(null, exceeded)
+            : await GetWorkerPort(identity).RegisterWorkerAsync(registration);
         if (reply.Refusal is { } refusal)
         {
             await ProblemResponseWriter.WriteAsync(context, refusal);

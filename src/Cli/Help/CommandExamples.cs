@@ -86,6 +86,8 @@ internal static class CommandExamples
         "credential put cred-ssh --env prod < id_ed25519",
         "credential list",
         "worker list",
+        "worker token db-1 --env prod --policy team",
+        "worker join --token-file token.txt",
         "worker enroll worker-1 --out certificates",
         "worker drain worker-1 --reason \"Kernel update\"",
         "policy preset team",

@@ -80,6 +80,7 @@ internal static class NextStepCatalog
         ([ValidationFailed], r => [CheckFile(r) ?? r.SuggestLocal("To see the options", r.Path, "--help")]),
         ([BodyTooLarge, FileTooLarge, EnrollmentDisabled], r => [r.SuggestLocal("To see the options", r.Path, "--help")]),
         ([MalformedBody, MethodNotAllowed, UnsupportedMediaType], r => [r.Suggest("To check that this CLI matches the server's release", "cluster status")]),
+        ([JoinTokenInvalid], r => [r.SuggestLocal("To create another token", "worker token", "--help")]),
         ([RateLimited], r => [r.Retry("Try again in a few seconds")]),
         // The request may have been applied, so repeating it is not safe.
         ([Unavailable, Overloaded, InternalError, IdempotencyInProgress], r => [List(r, "Before you try again, check whether it took effect")]),

@@ -22,6 +22,8 @@ internal static class WorkerCommands
                 "Unregister a worker so that its ID can be reused\nStop the worker first, or it will register again.",
                 requiresReason: false
             ),
+            new WorkerTokenCommand(context).Create(),
+            WorkerJoinCommand.Create(context),
             WorkerEnrollCommand.Create(context),
         };
         WorkerCheckCliCommand.AddToCommand(command, context);

@@ -67,7 +67,7 @@ internal static class WorkerEnrollCommand
         return command;
     }
 
-    private static WorkerCertificateAuthority? LoadWorkerAuthority(DataDirectory data)
+    internal static WorkerCertificateAuthority? LoadWorkerAuthority(DataDirectory data)
     {
         // Earlier releases kept the CA directly in the data directory, without an encrypted copy.
         if (!File.Exists(data.SealedWorkerCaFile)) return WorkerCertificateAuthority.LoadLegacyCa(data);

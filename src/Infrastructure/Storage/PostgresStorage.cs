@@ -52,6 +52,7 @@ using Cavra.Actors.Storage.Sources;
 using Cavra.Actors.Storage.Statistics;
 using Cavra.Actors.Storage.Targets;
 using Cavra.Actors.Storage.Workers;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Storage;
@@ -194,6 +195,8 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     /// <summary>Tracks the format level that each server and worker supports.</summary>
     public FormatLevelStore FormatLevels { get; }
+
+    public IWorkerKeyStore WorkerKeys => new WorkerKeyStore(Database);
 
     public ConsoleKeyStore ConsoleKeys { get; }
 

@@ -33,7 +33,7 @@ internal sealed partial class WorkerAdmissionMiddleware(
         if (context.Features.Get<ITlsHandshakeFeature>()?.HostName == ClusterTlsConfigurator.ServerName) return;
         if (!certificates.IsWorker(certificate) || WorkerCertificateSubject.FromCertificate(certificate) is not { } subject)
             return;
-        var identity = WorkerIdentity.FromCertificate(certificate, subject.WorkerId, subject.Tenant);
+        var identity = WorkerIdentity.FromCertificate(certificate, subject.WorkerId, subject.Tenant, subject.Environments, subject.Policy);
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var client = clients.CreateForWorker(identity);
         var connection = new WorkerConnection(identity, client, () => CreateChannel(client), closed.Token);

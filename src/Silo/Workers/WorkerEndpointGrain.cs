@@ -41,6 +41,7 @@ internal sealed partial class WorkerEndpointGrain(
     public Task<EndpointReply<WorkerIntervals>> RegisterAsync(AgentRegistration registration) =>
         HandleWorkerCallAsync<WorkerIntervals>(WorkerRequestValidator.FindInvalidField(registration), async worker =>
         {
+            if (worker.Identity.FindRegistrationRefusal(registration) is { } refusal) return new(default, refusal);
             var reply = await worker.Client.WorkerGrain.RegisterWorkerAsync(worker.Identity.ApplyToRegistration(registration));
             return new(new(timing.HeartbeatInterval, timing.OfflineTimeout, timing.FailoverGrace), reply.Refusal);
         });

@@ -184,6 +184,7 @@ internal sealed partial class WorkerServerConnection(
                 .Empty.Add(AgentRegistration.MaxWaitingLabel, options.MaxWaiting.ToString(CultureInfo.InvariantCulture))
                 .Add(FormatLevel.Label, FormatLevel.Newest.ToString(CultureInfo.InvariantCulture))
                 .Add(PlanFormatVersion.Label, PlanFormatVersion.Current)
+                .AddRange(options.IdentityLabels)
                 .Add(AgentRegistration.ResumesLabel, "true")
                 .AddRange(options.PolicyLabel is { } policy ? [KeyValuePair.Create(WorkerPolicyLabel.Name, policy)] : []),
             Version = options.Version,

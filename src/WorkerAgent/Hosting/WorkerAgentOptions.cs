@@ -18,6 +18,9 @@ public sealed record WorkerAgentOptions
     /// <summary>The private folder for the journal and work folders. Only one worker at a time may use it.</summary>
     public required string DataFolder { get; init; }
 
+    /// <summary>The registration labels that prove which data directory the worker has.</summary>
+    public ImmutableArray<KeyValuePair<string, string>> IdentityLabels { get; init; } = [];
+
     /// <summary>The capabilities that the worker offers, such as <c>shell</c> or <c>postgres</c>.</summary>
     public ImmutableArray<string> Capabilities { get; init; } = [];
 

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
@@ -24,7 +26,7 @@ internal static partial class WorkerCertificateLoader
         try
         {
             return new CertificateFileMonitor("worker", settings.CertificatePath, settings.KeyPath, settings.CaPath, TimeProvider.System, loaded =>
-                ValidateWorkerName(loaded, settings))
+                ValidateWorkerName(loaded, settings), WorkerCertificateRenewer.GetRenewedPath(settings))
             {
                 OnNotification = update => LogCertificateUpdate(log, update),
             };
@@ -32,6 +34,29 @@ internal static partial class WorkerCertificateLoader
         catch (Exception error) when (error is CryptographicException or UnauthorizedAccessException or IOException)
         {
             throw new WorkerStartupException($"certificate files cannot be read: {error.Message}", error);
+        }
+    }
+
+    /// <summary>Returns the labels that bind the worker's name to a key in its data directory, or none if it is bound to the certificate's.</summary>
+    /// <exception cref="WorkerStartupException">The setting is invalid, or the key cannot be read or created.</exception>
+    internal static ImmutableArray<KeyValuePair<string, string>> CreateIdentityLabels(WorkerProcessSettings settings, LoadedCertificate current)
+    {
+        var source = settings.Configuration["Worker:Identity"];
+        if (source is null or "" or "certificate") return [];
+        if (source != "data") throw new WorkerStartupException($"CAVRA_WORKER__IDENTITY: '{source}' is not valid. Use certificate or data");
+        var path = Path.Combine(settings.Options.DataFolder, "identity.key");
+        try
+        {
+            // Steps of a worker that runs as root are another user, who must be able to traverse the data directory.
+            new DataDirectory(settings.Options.DataFolder).EnsureCreated();
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            key.ImportFromPem(PrivateFile.ReadOrCreate(path, key.ExportPkcs8PrivateKeyPem));
+            var certificateKey = Convert.ToHexStringLower(SHA256.HashData(current.Certificate.PublicKey.ExportSubjectPublicKeyInfo()));
+            return [.. WorkerVolumeProof.CreateLabels(key, certificateKey)];
+        }
+        catch (Exception error) when (error is CryptographicException or ArgumentException or UnauthorizedAccessException or IOException)
+        {
+            throw new WorkerStartupException($"{path} cannot be used: {error.Message}", error);
         }
     }
 

@@ -65,6 +65,8 @@ internal static partial class WorkerEntryPoint
     {
         var log = loggerFactory.CreateLogger("Worker");
         using var certificates = WorkerCertificateLoader.LoadCertificates(settings, log);
+        await using var renewer = new WorkerCertificateRenewer(settings, certificates, log);
+        var identityLabels = WorkerCertificateLoader.CreateIdentityLabels(settings, certificates.Current);
         void OnInvalidFrame(string problem) => LogInvalidFrame(log, problem);
         var server = settings.Gateways.IsEmpty
             ? new HttpOrchestratorClient(
@@ -77,7 +79,7 @@ internal static partial class WorkerEntryPoint
         var policy = new WorkerStepPolicyEvaluator(ownPolicy, policyLabel == WorkerPolicyLabel.Accepted, settings.AcceptsTeamPreset);
         // Handle signals before the first sandbox probe starts. Otherwise a signal could kill the process and orphan that sandbox.
         using var signals = new ShutdownSignalListener();
-        var options = settings.Options with { PolicyLabel = policyLabel };
+        var options = settings.Options with { PolicyLabel = policyLabel, IdentityLabels = identityLabels };
         if (settings.AcceptsTeamPreset || WorkerPresetRules.IsConsentRequired(ownPolicy.Current))
             options = options with { Capabilities = [.. options.Capabilities, WorkerPresetRules.Capability] };
         var startTask = WorkerRuntime.StartAsync(options, server, policy, TimeProvider.System, loggerFactory);

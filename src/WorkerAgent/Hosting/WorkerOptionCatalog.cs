@@ -32,6 +32,8 @@ public static class WorkerOptionCatalog
             "The CA certificate of the server's worker port (PEM file). No other CA is trusted."),
         new("CAVRA_WORKER__DATA", "--data", "workers/NAME/data", "a path",
             "The directory where the worker stores its journal and each run's working files. It must persist across restarts."),
+        new("CAVRA_WORKER__IDENTITY", "", "certificate", "certificate or data",
+            "The key that the worker's name is bound to: the certificate's, or one in the data directory. Use `data` if each pod gets a new key."),
         new("CAVRA_WORKER__CAPABILITIES", "--capabilities", "", "names, separated by commas",
             "The capabilities that this worker offers to runbooks."),
         new(

@@ -25,6 +25,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     /// <summary>The opening paragraph of each section, by frame type or by the route's last literal segment (and method).</summary>
     private static readonly Dictionary<string, string> Purposes = new(StringComparer.Ordinal)
     {
+        ["join"] = "`cavra worker join` sends this request. A token works for one key, and the request can be repeated with that key.",
         ["register"] =
             "A worker calls this endpoint to register with the server, or to update its registration. The server identifies the worker by the "
             + "name in its client certificate.",
@@ -82,6 +83,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     /// <summary>The explanation of each example response, by the last literal segment of the route.</summary>
     private static readonly Dictionary<string, string> Responses = new(StringComparer.Ordinal)
     {
+        ["join"] = "The response contains the certificate, and whether the worker has connected with it.",
         ["register"] =
             "The response tells the worker how often to send heartbeats (`heartbeat_interval_s`), how long it can miss heartbeats before it is "
             + "marked offline (`offline_after_s`), and the path of the WebSocket to open (`channel`). `lease_ms` is how long the worker may "

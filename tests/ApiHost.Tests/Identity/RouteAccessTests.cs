@@ -114,6 +114,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/notification-connectors"] = null,
         ["POST /api/v1/notification-connectors/{id}/test"] = "{}",
         ["POST /api/v1/worker-enrollments"] = """{"worker_id":"w"}""",
+        ["POST /api/v1/worker-tokens"] = """{"worker_id":"w","environments":["dev"]}""",
         ["GET /api/v1/evidence/controls"] = null,
         ["GET /api/v1/runbook-catalog"] = null,
         ["GET /api/v1/me"] = null,

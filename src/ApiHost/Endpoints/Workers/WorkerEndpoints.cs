@@ -19,7 +19,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// </summary>
 internal sealed class WorkerEndpoints(
     IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions,
-    PolicyDataProvider policy)
+    PolicyDataProvider policy, IWorkerKeyStore keys)
 {
     private const int MaxReasonLength = 2000;
     private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
@@ -134,7 +134,12 @@ internal sealed class WorkerEndpoints(
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.StopDrainingAsync(actor, reason));
 
     private Task UnregisterWorkerAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.RemoveWorkerAsync(actor, reason));
+        ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
+        {
+            var reply = await worker.RemoveWorkerAsync(actor, reason);
+            if (reply.Refusal is null) await keys.RetireKeysAsync(worker.GetPrimaryKeyString(), actor.Tenant.Value, CancellationToken.None);
+            return reply;
+        });
 
     private async Task ApplyWorkerChangeAsync(HttpContext context, Func<IAgentWorker, Actor, string, Task<WorkerReply>> change)
     {

@@ -48,7 +48,7 @@ internal sealed class AnswerReader
         return lines.Count == 0 ? null : string.Join('\n', lines);
     }
 
-    private static string? ReadWithoutEcho()
+    internal static string? ReadWithoutEcho()
     {
         var text = new StringBuilder();
         for (var key = Console.ReadKey(intercept: true); key.Key != ConsoleKey.Enter; key = Console.ReadKey(intercept: true))

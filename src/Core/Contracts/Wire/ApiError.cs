@@ -34,6 +34,7 @@ public sealed record ApiError
     public static readonly ApiError SelfApproval = Declare("self_approval", 403, "You cannot approve your own run");
     public static readonly ApiError SelfConfirm = Declare("self_confirm", 403, "You cannot confirm your own request");
     public static readonly ApiError SelfReview = Declare("self_review", 403, "You cannot review your own break-glass request");
+    public static readonly ApiError JoinTokenInvalid = Declare("join_token_invalid", 403, "The join token is used or has expired");
     public static readonly ApiError WorkerMismatch = Declare("worker_mismatch", 403, "The certificate belongs to a different worker");
 
     public static readonly ApiError NoSuchEvent = Declare("no_such_event", 404, "Event not found");

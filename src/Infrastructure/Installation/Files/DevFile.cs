@@ -18,6 +18,9 @@ public sealed record DevFile
     /// </summary>
     public string? AgentHosts { get; init; }
 
+    /// <summary>The default tenant of join tokens that are made from the data directory, or null if the settings name none.</summary>
+    public string? Tenant { get; init; }
+
     /// <summary>The URL of the web console.</summary>
     public required string Console { get; init; }
 

@@ -13,6 +13,7 @@ public sealed class CertificateFileMonitor : IDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromHours(12);
     private readonly string[] _paths;
+    private readonly string? _renewedPath;
     private readonly Func<LoadedCertificate, string?> _validate;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
@@ -29,12 +30,14 @@ public sealed class CertificateFileMonitor : IDisposable
     /// <param name="caPath">The path of the CA's PEM file, which may contain several CAs during a rotation.</param>
     /// <param name="time">The system clock, because TLS validation always uses real time.</param>
     /// <param name="validate">Returns the reason that a loaded certificate must not be used, or null if it is acceptable.</param>
+    /// <param name="renewedPath">A file that replaces the certificate while it contains a later one for the same subject and key.</param>
     /// <exception cref="CryptographicException">The files are invalid or do not match each other.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
     public CertificateFileMonitor(
-        string name, string certificatePath, string keyPath, string caPath, TimeProvider time, Func<LoadedCertificate, string?> validate)
+        string name, string certificatePath, string keyPath, string caPath, TimeProvider time, Func<LoadedCertificate, string?> validate,
+        string? renewedPath = null)
     {
-        (Name, _paths, _time, _validate) = (name, [certificatePath, keyPath, caPath], time, validate);
+        (Name, _paths, _time, _validate, _renewedPath) = (name, [certificatePath, keyPath, caPath], time, validate, renewedPath);
         var texts = ReadPemFiles();
         (_loadedHash, _current) = (ComputeHash(texts), LoadAndValidate(texts));
         _timer = time.CreateTimer(_ => CheckForRenewal(), null, PollInterval, PollInterval);
@@ -106,7 +109,27 @@ public sealed class CertificateFileMonitor : IDisposable
         OnNotification(new CertificateNotification(IsWarning: true, message));
     }
 
-    private string[] ReadPemFiles() => [.. _paths.Select(File.ReadAllText)];
+    private string[] ReadPemFiles()
+    {
+        string[] texts = [.. _paths.Select(File.ReadAllText)];
+        if (File.Exists(_renewedPath) && File.ReadAllText(_renewedPath) is var renewed && IsRenewalOf(texts[0], renewed)) texts[0] = renewed;
+        return texts;
+    }
+
+    private static bool IsRenewalOf(string originalPem, string renewedPem)
+    {
+        try
+        {
+            using var original = X509Certificate2.CreateFromPem(originalPem);
+            using var renewed = X509Certificate2.CreateFromPem(renewedPem);
+            return renewed.NotBefore >= original.NotBefore && renewed.NotAfter > original.NotAfter && renewed.Issuer == original.Issuer
+                && renewed.Subject == original.Subject && renewed.GetPublicKey().AsSpan().SequenceEqual(original.GetPublicKey());
+        }
+        catch (CryptographicException)
+        {
+            return false;
+        }
+    }
 
     private static byte[] ComputeHash(string[] texts) => SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', texts)));
 

@@ -35,6 +35,9 @@ public sealed record LoadedCertificate(X509Certificate2 Certificate, X509Certifi
     /// <summary>Returns whether the certificate is so close to expiry that its renewal must have failed.</summary>
     public bool IsNearExpiry(DateTimeOffset now) => ExpiresAt - now < Lifetime * ExpiryWarningFraction;
 
+    /// <summary>Returns whether half of the lifetime has passed, which is when Cavra renews the certificates of its own CA.</summary>
+    public bool IsRenewalDue(DateTimeOffset now) => ExpiresAt - now < Lifetime / 2;
+
     /// <summary>Returns whether a peer's certificate is currently valid and signed by one of the CAs.</summary>
     /// <param name="usageOid">The required extended key usage, such as <c>1.3.6.1.5.5.7.3.2</c> for clients, or null for any.</param>
     public bool IsPeerTrusted(X509Certificate2 peerCertificate, string? usageOid)

@@ -89,6 +89,14 @@ public sealed class WorkerCertificateAuthority : IDisposable
     public string SignWorkerKey(string workerId, string tenant, ECDsa publicKey, DateTimeOffset now) =>
         SignKey(BuildSubjectName(workerId, tenant), ClientAuthOid, null, now, publicKey);
 
+    /// <summary>Issues the certificate of a worker that presented a join token. Its subject contains the grant's limits.</summary>
+    public string SignJoinedKey(WorkerJoinGrant grant, ECDsa publicKey, DateTimeOffset now) =>
+        SignClientKey(grant.BuildWorkerSubject(), publicKey, now);
+
+    /// <summary>Issues a client certificate for a subject that the caller has validated. By default, it is valid for one year.</summary>
+    public string SignClientKey(X500DistinguishedName subject, ECDsa publicKey, DateTimeOffset now, TimeSpan? lifetime = null) =>
+        SignKey(subject, ClientAuthOid, null, now, publicKey, lifetime);
+
     /// <summary>Returns whether the ID starts with a letter or digit and contains only letters, digits, dots, dashes and underscores.</summary>
     public static bool IsValidWorkerId(string id) =>
         id.Length is > 0 and <= MaxWorkerIdLength && char.IsAsciiLetterOrDigit(id[0])
@@ -160,7 +168,8 @@ public sealed class WorkerCertificateAuthority : IDisposable
         return new IssuedCertificate(SignKey(subject, usageOid, names, now, key), key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
-    private string SignKey(X500DistinguishedName subject, string usageOid, X509Extension? names, DateTimeOffset now, ECDsa key)
+    private string SignKey(
+        X500DistinguishedName subject, string usageOid, X509Extension? names, DateTimeOffset now, ECDsa key, TimeSpan? lifetime = null)
     {
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
@@ -170,7 +179,8 @@ public sealed class WorkerCertificateAuthority : IDisposable
         if (names is not null) request.CertificateExtensions.Add(names);
         var (caStart, caEnd) = (new DateTimeOffset(_authority.NotBefore), new DateTimeOffset(_authority.NotAfter));
         var start = now - ClockSkew > caStart ? now - ClockSkew : caStart;
-        var end = now + CertificateLifetime < caEnd ? now + CertificateLifetime : caEnd;
+        var requestedEnd = now + (lifetime ?? CertificateLifetime);
+        var end = requestedEnd < caEnd ? requestedEnd : caEnd;
         using var certificate = request.Create(_authority, start, end, RandomNumberGenerator.GetBytes(16));
         return certificate.ExportCertificatePem() + "\n";
     }

@@ -1,0 +1,58 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Investigations.Guided;
+using Cavra.Actors.Installation.Keys;
+
+namespace Cavra.Actors.Cli.Workers;
+
+/// <summary>Implements <c>cavra worker join</c>. The token is never an argument, so it stays out of process lists and shell history.</summary>
+internal static class WorkerJoinCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var file = new Option<string?>("--token-file") { Description = "File that contains the token", HelpName = "FILE" };
+        var folder = new Option<string?>("--out")
+        {
+            Description = "Write the worker's key, certificates and settings to this directory, and start no service",
+            HelpName = "DIR",
+        };
+        var force = new Option<bool>("--force") { Description = "Replace the key of an existing worker with the same name" };
+        var command = new Command("join", "Enroll and start a worker on this machine\nPaste a token from `cavra worker token`, or pipe it in.")
+        {
+            file, folder, force,
+        };
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            var target = parsed.GetValue(folder) is { } path ? Path.GetFullPath(path, context.CurrentDirectory) : null;
+            // Check before the prompt, so that nobody pastes a token in vain.
+            if (target is null) WorkerJoiner.ValidateMachine();
+            var token = WorkerJoinToken.Parse(await ReadTokenAsync(context, parsed.GetValue(file), cancellationToken))
+                ?? throw new CliFailureException("this is not a complete join token. Copy the whole output of `cavra worker token`.", ExitCodes.Usage);
+            await WorkerJoiner.JoinAsync(context, token, target, parsed.GetValue(force), cancellationToken);
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static async Task<string> ReadTokenAsync(CliContext context, string? file, CancellationToken cancellationToken)
+    {
+        if (file is null && context.CanPrompt && !context.HasPipedInput())
+        {
+            await context.Error.WriteAsync("Join token (not shown): ");
+            var pasted = AnswerReader.ReadWithoutEcho();
+            await context.Error.WriteLineAsync();
+            return pasted ?? "";
+        }
+
+        try
+        {
+            using var fileReader = file is null ? null : new StreamReader(Path.GetFullPath(file, context.CurrentDirectory));
+            var buffer = new char[WorkerJoinToken.MaxLength];
+            return new string(buffer, 0, await (fileReader ?? context.In).ReadBlockAsync(buffer, cancellationToken));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // The value is not repeated, because it may be the token itself.
+            throw new CliFailureException("--token-file must be the path of a readable file that contains the token.", ExitCodes.Usage);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Workers;
+
+/// <summary>Turns a join token into a worker on this machine.</summary>
+internal static class WorkerJoiner
+{
+    private const string WorkersFolder = "/etc/cavra/workers";
+    private const string WorkerProgram = "/usr/lib/cavra/Cavra.Actors.WorkerAgent";
+    private const int MaxConnectionChecks = 120;
+    private static readonly TimeSpan ConnectionCheckInterval = TimeSpan.FromSeconds(1);
+
+    // A running worker finishes its steps before it restarts, which its unit allows ten minutes for.
+    private static readonly TimeSpan SystemctlTimeout = TimeSpan.FromMinutes(11);
+
+    /// <summary>Checks that this machine can run the packaged worker.</summary>
+    internal static void ValidateMachine()
+    {
+        var problem = !OperatingSystem.IsLinux() ? "workers run only on Linux."
+            : !File.Exists(WorkerProgram) ? $"{WorkerProgram} does not exist. Install the cavra package, or pass --out DIR to write only the worker's files."
+            : !Environment.IsPrivilegedProcess ? $"writing {WorkersFolder} requires root. Run `sudo cavra worker join`, or pass --out DIR."
+            : !File.Exists("/usr/bin/bwrap") && !File.Exists("/usr/local/bin/bwrap") ? "steps need bubblewrap. Run `sudo apt install bubblewrap`."
+            : null;
+        if (problem is not null) throw new CliFailureException(problem);
+    }
+
+    /// <summary>Enrolls the worker. Without a folder, also starts its service and waits until it is connected.</summary>
+    /// <param name="folder">The absolute path for the worker's files, or null for the package's location.</param>
+    /// <param name="replace">Whether to replace an existing identity.</param>
+    internal static async Task JoinAsync(CliContext context, WorkerJoinToken token, string? folder, bool replace, CancellationToken cancellationToken)
+    {
+        if (folder is null) ValidateMachine();
+        var (name, root) = (token.Grant.WorkerId, folder ?? Path.Combine(WorkersFolder, token.Grant.WorkerId));
+        if (root.Any(c => c == '\'' || char.IsControl(c)))
+            throw new CliFailureException("--out must not contain single quotes or control characters.", ExitCodes.Usage);
+        if (token.Credential.ExpiresAt < context.Time.GetUtcNow())
+            throw new CliFailureException(
+                $"the join token expired at {token.Credential.ExpiresAt.ToUniversalTime():u}. Create another one with `cavra worker token`, or correct this machine's clock.")
+            { Code = ApiError.JoinTokenInvalid };
+        var files = new WorkerIdentityFolder(root, token);
+        var usesService = folder is null && Directory.Exists("/run/systemd/system");
+        if (usesService) await RunSystemctlAsync("cat", name, cancellationToken);
+        using var key = await EnrollAsync(files, root, token, replace, hasOwnData: !usesService, cancellationToken);
+        void Print(string line) => context.Out.WriteLine(TerminalTextEscaper.EscapeLine(line));
+        Print($"Enrolled {name} ({token.Grant.Describe()}). Its settings are in {files.SettingsPath}.");
+        if (!usesService)
+        {
+            var program = File.Exists(WorkerProgram) ? WorkerProgram : Path.GetFileName(WorkerProgram);
+            Print($"Start it with: (set -a; . {WorkerIdentityFolder.Quote(files.SettingsPath)}; exec {program})");
+            return;
+        }
+
+        await RunSystemctlAsync("enable", name, cancellationToken);
+        await RunSystemctlAsync("restart", name, cancellationToken);
+        await WaitUntilConnectedAsync(context, token, key, cancellationToken);
+        Print($"{name} is connected. To see what it can run, use `cavra worker show {name}` where you are logged in.");
+    }
+
+    private static async Task<ECDsa> EnrollAsync(
+        WorkerIdentityFolder files, string root, WorkerJoinToken token, bool replace, bool hasOwnData, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var hasOtherIdentity = files.HasOtherIdentity;
+            if (hasOtherIdentity && !replace)
+                throw new CliFailureException($"{root} already contains a worker's identity. To replace it, pass --force.", ExitCodes.Usage);
+            var key = files.LoadOrCreateKey();
+            files.Install((await WorkerCertificateClient.JoinAsync(token, key, hasOtherIdentity, cancellationToken)).CertificatePem, hasOwnData);
+            return key;
+        }
+        catch (WorkerCertificateException e)
+        {
+            // After any other failure, the server may have bound the token to this key.
+            if (e.Code == ApiError.JoinTokenInvalid) files.DiscardPendingKey();
+            throw new CliFailureException($"cannot join: {e.Message}") { Code = e.Code };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw new CliFailureException($"cannot write the worker's files in {root}: {e.Message} Fix this and join again with the same token.");
+        }
+    }
+
+    private static async Task WaitUntilConnectedAsync(CliContext context, WorkerJoinToken token, ECDsa key, CancellationToken cancellationToken)
+    {
+        var lastProblem = "";
+        var started = context.Time.GetTimestamp();
+        for (var i = 0; i < MaxConnectionChecks && context.Time.GetElapsedTime(started) < ConnectionCheckInterval * MaxConnectionChecks; i++)
+        {
+            await context.Delay(ConnectionCheckInterval, cancellationToken);
+            try
+            {
+                if ((await WorkerCertificateClient.JoinAsync(token, key, replace: false, cancellationToken)).IsConnected) return;
+            }
+            catch (WorkerCertificateException e)
+            {
+                lastProblem = $" The last check failed: {e.Message}";
+            }
+        }
+
+        throw new CliFailureException(
+            $"{token.Grant.WorkerId} is enrolled but has not connected. To see why, run `journalctl -u cavra-worker@{token.Grant.WorkerId}`.{lastProblem}");
+    }
+
+    private static async Task RunSystemctlAsync(string verb, string name, CancellationToken cancellationToken)
+    {
+        var unit = $"cavra-worker@{name}.service";
+        using var process = Process.Start(
+            new ProcessStartInfo("systemctl", [verb, unit]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        var output = Task.WhenAll(process.StandardError.ReadToEndAsync(cancellationToken), process.StandardOutput.ReadToEndAsync(cancellationToken));
+        var exit = process.WaitForExitAsync(cancellationToken);
+        if (await Task.WhenAny(exit, Task.Delay(SystemctlTimeout, cancellationToken)) != exit)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new CliFailureException($"`systemctl {verb} {unit}` has not finished. See `systemctl status {unit}`.");
+        }
+
+        await exit;
+        if (process.ExitCode != 0)
+            throw new CliFailureException($"`systemctl {verb} {unit}` failed: {(await output)[0].Trim()} Fix this and join again with the same token.");
+    }
+}

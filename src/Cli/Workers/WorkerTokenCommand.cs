@@ -1,0 +1,141 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
+
+namespace Cavra.Actors.Cli.Workers;
+
+/// <summary>Implements <c>cavra worker token</c>, which asks the API for a join token or, on the server, signs one with the worker CA.</summary>
+internal sealed class WorkerTokenCommand(CliContext context)
+{
+    private readonly Argument<string> _name = new("NAME") { Description = "Worker ID (letters, digits, dots, dashes and underscores)" };
+    private readonly OutputOptions _output = new();
+
+    private readonly Option<string> _environments = new("--env", "--environments")
+    {
+        Description = "Environments that the worker can serve, separated by commas: dev, staging, prod",
+        Required = true,
+        HelpName = "LIST",
+    };
+
+    private readonly Option<string?> _tenant = new("--tenant") { Description = "Tenant that the worker serves (default: yours)", HelpName = "TENANT" };
+
+    private readonly Option<string?> _policy = new("--policy")
+    {
+        Description = "Policy that the worker enforces: local (default), team (also the team preset) or accepted (the server's active policy)",
+        HelpName = "SOURCE",
+    };
+
+    private readonly Option<string?> _url = new("--worker-url")
+    {
+        Description = "URL at which the worker reaches the worker port (default: the server's own name)",
+        HelpName = "URL",
+    };
+
+    internal Command Create()
+    {
+        var command = new Command("token", "Create a single-use token for `cavra worker join`\nOn the server, set CAVRA_DATA instead of logging in.")
+        {
+            _name, _environments, _tenant, _policy, _url,
+        };
+        _output.AddToCommand(command);
+        var viaApi = (AsynchronousCommandLineAction)command.WithRawApiHandler(context, "admin", RequestTokenAsync).Action!;
+        command.SetAction((parsed, cancellationToken) =>
+            UsesDataDirectory(parsed) ? SignTokenAsync(parsed, cancellationToken) : viaApi.InvokeAsync(parsed, cancellationToken));
+        return command;
+    }
+
+    /// <summary>Signs a token with the CA in a server's data directory. The server must have started at least once.</summary>
+    /// <param name="workerUrl">The worker port as the worker reaches it, or null for the server's own name.</param>
+    internal static async Task<WorkerJoinToken> CreateLocalTokenAsync(
+        CliContext context, DataDirectory data, WorkerJoinGrant grant, Uri? workerUrl, CancellationToken cancellationToken)
+    {
+        if (grant.FindProblem() is { } problem) throw new CliFailureException(problem, ExitCodes.Usage);
+        using var authority = WorkerEnrollCommand.LoadWorkerAuthority(data) ?? throw new CliFailureException(
+            $"{data.Root} has no worker CA that you can read. Use sudo, and start the server to create one. With your own CA, issue the certificate from it.");
+        var server = DevFile.ReadAll(data).FirstOrDefault();
+        var localUrl = server is null ? null : WorkerJoinToken.ParseWorkerUrl(server.Agent);
+        var host = server?.AgentHosts?.Split(',').OrderBy(h => h.Equals(Environment.MachineName, StringComparison.OrdinalIgnoreCase) ? 1
+            : Uri.CheckHostName(h) == UriHostNameType.Dns ? 0 : 2).FirstOrDefault(h => h.Length > 0);
+        workerUrl ??= localUrl is null ? throw new CliFailureException("the server is not running. Start it, or pass --worker-url.")
+            : host is null ? localUrl : new UriBuilder(localUrl) { Host = host }.Uri;
+        var trusted = await File.ReadAllTextAsync(data.WorkerCaCertificateFile, cancellationToken);
+        var token = WorkerJoinToken.Create(authority, grant, workerUrl, trusted, context.Time.GetUtcNow());
+        try
+        {
+            await WorkerCertificateClient.AnnounceTokenAsync(token, localUrl ?? workerUrl, cancellationToken);
+        }
+        catch (WorkerCertificateException e)
+        {
+            await context.Error.WriteLineAsync(TerminalTextEscaper.EscapeLine($"warning: the token is audited only when it is used: {e.Message}"));
+        }
+
+        return token;
+    }
+
+    private bool UsesDataDirectory(ParseResult parsed) =>
+        context.GetVariable("CAVRA_DATA") is not null
+        && ConnectionOptions.Read(parsed) is { Api: null, ContextName: null, Identity: null, Token: null }
+        && (context.GetVariable("CAVRA_API") ?? context.GetVariable("CAVRA_CONTEXT") ?? context.GetVariable("CAVRA_TOKEN")) is null;
+
+    private WorkerJoinGrant ReadGrant(ParseResult parsed, string tenant)
+    {
+        var environments = parsed.GetRequiredValue(_environments).Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal);
+        var grant = new WorkerJoinGrant(
+            parsed.GetRequiredValue(_name), tenant, string.Join(',', environments), parsed.GetValue(_policy) ?? WorkerJoinGrant.DefaultPolicy);
+        return grant.FindProblem() is { } problem ? throw new CliFailureException(problem, ExitCodes.Usage) : grant;
+    }
+
+    private Uri? ReadWorkerUrl(ParseResult parsed) => parsed.GetValue(_url) is not { } text ? null : WorkerJoinToken.ParseWorkerUrl(text)
+        ?? throw new CliFailureException($"--worker-url: '{text}' is not a URL such as https://cavra.example:8443.", ExitCodes.Usage);
+
+    private async Task<int> SignTokenAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var data = ApiConnectionSettings.FindDataDirectory(context);
+        var tenant = parsed.GetValue(_tenant) ?? ApiConnectionSettings.FindDevFile(context) switch
+        {
+            { Tenant: { } configured } => configured,
+            _ => throw new CliFailureException("specify the worker's tenant with --tenant. `cavra whoami` shows yours.", ExitCodes.Usage),
+        };
+        return PrintToken(parsed, await CreateLocalTokenAsync(context, data, ReadGrant(parsed, tenant), ReadWorkerUrl(parsed), cancellationToken));
+    }
+
+    private async Task<int> RequestTokenAsync(ApiCommandContext call)
+    {
+        var (tenant, url) = (call.GetValue(_tenant), ReadWorkerUrl(call.Parsed));
+        var grant = ReadGrant(call.Parsed, tenant ?? "own");
+        var response = await call.Api.PostAsync("/api/v1/worker-tokens", json =>
+        {
+            json.WriteString("worker_id", grant.WorkerId);
+            json.WriteStartArray("environments");
+            foreach (var environment in grant.Environments.Split(',')) json.WriteStringValue(environment);
+            json.WriteEndArray();
+            json.WriteString("policy", grant.Policy);
+            if (tenant is not null) json.WriteString("tenant", tenant);
+            if (url is not null) json.WriteString("worker_url", url.AbsoluteUri);
+        }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+        return PrintToken(call.Parsed, WorkerJoinToken.Parse(response.GetText("token")) ?? throw new CliFailureException("the server's token is invalid."));
+    }
+
+    private int PrintToken(ParseResult parsed, WorkerJoinToken token)
+    {
+        var printer = _output.CreatePrinter(context, parsed);
+        using var result = JsonDocument.Parse(new JsonObject
+        {
+            ["token"] = token.Text,
+            ["worker_id"] = token.Grant.WorkerId,
+            ["worker_url"] = token.WorkerUrl.GetLeftPart(UriPartial.Authority),
+            ["expires_at"] = token.Credential.ExpiresAt.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture),
+        }.ToJsonString());
+        var exitCode = printer.PrintResponse(result.RootElement, token.Text);
+        printer.PrintStatus($"The token enrolls {token.Grant.WorkerId} ({token.Grant.Describe()}) at {token.WorkerUrl.Authority}, once, within an hour.");
+        printer.PrintStatus(token.WorkerUrl.IsLoopback
+            ? "Run `sudo cavra worker join` on the server and paste the token. For other machines, set CAVRA_AGENT_ADDRESS=0.0.0.0 on the server first."
+            : "Run `sudo cavra worker join` on the worker's machine and paste the token.");
+        return exitCode;
+    }
+}
