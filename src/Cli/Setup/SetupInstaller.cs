@@ -26,12 +26,15 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         var database = new SetupDatabase(context, files);
         await database.CheckAsync(answers.Database, canInstallPostgres);
 
+        var previousPreset = files.Host["CAVRA_INITIAL_PRESET"];
         await files.BeginAsync(answers);
         await database.SaveAsync(answers.Database);
         foreach (var name in await files.SaveAnswersAsync(answers)) context.Report($"Keeping your value of {name} in {files.GetPath("host.env")}");
         await StartServerAsync();
         if (answers.HasLocalWorker) await AddLocalWorkerAsync();
         PrintSummary();
+        if (previousPreset is not null && previousPreset != answers.Preset)
+            context.Report($"warning: the active policy and existing workers keep their preset. To propose the change, run: cavra policy preset {answers.Preset}");
 
         var token = shouldLogIn ? await LogInAsync() : null;
         if (token is not null) await WarnAboutRolesAndPresetAsync(token);
@@ -102,14 +105,17 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
 
     private async Task AddLocalWorkerAsync()
     {
-        if (File.Exists(files.GetPath($"workers/{LocalWorkerName}/worker.crt")))
+        // Joining writes the key last, so a worker without one was interrupted.
+        if (File.Exists(files.GetPath($"workers/{LocalWorkerName}/worker.key")))
         {
             await context.RunOrFailAsync(["systemctl", "enable", "--now", "cavra-worker@" + LocalWorkerName]);
             return;
         }
 
         context.Report($"Adding the worker {LocalWorkerName}");
-        var token = await CreateJoinTokenAsync(LocalWorkerName);
+        // Use loopback if possible, so that the worker does not depend on DNS or on a route back to this machine.
+        var address = files.Host["CAVRA_AGENT_ADDRESS"];
+        var token = await CreateJoinTokenAsync(LocalWorkerName, address is null or "0.0.0.0" or "::" ? "127.0.0.1" : address);
         var joinContext = CreateContext([]) with
         {
             Out = context.Error,
@@ -117,26 +123,27 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
             OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(token)),
             HasPipedInput = () => true,
         };
-        if (await CliApplication.RunAsync(["worker", "join"], joinContext) != ExitCodes.Ok)
+        if (await CliApplication.RunAsync(["worker", "join", "--force"], joinContext) != ExitCodes.Ok)
             throw new CliFailureException("the server is running, but its worker could not join. Fix the cause, then run `sudo cavra setup` again.");
     }
 
-    private async Task<string> CreateJoinTokenAsync(string name)
+    private async Task<string> CreateJoinTokenAsync(string name, string host)
     {
         await using var output = new StringWriter();
         await using var error = new StringWriter();
         string[] policy = answers.Preset == "team" ? ["--policy", "team"] : [];
+        var url = new UriBuilder(Uri.UriSchemeHttps, host, int.Parse(files.Host["CAVRA_AGENT_PORT"] ?? "8443", CultureInfo.InvariantCulture)).Uri;
         var code = await CliApplication.RunAsync(
-            ["worker", "token", name, "--env", answers.Environments, "--tenant", answers.Tenant, .. policy],
+            ["worker", "token", name, "--env", answers.Environments, "--tenant", answers.Tenant, "--worker-url", url.AbsoluteUri, .. policy],
             CreateContext(new() { ["CAVRA_DATA"] = files.Host["CAVRA_DATA"] }) with { Out = output, Error = error, IsTerminal = false });
         return code == ExitCodes.Ok ? output.ToString().Trim() : throw new CliFailureException($"cannot create a join token for {name}:\n{error}");
     }
 
     private async Task PrintJoinTokenAsync(string name)
     {
-        var token = await CreateJoinTokenAsync(name);
+        var token = await CreateJoinTokenAsync(name, answers.Url.Host);
         context.Report("");
-        context.Report($"To add the worker {name}, install the package on its machine, run `sudo cavra worker join` and paste this token:");
+        context.Report($"To add the worker {name}, install the package on its machine, run `sudo cavra worker join` and paste this token within an hour:");
         await context.Out.WriteLineAsync(token);
     }
 
@@ -158,11 +165,17 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         var server = answers.Provider.Issuer.StartsWith("http:", StringComparison.Ordinal) ? ServerUrlParser.Format(LocalUrl) : answers.Address;
         var user = context.GetVariable("SUDO_USER") ?? "root";
         var home = (await context.RunOrFailAsync(["getent", "passwd", "--", user])).Split(':')[5];
+        var store = new ContextStore(CreateContext(new() { ["HOME"] = home }));
+        string[] cavra = ["runuser", "-u", user, "--", "cavra"];
+        Dictionary<string, string?> variables = new() { ["XDG_CONFIG_HOME"] = null };
+        if (store.Read().FindLoginForServer(new Uri(server)) is { } existing
+            && (await context.RunAsync([.. cavra, "whoami", "--context", existing.Name], variables: variables)).Code == ExitCodes.Ok)
+            return store.Read().Find(existing.Name)?.Tokens?.Bearer;
+
         string[] login = ["login", server, .. CaArguments];
         context.Report("");
         context.Report($"Logging {user} in. To skip this step, pass --no-login.");
-        var (code, output, _) = await context.RunAsync(
-            ["runuser", "-u", user, "--", "cavra", .. login], variables: new() { ["XDG_CONFIG_HOME"] = null }, showsErrors: true);
+        var (code, output, _) = await context.RunAsync([.. cavra, .. login], variables: variables, showsErrors: true);
         foreach (var line in output.Split('\n', StringSplitOptions.RemoveEmptyEntries)) context.Report(line);
         if (code != ExitCodes.Ok)
         {
@@ -170,8 +183,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
             return null;
         }
 
-        var saved = new ContextStore(CreateContext(new() { ["HOME"] = home })).Read();
-        return saved.Find(saved.Current)?.Tokens?.Bearer;
+        return store.Read().FindLoginForServer(new Uri(server))?.Tokens?.Bearer;
     }
 
     private async Task WarnAboutRolesAndPresetAsync(string token)

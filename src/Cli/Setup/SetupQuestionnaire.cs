@@ -10,6 +10,7 @@ namespace Cavra.Actors.Cli.Setup;
 internal sealed class SetupQuestionnaire(CliContext context, SetupOptions options, ParseResult parsed, ServerConfigurationFiles files)
 {
     private const int MaxFileBytes = 1 << 20;
+    private const int MaxProviderAttempts = 3;
     private const string Generate = "generate";
 
     private CancellationToken CancellationToken => context.CancellationToken;
@@ -125,10 +126,28 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
 
     private async Task<IdentityProviderProfile> AskProviderAsync()
     {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await DiscoverProviderAsync(asksForCa: attempt > 1);
+            }
+            catch (CliFailureException e) when (attempt < MaxProviderAttempts && TerminalPrompt.IsAvailable(context)
+                && parsed.GetValue(options.Issuer) is null && !CancellationToken.IsCancellationRequested)
+            {
+                foreach (var line in e.Message.Split('\n')) context.Report(line);
+            }
+        }
+    }
+
+    private async Task<IdentityProviderProfile> DiscoverProviderAsync(bool asksForCa)
+    {
         var issuer = await AskAsync(options.Issuer, "Issuer URL of the identity provider", files.Host["CAVRA_ISSUER"], _ => null);
         var isSame = issuer.TrimEnd('/') == files.Host["CAVRA_ISSUER"]?.TrimEnd('/');
         var ca = isSame ? files.Read(files.Host["CAVRA_ISSUER_CA"]) : null;
-        if (parsed.GetValue(options.IssuerCa) is { } path)
+        var path = parsed.GetValue(options.IssuerCa);
+        if (asksForCa) path ??= await TerminalPrompt.AskAsync(context, "File with the provider's private CA (empty for none)", CancellationToken, _ => null);
+        if (path is { Length: > 0 })
         {
             ca = ServerCertificateBundle.ExportCertificates(await ReadFileAsync(path));
             if (ca.Length == 0) throw CreateError($"{path} contains no PEM certificate. Check --issuer-ca.");

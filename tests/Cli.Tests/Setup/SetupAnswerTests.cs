@@ -144,7 +144,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
         {
             IsTerminal = true,
             CanPrompt = true,
-            Input = $"not a host\ncavra.test\ngenerate\n{_issuer.Address}\n\n\n\nann@example.com, bob\n\n\n",
+            Input = $"not a host\ncavra.test\ngenerate\n{_issuer.Address}/wrong\n{_issuer.Address}\n\n\n\n\nann@example.com, bob\n\n\n",
         };
 
         var answers = await AskAsync(terminal, "", new ServerConfigurationFiles(Folder, _ => Task.CompletedTask));
