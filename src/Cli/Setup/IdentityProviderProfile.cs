@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
 
@@ -27,15 +26,7 @@ internal sealed record IdentityProviderProfile(string Kind, string Issuer, strin
     internal static async Task<IdentityProviderProfile> DiscoverAsync(string issuer, string? kind, string? caPem, CancellationToken cancellationToken)
     {
         var url = ParseUrl(issuer, "the issuer");
-        using var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false, UseProxy = !url.IsLoopback };
-        if (caPem is not null)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.ImportFromPem(caPem);
-            handler.SslOptions.CertificateChainPolicy = policy;
-        }
-
-        using var http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(20), MaxResponseContentBufferSize = 1 << 20 };
+        using var http = OAuthClient.CreateHttpClient(caPem);
         var metadata = await GetAsync(http, issuer.TrimEnd('/') + "/.well-known/openid-configuration", cancellationToken);
         var reported = metadata.GetText("issuer");
         if (reported.TrimEnd('/') != issuer.TrimEnd('/'))
@@ -137,7 +128,9 @@ internal sealed record IdentityProviderProfile(string Kind, string Issuer, strin
         }
         catch (ApiUnreachableException e)
         {
-            throw new CliFailureException($"{e.Message}\n  Check --issuer. If the provider uses a private CA, pass --issuer-ca FILE.");
+            throw new CliFailureException(e.Message.Contains("--ca-file", StringComparison.Ordinal)
+                ? $"the certificate of {new Uri(url).Authority} is not from a trusted CA. If the provider uses a private CA, pass --issuer-ca FILE."
+                : $"{e.Message}\n  Check --issuer.");
         }
     }
 }

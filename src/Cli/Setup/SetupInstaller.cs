@@ -41,6 +41,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         Dictionary<string, string?> variables = token is null ? [] : new() { ["CAVRA_API"] = ServerUrlParser.Format(LocalUrl), ["CAVRA_TOKEN"] = token };
         context.Report("");
         var hasPassed = await CliApplication.RunAsync(["doctor"], CreateContext(variables) with { Out = context.Error }) == ExitCodes.Ok;
+        if (!hasPassed && !answers.HasLocalWorker) context.Report("The checks of workers pass only after one has joined. Then run `cavra doctor` again.");
         if (answers.RemoteWorker is { } worker) await PrintJoinTokenAsync(worker);
         // A server that still waits for its first worker cannot pass every check.
         return (!shouldLogIn || token is not null) && (hasPassed || !answers.HasLocalWorker) ? ExitCodes.Ok : ExitCodes.Failed;
