@@ -56,7 +56,8 @@ internal static class ServerCertificateBundle
     /// <summary>Returns the certificates in PEM text, without any keys. The result is empty if the text is invalid.</summary>
     internal static string ExportCertificates(string pem) => Export(ReadCertificates(pem));
 
-    private static string Export(IEnumerable<X509Certificate2> certificates) => string.Concat(certificates.Select(c => c.ExportCertificatePem() + "\n"));
+    private static string Export(IEnumerable<X509Certificate2> certificates) =>
+        string.Concat(certificates.Select(c => c.ExportCertificatePem() + "\n"));
 
     private static X509Certificate2Collection ReadCertificates(string pem)
     {

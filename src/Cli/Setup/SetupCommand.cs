@@ -28,7 +28,8 @@ internal static class SetupCommand
         await using var exclusive = AcquireLock();
         var files = new ServerConfigurationFiles(SettingsFolder, path => context.RunOrFailAsync(["chgrp", "cavra", path]));
         var answers = await new SetupQuestionnaire(context, options, parsed, files).AskAsync();
-        return await new SetupInstaller(context, files, answers).InstallAsync(parsed.GetValue(options.InstallPostgres), !parsed.GetValue(options.NoLogin));
+        return await new SetupInstaller(context, files, answers)
+            .InstallAsync(parsed.GetValue(options.InstallPostgres), !parsed.GetValue(options.NoLogin));
     }
 
     // `FileShare.None` takes an exclusive flock, which the kernel releases if the process dies.

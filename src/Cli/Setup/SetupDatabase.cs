@@ -110,7 +110,8 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
     private async Task CheckExistingAsync(string connectionString)
     {
         var parts = Parse(connectionString);
-        string? Get(params string[] keys) => keys.Select(key => parts.TryGetValue(key, out var value) ? value as string : null).FirstOrDefault(v => v is not null);
+        string? Get(params string[] keys) =>
+            keys.Select(key => parts.TryGetValue(key, out var value) ? value as string : null).FirstOrDefault(v => v is not null);
         var hosts = (Get("Host", "Server") ?? "").Split(',', StringSplitOptions.TrimEntries)
             .Select(host => host.Split(':') is [var name, var port] ? (Name: name, Port: port) : (Name: host, Port: Get("Port") ?? "5432")).ToList();
         // Other ways to authenticate depend on the server's own user and files, so only the server can try them.

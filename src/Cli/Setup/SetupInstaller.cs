@@ -98,7 +98,8 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
             using var response = await http.GetAsync(new Uri(LocalUrl, "/readyz"), context.CancellationToken);
             return response.IsSuccessStatusCode;
         }
-        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !context.CancellationToken.IsCancellationRequested))
+        catch (Exception e) when (e is HttpRequestException
+            || (e is OperationCanceledException && !context.CancellationToken.IsCancellationRequested))
         {
             return false;
         }

@@ -124,7 +124,8 @@ public sealed class InstalledServerTests : IDisposable
     {
         var input = Encode("{'alg':'RS256','typ':'JWT','kid':'k1'}") + "."
             + Encode($"{{'iss':'{Issuer}','aud':'cavra','exp':{DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 600},{claims}}}");
-        return input + "." + Base64Url.EncodeToString(_key.SignData(Encoding.ASCII.GetBytes(input), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
+        return input + "." + Base64Url.EncodeToString(
+            _key.SignData(Encoding.ASCII.GetBytes(input), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
 
         static string Encode(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json.Replace('\'', '"')));
     }

@@ -173,7 +173,8 @@ public sealed class SetupAnswerTests : IAsyncLifetime
         var options = new SetupOptions();
         var command = new Command("setup");
         foreach (var option in options.All) command.Add(option);
-        var parsed = command.Parse(arguments.Replace("ISSUER", _issuer.Address, StringComparison.Ordinal).Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var parsed = command.Parse(
+            arguments.Replace("ISSUER", _issuer.Address, StringComparison.Ordinal).Split(' ', StringSplitOptions.RemoveEmptyEntries));
         parsed.Errors.ShouldBeEmpty();
         return new SetupQuestionnaire(cli.CreateContext(), options, parsed, files).AskAsync();
     }
