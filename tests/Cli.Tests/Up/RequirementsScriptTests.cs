@@ -33,6 +33,25 @@ public sealed class RequirementsScriptTests : IDisposable
         shell.ExitCode.ShouldBe(exitCode);
     }
 
+    [Theory]
+    [InlineData("bwrap() { echo bubblewrap 0.6.1; }; has_bubblewrap", 1)]
+    [InlineData("bwrap() { echo bubblewrap 0.11.0; }; has_bubblewrap", 0)]
+    [InlineData("has_postgresql() { false; }; verb=up; missing_packages | grep -qx postgresql", 0)]
+    [InlineData("refuse_old_distribution <(echo ID=ubuntu VERSION_ID=22.04) postgresql", 1)]
+    [InlineData("refuse_old_distribution <(echo ID=ubuntu VERSION_ID=22.04) openssl", 0)]
+    [InlineData("refuse_old_distribution <(echo ID=ubuntu VERSION_ID=24.04) postgresql", 0)]
+    [InlineData("refuse_old_distribution <(echo ID=debian VERSION_ID=11) bubblewrap", 1)]
+    [InlineData("refuse_old_distribution <(echo ID=debian VERSION_ID=13) bubblewrap", 0)]
+    public async Task Check_OnOtherDistribution_AcceptsOnlySupportedVersions(string check, int exitCode)
+    {
+        var script = Path.Combine(FindRepositoryRoot(), "deploy", "packages", "requirements");
+
+        using var shell = Process.Start("bash", ["-c", $"source \"$1\"; {check}", "bash", script]);
+        await shell.WaitForExitAsync();
+
+        shell.ExitCode.ShouldBe(exitCode);
+    }
+
     private static string FindRepositoryRoot()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);

@@ -22,8 +22,8 @@ public sealed class PostgresBinariesTests
         => PostgresBinaries.SelectVersion([new("/a", 15), new("/b", 17)], 15, null).Directory.ShouldBe("/a");
 
     [Theory]
-    [InlineData(new int[0], null, "server_missing", "postgresql-15")]
-    [InlineData(new[] { 13, 14 }, null, "server_too_old", "postgresql-15")]
+    [InlineData(new int[0], null, "server_missing", "apt-get install postgresql)")]
+    [InlineData(new[] { 13, 14 }, null, "server_too_old", "a newer postgresql package")]
     [InlineData(new[] { 17 }, 16, "server_version_differs", "postgresql-16")]
     public void SelectVersion_NoSuitableVersion_ThrowsNamingDebianPackage(int[] versions, int? required, string code, string package)
     {

@@ -37,7 +37,7 @@ internal sealed record PostgresBinaries(string Directory, int MajorVersion)
         if (installed.Count == 0)
             throw new StorageStartException(
                 "server_missing",
-                $"No PostgreSQL server binaries found {location}. Install the Debian package postgresql-15 (apt-get install postgresql-15), or set "
+                $"No PostgreSQL server binaries found {location}. Install the Debian package postgresql (apt-get install postgresql), or set "
                     + "CAVRA_DATABASE to a running server."
             );
         if (requiredMajor is { } major)
@@ -50,7 +50,7 @@ internal sealed record PostgresBinaries(string Directory, int MajorVersion)
         var newest = installed.MaxBy(b => b.MajorVersion)!;
         return newest.MajorVersion >= MinMajorVersion ? newest : throw new StorageStartException(
             "server_too_old",
-            $"PostgreSQL {MinMajorVersion} or newer is required, but only {FormatVersions(installed)} is installed. Install the Debian package postgresql-15.");
+            $"PostgreSQL {MinMajorVersion} or newer is required, but only {FormatVersions(installed)} is installed. Install a newer postgresql package.");
     }
 
     private static async Task<PostgresBinaries?> ProbeDirectoryAsync(string directory, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ internal sealed record PostgresOsUser(string UserName, int? UserId, int? GroupId
         }
         throw new StorageStartException(
             "server_user_missing",
-            "PostgreSQL cannot run as root, and neither the user 'postgres' nor 'nobody' exists. Install postgresql-15, or start Cavra as a regular "
+            "PostgreSQL cannot run as root, and neither the user 'postgres' nor 'nobody' exists. Install postgresql, or start Cavra as a regular "
                 + "user."
         );
     }
