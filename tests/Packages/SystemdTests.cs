@@ -26,6 +26,8 @@ public sealed class SystemdTests(BuiltPackagesFixture packages)
             CAVRA_SANDBOX__MAC=available >/etc/cavra/worker.env
           systemctl enable --now cavra-host
           ready
+          # bubblewrap refuses to start if it inherits the server's capability for port 443.
+          grep -Ex 'CapAmb:\s+0+' "/proc/$(systemctl show -P MainPID cavra-host)/status"
           cavra worker enroll local-1 --out /etc/cavra/workers/local-1
           systemctl enable --now cavra-worker@local-1
           run rb-check-worker VM-1

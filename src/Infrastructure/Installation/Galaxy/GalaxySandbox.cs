@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Installation.Galaxy;
 
@@ -155,13 +156,15 @@ internal static class GalaxySandbox
         {
             try
             {
+                BubblewrapThread.ClearAmbientCapabilities();
+                BubblewrapThread.SelectAppArmorProfile();
                 var process = Process.Start(startInfo)!;
                 // Wait on a separate handle, because the caller disposes the one that it receives.
                 using var watched = Process.GetProcessById(process.Id);
                 started.SetResult(process);
                 watched.WaitForExit();
             }
-            catch (Exception error) when (error is System.ComponentModel.Win32Exception or ArgumentException)
+            catch (Exception error) when (error is System.ComponentModel.Win32Exception or ArgumentException or IOException or UnauthorizedAccessException)
             {
                 started.SetException(new IOException($"Cannot start {startInfo.FileName}: {error.Message}", error));
             }
