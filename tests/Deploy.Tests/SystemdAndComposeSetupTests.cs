@@ -52,6 +52,18 @@ public partial class SystemdAndComposeSetupTests
         variables.ShouldContain("CAVRA_API_PORT=8081");
     }
 
+    /// <summary>The kernel refuses a new <c>/proc</c> in a user namespace if part of the existing one is covered.</summary>
+    [Theory]
+    [InlineData("cavra-host.service")]
+    [InlineData("cavra-silo.service")]
+    [InlineData("cavra-worker@.service")]
+    public void Unit_Hardening_LeavesProcUncovered(string unit)
+    {
+        string[] covering = ["ProtectKernelLogs", "ProtectKernelTunables", "ProtectHostname", "ProcSubset"];
+
+        File.ReadLines(DeployFiles.GetPath("systemd/" + unit)).Select(line => line.Split('=')[0]).Intersect(covering).ShouldBeEmpty();
+    }
+
     [Fact]
     public void EveryUnit_Reload_SendsSighup()
     {

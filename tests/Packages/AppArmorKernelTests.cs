@@ -28,13 +28,13 @@ public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
           cat /tmp/said
           echo "exit code $code"
         }
-        check "user without profiles" ann
-        $worker --apparmor-profile | apparmor_parser -r
+        # The package has loaded the profiles.
         check "user with profiles" ann
-        $worker --apparmor-profile | apparmor_parser -R
+        apparmor_parser -R /etc/apparmor.d/cavra
+        check "user without profiles" ann
         # As its unit confines it.
         unit=/usr/lib/systemd/system/cavra-worker@.service
-        check "root" root $(sed -n 's/^\(Limit\|Lock\|Private\|Protect\|RestrictRealtime\|SystemCall\|UMask\)\(.*=.*\)$/-p \1\2/p' $unit)
+        check "root" root $(sed -n 's/^\(Capability\|Limit\|Lock\|Private\|Protect\|RestrictRealtime\|SystemCall\|UMask\)\(.*=.*\)$/-p \1\2/p' $unit)
 
         """;
 
@@ -58,7 +58,7 @@ public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
 
         code.ShouldBe(0, output);
         var parts = output.Split("== ").Skip(1).ToDictionary(part => part.Split('\n')[0].Trim());
-        string.Join(", ", parts.Keys).ShouldBe("user without profiles, user with profiles, root", output);
+        string.Join(", ", parts.Keys).ShouldBe("user with profiles, user without profiles, root", output);
         foreach (var (heading, part) in parts)
             Profiles.Where(profile => !part.Contains($"{profile}: verified", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
         // The step still runs, and the message for the one missing control includes the command that enables it.
