@@ -15,7 +15,8 @@ namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>Issues certificates on the worker port: the first one for a join token, and later ones for the current certificate.</summary>
 internal sealed class WorkerCertificateEndpoints(
-    IEnumerable<WorkerCertificateAuthorityStore> builtInAuthorities, IWorkerKeyStore keys, IGrainFactory grains, IAuditLog audit, TimeProvider time)
+    IEnumerable<WorkerCertificateAuthorityStore> builtInAuthorities, IWorkerKeyStore keys, WorkerGrainClientFactory clients, IAuditLog audit,
+    TimeProvider time)
 {
     private const int MaxRequestLength = 4000;
 
@@ -99,7 +100,8 @@ internal sealed class WorkerCertificateEndpoints(
         HttpContext context, WorkerCertificateAuthority authority, string id, WorkerJoinGrant grant, byte[] publicKey, bool replace)
     {
         var (key, tenant) = (Convert.ToHexStringLower(SHA256.HashData(publicKey)), new TenantId(grant.Tenant));
-        var worker = await grains.GetGrain<IAgentWorker>(grant.WorkerId).GetWorkerViewAsync();
+        var identity = new WorkerIdentity(new(grant.WorkerId), [tenant], key);
+        var worker = await clients.CreateForWorker(identity).WorkerGrain.GetWorkerViewAsync();
         var isRunning = worker is { State: not WorkerState.Offline };
         var isSameKey = await keys.FindRegisteredKeyAsync(grant.WorkerId, context.RequestAborted) == key;
         if (isRunning && !isSameKey && !(replace && worker is not null && worker.IsAvailableToTenant(tenant) && !worker.IsShared()))
@@ -109,7 +111,7 @@ internal sealed class WorkerCertificateEndpoints(
             return;
         }
 
-        var used = CreateAuditEntry(context, Actor.ForWorker(new(grant.WorkerId), tenant), "worker.join", grant.WorkerId,
+        var used = CreateAuditEntry(context, identity.Actor, "worker.join", grant.WorkerId,
             $"token {id}, {grant.Describe()}, public key SHA-256 {key}");
         if (await keys.UseTokenAsync(id, key, used, context.RequestAborted) != key
             || await keys.IsKeyRetiredAsync(grant.WorkerId, key, context.RequestAborted))
