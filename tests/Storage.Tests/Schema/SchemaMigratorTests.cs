@@ -43,6 +43,21 @@ public sealed class SchemaMigratorTests
         error.Message.ShouldContain("9000_future");
     }
 
+    [Theory]
+    [InlineData("DELETE FROM schema_migrations WHERE version = 140", "expand_followers")]
+    [InlineData("""
+        INSERT INTO execution_events SELECT * FROM json_populate_record(NULL::execution_events, json_build_object('session_id', 7, 'event_id', 1,
+            'tenant_id', 't', 'event_type', 'e', 'payload', '{}', 'actor', 'a', 'hash', 'h', 'created_at', now()))
+        """, "run 7")]
+    public async Task ApplyMigrations_RestoredOverNewerTables_Throws(string damage, string expected)
+    {
+        await using var database = await TestDatabase.CreateAsync();
+        await ExecuteSqlAsync(database, damage);
+        var error = await Should.ThrowAsync<StorageStartException>(() => ApplyMigrationsAsync(database));
+        error.Code.ShouldBe("database_inconsistent");
+        error.Message.ShouldContain(expected);
+    }
+
     [Fact]
     public async Task ApplyMigrations_ChecksumChanged_Throws()
     {

@@ -59,6 +59,7 @@ public static class SchemaMigrator
                 await ApplyMigrationAsync(connection, migration, layout, cancellationToken);
                 logger.LogMigrationApplied(migration.Name);
             }
+            await DatabaseConsistencyChecker.EnsureEventsMatchRunsAsync(connection, migrations, cancellationToken);
             return layout with
             {
                 HasMissingIndexes = await LargeIndexManager.CreateOnSmallTablesAsync(
@@ -143,6 +144,10 @@ public static class SchemaMigrator
         try
         {
             await ExecuteSqlAsync(connection, layout.SubstituteRoleNames(migration.Sql), cancellationToken);
+        }
+        catch (PostgresException e) when (DatabaseConsistencyChecker.IsDuplicateObject(e))
+        {
+            throw DatabaseConsistencyChecker.CreateError($"migration {migration.Name} is not recorded, but {e.MessageText}", e);
         }
         catch (PostgresException e) when (e.SqlState != PostgresErrorCodes.InsufficientPrivilege)
         {
