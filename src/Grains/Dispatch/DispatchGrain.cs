@@ -141,6 +141,6 @@ internal sealed partial class DispatchGrain(
     private static DispatchReply HandOutOffer(WorkerOffer offer)
     {
         offer.IsFetched = true;
-        return new(offer.Worker, offer.Transport, 0, StopsBetweenHosts: offer.StopsBetweenHosts);
+        return new(offer.Worker, offer.Transport, 0, StopsBetweenHosts: offer.StopsBetweenHosts, Release: offer.Release);
     }
 }

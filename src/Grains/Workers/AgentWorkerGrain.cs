@@ -163,7 +163,7 @@ internal sealed partial class AgentWorkerGrain(
         SetTimerIfEarlier(now + timing.ReservationTimeout);
         return Task.FromResult(
             new ReserveReply(true, _status.Channel?.Transport ?? default, _status.Load, null, _status.Slots[reservation.Assignment].ReservationNumber,
-                _status.Registration?.Capabilities.Contains(Rollout.StopCapability) == true)
+                _status.Registration?.Capabilities.Contains(Rollout.StopCapability) == true, _status.Registration?.Version)
         );
     }
 

@@ -55,6 +55,27 @@ public class SessionPreviewTests
     }
 
     /// <summary>The preview runs again just before the change, so other sessions need not wait for the approval.</summary>
+    [Theory]
+    [InlineData(null)]
+    [InlineData("1.0")]
+    public void PreviewMismatch_AfterUpgrade_AsksAgainOnce(string? previousRelease)
+    {
+        var scenario = new SessionScenario(Plan(PreviewStep, CreatePreviewedStep(2)).WithGatesAt(2)).AssignWorker();
+        scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "old")] });
+        var upgraded = scenario.Current.WithStep(1, step => step with { WorkerRelease = previousRelease });
+        scenario.Session = upgraded with { Placement = upgraded.Placement with { Release = "2.0" } };
+        scenario.CastVote(approved: true);
+
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.DigestMismatch));
+
+        (scenario.Current.Run!.Key.Step, scenario.Current.Run.Key.Attempt).ShouldBe((1, 2));
+        scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "new")] });
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+        scenario.CastVote(approved: true);
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.DigestMismatch));
+        scenario.State.ShouldBe(SessionState.Paused);
+    }
+
     [Fact]
     public void TargetLocks_OnlyPreviewed_AreReleasedDuringApproval()
     {

@@ -45,7 +45,7 @@ internal sealed class SessionScenario
 
     /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
-    public Session? Session { get; private set; }
+    public Session? Session { get; set; }
     public List<SessionEvent> Events { get; } = [];
     public IReadOnlyList<StoredEvent> StoredEvents => _stored;
     public Session Current => Session!;

@@ -50,4 +50,5 @@ public sealed record DispatchRequest
 /// </summary>
 [GenerateSerializer, Alias("cavra.dispatch-reply"), Immutable]
 public sealed record DispatchReply(
-    WorkerId? Worker, TransportChannel Transport, int QueuePosition, Refusal? Refusal = null, bool StopsBetweenHosts = false);
+    WorkerId? Worker, TransportChannel Transport, int QueuePosition, Refusal? Refusal = null, bool StopsBetweenHosts = false,
+    string? Release = null);

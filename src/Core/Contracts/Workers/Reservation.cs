@@ -37,4 +37,5 @@ public sealed record Reservation(SessionId Session, TenantId Tenant, AssignmentI
 /// <param name="StopsBetweenHosts">Whether the worker has <see cref="Rollout.StopCapability"/>.</param>
 [GenerateSerializer, Alias("cavra.reserve-reply"), Immutable]
 public sealed record ReserveReply(
-    bool Reserved, TransportChannel Transport, int CurrentLoad, string? Rule, long Reservation = 0, bool StopsBetweenHosts = false);
+    bool Reserved, TransportChannel Transport, int CurrentLoad, string? Rule, long Reservation = 0, bool StopsBetweenHosts = false,
+    string? Release = null);

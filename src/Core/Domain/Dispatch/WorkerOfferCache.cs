@@ -13,6 +13,8 @@ internal sealed record WorkerOffer(PendingDispatch Pending, WorkerId Worker, Tra
 
     /// <summary>Whether the worker can pause a rollout between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
+
+    public string? Release { get; init; }
 }
 
 /// <summary>
@@ -31,7 +33,7 @@ internal sealed class WorkerOfferCache(WorkerTimingOptions timing)
     {
         var offer = new WorkerOffer(
             pending, worker, reservation.Transport, reservation.Reservation, now + _lifetime)
-        { StopsBetweenHosts = reservation.StopsBetweenHosts };
+        { StopsBetweenHosts = reservation.StopsBetweenHosts, Release = reservation.Release };
         _offers[pending.Session] = offer;
         _byAge.Enqueue(offer);
         if (_byAge.Count > MaxOffers) RemoveIfCurrent(_byAge.Dequeue());

@@ -23,6 +23,10 @@ internal sealed record SessionAssigned : ReasonedEvent
     /// <summary>True if the worker supports pausing a multi-host step between one host and the next.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsBetweenHosts { get; init; }
+
+    /// <summary>The worker's version, if the run has previews.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WorkerRelease { get; init; }
 }
 
 /// <summary>The reason that an assignment failed.</summary>

@@ -50,6 +50,9 @@ internal sealed record Placement
     /// <summary>Whether the worker can stop a step between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
 
+    /// <summary>The worker's version, if it was recorded.</summary>
+    public string? Release { get; init; }
+
     /// <summary>Whether the assigned worker became unreachable while no step was running.</summary>
     public bool Lost { get; init; }
 

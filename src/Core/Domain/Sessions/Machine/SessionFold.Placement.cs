@@ -24,6 +24,7 @@ internal static partial class SessionFold
             Since = e.OccurredAt,
             Deadline = e.AckBy,
             StopsBetweenHosts = e.StopsBetweenHosts,
+            Release = e.WorkerRelease,
         },
     };
 

@@ -29,6 +29,7 @@ internal static partial class SessionFold
                 {
                     State = StepState.Running,
                     Dispatched = true,
+                    WorkerRelease = session.Placement.Release,
                     RetryAt = null,
                     StartedAt = null,
                     CompletedAt = null,

@@ -153,7 +153,7 @@ internal static partial class SessionMachine
                 Reason = SessionReason.StepFailed,
                 Detail = $"{pauseReason}; step {number} {frame.Detail}",
             });
-        else
+        else if (!TryRepeatPreviewAfterUpgrade(turn, number))
             HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 

@@ -16,6 +16,10 @@ internal sealed record StepProgress
 
     /// <summary>Whether the command of any attempt has been dispatched.</summary>
     public bool Dispatched { get; init; }
+
+    /// <summary>The version of the worker that received the last attempt, if it was recorded.</summary>
+    public string? WorkerRelease { get; init; }
+
     public int? ExitCode { get; init; }
     public long? ExecutionMs { get; init; }
     public DateTimeOffset? StartedAt { get; init; }

@@ -1,0 +1,34 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+internal static partial class SessionMachine
+{
+    /// <summary>
+    /// Previews a step again and asks for a new approval if its preview differs and was made by another release, which may describe the same
+    /// change differently. The new preview is from the current release, so a second difference fails the step.
+    /// </summary>
+    private static bool TryRepeatPreviewAfterUpgrade(SessionTurn turn, int number)
+    {
+        var session = turn.Session;
+        var progress = session.Steps[number - 1];
+        if (progress is not { Reason: StepReason.DigestMismatch, MayHaveActed: false, WorkerRelease: { } release }
+            || FindPreviewStepNumber(session, number) is not { } preview || session.Steps[preview - 1].WorkerRelease == release)
+            return false;
+        foreach (var repeated in new[] { number, preview })
+        {
+            turn.EmitEvent(new StepRetrying
+            {
+                Step = repeated,
+                Attempt = session.Steps[repeated - 1].Attempt + 1,
+                Reason = session.Steps[repeated - 1].Reason,
+                Approval = RetryGate.AsPlanned,
+                Automatic = false,
+            });
+        }
+
+        AdvanceSession(turn);
+        return true;
+    }
+}
