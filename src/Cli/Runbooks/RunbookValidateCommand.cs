@@ -24,7 +24,8 @@ internal static class RunbookValidateCommand
             {
                 var isValid = file is null
                     ? PrintReadError(call.Printer, problem!)
-                    : PrintValidationResult(call.Printer, path, await ValidateFileAsync(context, call, file, specifiedFiles));
+                    : PrintValidationResult(
+                        call.Printer, path, AddPlaybookWarnings(await ValidateFileAsync(context, call, file, specifiedFiles), file));
                 if (isValid)
                     await RunbookPolicySummaryPrinter.PrintPolicySummaryAsync(call, file!);
                 allValid &= isValid;
@@ -51,10 +52,19 @@ internal static class RunbookValidateCommand
 
             var resolver = new LocalRunbookResolver(null, specifiedFiles, f => f.ReadSiblingFiles(context));
             await resolver.ResolveReferencesAsync(file);
-            allValid &= PrintValidationResult(printer, path, BuildValidationResult(file.LoadRunbook(resolver), file.GetWarnings()));
+            var result = BuildValidationResult(file.LoadRunbook(resolver), file.GetWarnings());
+            allValid &= PrintValidationResult(printer, path, AddPlaybookWarnings(result, file));
         }
 
         return allValid ? ExitCodes.Ok : ExitCodes.Failed;
+    }
+
+    private static JsonElement AddPlaybookWarnings(JsonElement result, RunbookFile file)
+    {
+        if (LocalPlaybookScanner.FindWarnings(file).ToList() is not [_, ..] warnings) return result;
+        var extended = JsonObject.Create(result)!;
+        extended["warnings"] = new JsonArray([.. result.GetItems("warnings").Select(w => w.GetString()).Concat(warnings).Select(w => JsonValue.Create(w))]);
+        return extended.ToJsonElement();
     }
 
     private static JsonElement BuildValidationResult(RunbookLoadResult loaded, IEnumerable<string> warnings) => new JsonObject

@@ -8,6 +8,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Targets;
@@ -17,7 +18,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
 internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
-    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, IClusterFormat format, TimeProvider time)
+    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, IClusterFormat format, TimeProvider time,
+    IInputFileStore files)
 {
     /// <summary>
     /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
@@ -72,6 +74,7 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
                 && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
                 warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored))
                     .AddRange(MarkdownPlanReviewer.FindWarnings(stored.Source).Select(warning => warning.Message));
+            warnings = warnings.AddRange(await PlaybookWarningFinder.FindAsync(context, files, plan));
             if (!reply.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid))
                 warnings = warnings.AddRange(MissingClusterDetector.GetWarnings(plan));
             var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);

@@ -14,7 +14,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The endpoints that list, get, save and validate runbooks.</summary>
-internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory sources)
+internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory sources, IInputFileStore files)
 {
     private const int MaxIds = 200;
     private const int MaxFolders = 8;
@@ -136,6 +136,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
 
         var retirement = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.GetRetirementAsync(document.RunbookId));
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
+        var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
         {
@@ -150,6 +151,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             json.WritePropertyName("runbook");
             json.WriteRawValue(document.CanonicalJson, skipInputValidation: true);
             uses.WriteUsesArray(json);
+            WriteWarnings(json, warnings);
             if (document.Origin is { } origin)
             {
                 json.WritePropertyName("origin");
@@ -205,6 +207,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         var document = reply.Document!;
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
+        var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         if (reply.Created) context.Response.Headers.Location = $"/api/v1/runbooks/{document.RunbookId}";
         await ApiResponseWriter.WriteJsonAsync(context, reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK, json =>
         {
@@ -217,7 +220,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             json.WriteStartArray("used_by");
             foreach (var dependent in reply.UsedBy.IsDefault ? [] : reply.UsedBy) json.WriteStringValue(dependent);
             json.WriteEndArray();
-            WriteWarnings(json, FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem));
+            WriteWarnings(json, FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem).Concat(warnings));
             json.WriteEndObject();
         });
     }

@@ -1,0 +1,62 @@
+using System.Formats.Tar;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.ApiHost.Endpoints;
+
+/// <summary>Warns about playbooks that the worker would refuse to run in waves. Folders that are stored in parts are not read.</summary>
+internal static class PlaybookWarningFinder
+{
+    private const int MaxSteps = 20;
+
+    public static Task<List<string>> FindAsync(HttpContext context, IInputFileStore files, RunbookDocument document) => FindAsync(context, files,
+        document.CanonicalJson.Contains("\"ansible\"", StringComparison.Ordinal) && RunbookLoader.LoadStored(document.CanonicalJson).Runbook is { } runbook
+            ? runbook.EnumerateAllSteps().Select(s => s.Step).Where(s => s.Folder?.Sha256 is not null && RunOnceScanner.MayRunInWaves(s))
+                .Select(s => (s.Name, s.Command, s.Folder!.Sha256!, s.Folder.Size))
+            : []);
+
+    public static Task<List<string>> FindAsync(HttpContext context, IInputFileStore files, SessionPlan plan) => FindAsync(context, files, plan.Steps
+        .Where(s => s is { Connector: "ansible", Hosts.IsDefault: false, Rollout: { } rollout } && s.Hosts.Length > 1
+            && (rollout.AtOnce < s.Hosts.Length || rollout.Canary > 0) && StepFolder.FindArchive(s) is not null)
+        .Select(s => (s.Name, s.Command, StepFolder.FindArchive(s)!.Sha256, StepFolder.FindArchive(s)!.Size)));
+
+    private static async Task<List<string>> FindAsync(
+        HttpContext context, IInputFileStore files, IEnumerable<(string Name, StepCommand Command, string Sha256, long Size)> steps)
+    {
+        var warnings = new List<string>();
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        foreach (var folder in steps.Where(s => s.Size <= InputFile.MaxBytes).Take(MaxSteps).GroupBy(s => s.Sha256, StringComparer.Ordinal))
+        {
+            if (await files.LoadContentAsync(tenant, folder.Key, context.RequestAborted) is not { } archive) continue;
+            var texts = ReadYamlFiles(archive);
+            warnings.AddRange(folder.Select(s => RunOnceScanner.FindWarning(s.Name, s.Command.Argv, texts)).OfType<string>());
+        }
+
+        return warnings;
+    }
+
+    private static Dictionary<string, string> ReadYamlFiles(byte[] archive)
+    {
+        var texts = new Dictionary<string, string>(StringComparer.Ordinal);
+        try
+        {
+            using var reader = new TarReader(new MemoryStream(archive));
+            while (reader.GetNextEntry() is { } entry)
+            {
+                if (entry.DataStream is null || Path.GetExtension(entry.Name) is not (".yml" or ".yaml")) continue;
+                using var text = new StreamReader(entry.DataStream, leaveOpen: true);
+                texts[entry.Name] = text.ReadToEnd();
+            }
+        }
+        catch (Exception error) when (error is InvalidDataException or IOException or FormatException or NotSupportedException or OverflowException)
+        {
+            // The worker reports an unreadable archive.
+        }
+
+        return texts;
+    }
+}
