@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using Cavra.Actors.Cli.Accounts;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Assurance;
+using Cavra.Actors.Cli.Backups;
 using Cavra.Actors.Cli.BreakGlass;
 using Cavra.Actors.Cli.Completion;
 using Cavra.Actors.Cli.Credentials;
@@ -33,6 +34,7 @@ using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Cli.Sources;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tokens;
+using Cavra.Actors.Cli.Upgrades;
 using Cavra.Actors.Cli.Workers;
 using Cavra.Actors.Installation.Runtime;
 
@@ -69,6 +71,9 @@ internal static class CliApplication
         ("mcp", McpCommand.Create),
         ("evidence", EvidenceCommands.Create),
         ("retention", RetentionCommands.Create),
+        ("upgrade", UpgradeCheckCommand.Create),
+        ("backup", BackupCommand.Create),
+        ("restore", RestoreCommand.Create),
         ("notification", NotificationCommands.Create),
         ("break-glass", BreakGlassCommands.Create),
         ("on-call", OnCallCommand.Create),

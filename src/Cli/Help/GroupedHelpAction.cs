@@ -14,6 +14,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
         ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "notification", "hook", "source", "mcp"]),
         ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass", "setup"]),
+        ("Maintenance commands", ["backup", "restore", "upgrade"]),
         ("Audit commands", ["evidence", "retention", "assurance", "verify", "gameday"]),
         ("Local instance commands", ["up", "down", "reset", "cluster", "demo", "dev"]),
         ("Additional commands", ["approval", "investigation", "console", "completion", "version", "saas"]),

@@ -1,0 +1,65 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+
+namespace Cavra.Actors.Cli.Backups;
+
+/// <summary>Writes the entries and the manifest of a backup file.</summary>
+internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action<string> warn)
+{
+    private readonly List<BackupEntry> _entries = [];
+
+    internal static FileStream CreatePrivateFile(string path) => new(path, new FileStreamOptions
+    {
+        Mode = FileMode.CreateNew,
+        Access = FileAccess.ReadWrite,
+        UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+    });
+
+    internal void AddFile(string name, string file, int mode, string owner)
+    {
+        using var source = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var compression = name == BackupManifest.DumpPath ? CompressionLevel.NoCompression : CompressionLevel.Fastest;
+        using var target = archive.CreateEntry(name, compression).Open();
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var buffer = new byte[1 << 16];
+        while (source.Read(buffer) is > 0 and var count)
+        {
+            hash.AppendData(buffer, 0, count);
+            target.Write(buffer, 0, count);
+        }
+
+        _entries.Add(new(name, mode, owner, Convert.ToHexStringLower(hash.GetHashAndReset())));
+    }
+
+    internal async Task AddDirectoryAsync(string prefix, string directory)
+    {
+        var roots = Directory.GetFileSystemEntries(directory).Where(path => !BackupLocations.IsExcluded(prefix, Path.GetFileName(path))).ToList();
+        if (roots.Count == 0) return;
+        // Only root can create links among the settings. A link in the data directory could expose a file that the server cannot read.
+        var links = prefix == BackupManifest.SettingsPrefix ? "-L" : "-P";
+        // Lock files and the working directories of local workers are recreated at startup.
+        var listing = await tools.RunAsync(["find", links, .. roots, "-ignore_readdir_race",
+            "(", "-name", "*.lock", "-o", "-regex", ".*/workers/[^/]*/data", ")", "-prune", "-o", "-printf", @"%y\t%m\t%u:%g\t%p\0"]);
+        foreach (var fields in listing.Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t', 4)))
+        {
+            var name = prefix + Path.GetRelativePath(directory, fields[3]);
+            var mode = Convert.ToInt32(fields[1], 8) & 0b111_111_111;
+            if (fields[0] == "d") _entries.Add(new(name, mode, fields[2], null));
+            else if (fields[0] == "l") warn($"{fields[3]} is a symbolic link and is not in the backup. Back up its target separately.");
+            else if (fields[0] == "f" && File.Exists(fields[3])) AddFile(name, fields[3], mode, fields[2]);
+        }
+    }
+
+    internal void WriteManifest(BackupManifest manifest)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(manifest with { Entries = [.. _entries] }, BackupJsonContext.Default.BackupManifest);
+        WriteEntry(BackupReader.ManifestPath, json);
+        WriteEntry(BackupReader.ManifestChecksumPath, Encoding.UTF8.GetBytes(Convert.ToHexStringLower(SHA256.HashData(json))));
+    }
+
+    private void WriteEntry(string name, byte[] content)
+    {
+        using var stream = archive.CreateEntry(name).Open();
+        stream.Write(content);
+    }
+}

@@ -1,0 +1,91 @@
+using System.Data.Common;
+
+namespace Cavra.Actors.Cli.Backups;
+
+/// <summary>Runs PostgreSQL's client programs against one database. The password is passed in the environment, never as an argument.</summary>
+/// <param name="SystemUser">The operating system user that runs the programs, or null for the current one.</param>
+internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<string, string> Variables, string? SystemUser = null)
+{
+    private static readonly (string Variable, string[] Keywords)[] Keywords =
+    [
+        ("PGHOST", ["host", "server"]), ("PGPORT", ["port"]), ("PGDATABASE", ["database", "db"]),
+        ("PGUSER", ["username", "userid", "user", "uid"]), ("PGPASSWORD", ["password", "pwd", "psw"]), ("PGPASSFILE", ["passfile"]),
+        ("PGSSLMODE", ["sslmode"]), ("PGSSLROOTCERT", ["rootcertificate"]), ("PGSSLCERT", ["sslcertificate"]), ("PGSSLKEY", ["sslkey"]),
+    ];
+
+    internal string Name => Variables.GetValueOrDefault("PGDATABASE", User);
+
+    internal string User => Variables.GetValueOrDefault("PGUSER", Environment.UserName);
+
+    internal bool IsLocal => Variables.GetValueOrDefault("PGHOST") is "localhost" or "127.0.0.1" or "::1" or "/run/postgresql" or "/var/run/postgresql";
+
+    /// <summary>Translates an Npgsql connection string to libpq's environment variables.</summary>
+    internal static DatabaseClient FromConnectionString(BackupTools tools, string connectionString)
+    {
+        var parsed = new DbConnectionStringBuilder();
+        try
+        {
+            parsed.ConnectionString = connectionString;
+        }
+        catch (ArgumentException)
+        {
+            throw new CliFailureException("the Database setting is not a connection string such as Host=localhost;Database=cavra;Username=cavra_owner");
+        }
+
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal) { ["PGCONNECT_TIMEOUT"] = "15", ["PGPORT"] = "5432" };
+        foreach (string key in parsed.Keys)
+        {
+            var keyword = key.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
+            if (Array.Find(Keywords, entry => entry.Keywords.Contains(keyword)).Variable is { } variable) variables[variable] = (string)parsed[key];
+        }
+
+        if (variables.TryGetValue("PGSSLMODE", out var mode))
+            variables["PGSSLMODE"] = mode.ToLowerInvariant() switch { "verifyca" => "verify-ca", "verifyfull" => "verify-full", var other => other };
+        var hosts = variables.GetValueOrDefault("PGHOST", "localhost").Split(',', StringSplitOptions.TrimEntries)
+            .Select(host => SplitPort(host, variables["PGPORT"])).ToList();
+        variables["PGHOST"] = string.Join(',', hosts.Select(host => host.Name));
+        variables["PGPORT"] = string.Join(',', hosts.Select(host => host.Port));
+        if (hosts.Count > 1) variables["PGTARGETSESSIONATTRS"] = "primary";
+        return new(tools, variables.ToImmutableDictionary(StringComparer.Ordinal));
+    }
+
+    internal static string QuoteName(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    internal static string QuoteText(string text) =>
+        $"E'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
+
+    internal DatabaseClient WithDatabase(string name) => this with { Variables = Variables.SetItem("PGDATABASE", name) };
+
+    internal Task<string> QueryAsync(string sql) => Tools.RunAsync(
+        BackupTools.AsUser(SystemUser, BackupTools.FindPostgresProgram("psql"), "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"),
+        sql, Variables);
+
+    /// <summary>Dumps one snapshot of the database, and returns the roles that its row security policies refer to.</summary>
+    internal async Task<string[]> DumpAsync(string file)
+    {
+        var roles = await QueryAsync("""
+            SELECT DISTINCT rolname FROM pg_policy p JOIN pg_class c ON c.oid = p.polrelid JOIN pg_roles r ON r.oid = ANY (p.polroles)
+            WHERE c.relname = 'execution_events'
+            """);
+        if (roles.Length == 0) throw new CliFailureException($"the database {Name} has no Cavra tables. Check the Database setting.");
+        // The shell opens the file, to which the system user may have no access.
+        var dump = BackupTools.AsUser(SystemUser, await FindProgramAsync("pg_dump"), "--no-password", "--format=custom");
+        await Tools.RunAsync(["sh", "-c", "exec \"$@\" >\"$0\"", file, .. dump], "", Variables);
+        return roles.Split('\n');
+    }
+
+    /// <summary>Loads a dump in one transaction. The login becomes the owner of every object.</summary>
+    internal async Task LoadAsync(string file) => await Tools.RunAsync(
+        [await FindProgramAsync("pg_restore"), "--no-password", "--single-transaction", "--no-owner", "--dbname=", file], "", Variables);
+
+    // The programs of a newer version write settings that an older server rejects.
+    private async Task<string> FindProgramAsync(string name) =>
+        BackupTools.FindPostgresProgram(name, await QueryAsync("SELECT current_setting('server_version_num')::int / 10000"));
+
+    private static (string Name, string Port) SplitPort(string host, string defaultPort)
+    {
+        var colon = host.LastIndexOf(':');
+        var hasPort = colon > 0 && (host[colon - 1] == ']' || host.IndexOf(':', StringComparison.Ordinal) == colon);
+        return hasPort ? (host[..colon].Trim('[', ']'), host[(colon + 1)..]) : (host.Trim('[', ']'), defaultPort);
+    }
+}

@@ -1,0 +1,78 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Testing.Postgres;
+
+namespace Cavra.Actors.Cli.Tests.Backups;
+
+[Trait("Tier", "Slow")]
+public sealed class BackupRestoreTests
+{
+    [Fact]
+    public async Task Restore_IntoEmptyDatabase_RestoresDataKeysAndSettings()
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        await using var target = await TestDatabase.CreateAsync(migrated: false);
+        using var cli = await CreateBackupAsync(source);
+        File.GetUnixFileMode(Path.Combine(cli.Folder, "backup")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        (await cli.RunAsync("restore", "backup", "--settings", "etc")).ShouldBe(1);
+        cli.Error.ShouldContain("--replace");
+        Directory.Delete(Path.Combine(cli.Folder, "data"), recursive: true);
+        WriteSettings(cli, target);
+
+        (await cli.RunAsync("restore", "backup", "--settings", "etc")).ShouldBe(0, cli.Error);
+
+        const string query = "SELECT name FROM schema_migrations ORDER BY version";
+        (await target.ReadFirstColumnAsync(query)).ShouldBe(await source.ReadFirstColumnAsync(query));
+        (await File.ReadAllTextAsync(Path.Combine(cli.Folder, "data/keys/installation.key"))).ShouldBe("key");
+        (await File.ReadAllTextAsync(Path.Combine(cli.Folder, "etc/settings.json"))).ShouldContain(target.Name);
+    }
+
+    [Theory]
+    [InlineData("data/keys", "data/..", "is not allowed")]
+    [InlineData("data/keys", "/keys", "is not allowed")]
+    [InlineData("\"sha256\":\"", "\"sha256\":\"0", "does not match its checksum")]
+    [InlineData("cavra_app", "pg_execute_server_program", "not Cavra's")]
+    public async Task Restore_AlteredBackup_IsRefused(string original, string altered, string expected)
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        using var cli = await CreateBackupAsync(source);
+        await using (var archive = await ZipFile.OpenAsync(Path.Combine(cli.Folder, "backup"), ZipArchiveMode.Update))
+        {
+            string manifest;
+            using (var reader = new StreamReader(await archive.GetEntry("manifest.json")!.OpenAsync()))
+                manifest = (await reader.ReadToEndAsync()).Replace(original, altered, StringComparison.Ordinal);
+            ReplaceEntry(archive, "manifest.json", manifest);
+            ReplaceEntry(archive, "manifest.sha256", Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(manifest))));
+        }
+
+        (await cli.RunAsync("restore", "backup", "--settings", "etc", "--replace")).ShouldBe(1);
+
+        cli.Error.ShouldContain(expected);
+        Directory.GetFileSystemEntries(Path.Combine(cli.Folder, "data")).Select(Path.GetFileName).ShouldBe(["keys"]);
+    }
+
+    private static void ReplaceEntry(ZipArchive archive, string name, string text)
+    {
+        archive.GetEntry(name)!.Delete();
+        using var stream = archive.CreateEntry(name).Open();
+        stream.Write(Encoding.UTF8.GetBytes(text));
+    }
+
+    private static void WriteSettings(CliTestHarness cli, TestDatabase database) =>
+        cli.WriteFile("etc/settings.json", new JsonObject { ["Database"] = database.OwnerConnectionString }.ToJsonString());
+
+    private static async Task<CliTestHarness> CreateBackupAsync(TestDatabase database)
+    {
+        var cli = new CliTestHarness().WithVariable("CAVRA_DATA", null);
+        Directory.CreateDirectory(Path.Combine(cli.Folder, "etc"));
+        Directory.CreateDirectory(Path.Combine(cli.Folder, "data/keys"));
+        cli.WriteFile("data/keys/installation.key", "key");
+        cli.WriteFile("etc/host.env", $"CAVRA_DATA={cli.Folder}/data\n");
+        WriteSettings(cli, database);
+        await using var held = File.Open(Path.Combine(cli.Folder, "data/keys/held.lock"), FileMode.Create, FileAccess.Write, FileShare.None);
+        (await cli.RunAsync("backup", "backup", "--settings", "etc")).ShouldBe(0, cli.Error);
+        return cli;
+    }
+}
