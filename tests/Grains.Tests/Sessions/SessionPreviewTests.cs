@@ -60,11 +60,11 @@ public class SessionPreviewTests
     [InlineData("1.0")]
     public void PreviewMismatch_AfterUpgrade_AsksAgainOnce(string? previousRelease)
     {
-        var scenario = new SessionScenario(Plan(PreviewStep, CreatePreviewedStep(2)).WithGatesAt(2)).AssignWorker();
+        var scenario = new SessionScenario(Plan(PreviewStep, CreatePreviewedStep(2)).WithGatesAt(2)) { WorkerRelease = previousRelease }.AssignWorker();
         scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "old")] });
-        var upgraded = scenario.Current.WithStep(1, step => step with { WorkerRelease = previousRelease });
-        scenario.Session = upgraded with { Placement = upgraded.Placement with { Release = "2.0" } };
-        scenario.CastVote(approved: true);
+        scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
+        scenario.WorkerRelease = "2.0";
+        scenario.CastVote(approved: true).AssignWorker();
 
         scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.DigestMismatch));
 

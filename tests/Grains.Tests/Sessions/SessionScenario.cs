@@ -43,9 +43,11 @@ internal sealed class SessionScenario
     /// <summary>Whether the offered workers can pause a step between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
 
+    public string? WorkerRelease { get; set; }
+
     /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
-    public Session? Session { get; set; }
+    public Session? Session { get; private set; }
     public List<SessionEvent> Events { get; } = [];
     public IReadOnlyList<StoredEvent> StoredEvents => _stored;
     public Session Current => Session!;
@@ -87,7 +89,7 @@ internal sealed class SessionScenario
 
     public SessionScenario OfferWorker(WorkerId? worker = null)
     {
-        ApplyInput(new SessionInput.WorkerOffered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts))
+        ApplyInput(new SessionInput.WorkerOffered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts, WorkerRelease))
             .ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }
