@@ -14,6 +14,7 @@ using Cavra.Actors.Cli.Dev.GameDay;
 using Cavra.Actors.Cli.Dev.StaticConsole;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Dev.Verify;
+using Cavra.Actors.Cli.Doctor;
 using Cavra.Actors.Cli.Evidence;
 using Cavra.Actors.Cli.Help;
 using Cavra.Actors.Cli.Hooks;
@@ -59,6 +60,7 @@ internal static class CliApplication
         ("approval", ApprovalCommands.Create),
         ("worker", WorkerCommands.Create),
         ("setup", SetupCommand.Create),
+        ("doctor", DoctorCommand.Create),
         ("runbook", RunbookCommands.Create),
         ("policy", PolicyCommands.Create),
         ("credential", CredentialCommands.Create),

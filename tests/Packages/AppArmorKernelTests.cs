@@ -7,7 +7,7 @@ namespace Cavra.Actors.Packages;
 [Collection(BuiltPackagesFixture.Name)]
 public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
 {
-    private const string LoadProfileHint = "as root, run worker --apparmor-profile | apparmor_parser -r";
+    private const string LoadProfileHint = "Run: /usr/lib/cavra/Cavra.Actors.WorkerAgent --apparmor-profile | sudo tee /etc/apparmor.d/cavra";
     private static readonly string[] Profiles = ["prod-critical", "prod-standard", "staging-standard", "dev-flex"];
 
     // The script prints a `==` heading before each section of its output.
@@ -63,7 +63,7 @@ public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
             Profiles.Where(profile => !part.Contains($"{profile}: verified", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
         // The step still runs, and the message for the one missing control includes the command that enables it.
         var withoutProfiles = parts["user without profiles"];
-        withoutProfiles.ShouldContain($"prod-critical: missing mac: AppArmor is enabled but the profile cavra_step is not loaded: {LoadProfileHint}");
+        withoutProfiles.ShouldContain($"prod-critical: missing mac: AppArmor is enabled but the profile cavra_step is not loaded. {LoadProfileHint}");
         withoutProfiles.ShouldContain("exit code 1");
         // With the profiles loaded, the `mac_label` probe passes only if the kernel confines the step with `cavra_step`.
         parts["user with profiles"].ShouldContain("exit code 0", customMessage: output);

@@ -160,6 +160,12 @@ groups:
         annotations:
           summary: 'The p99 latency of event writes is {{ $value | humanizeDuration }}'
           runbook_url: '{{ $externalLabels.cavra_url }}/docs/guides/incidents.md#cavraappendsslow'
+      - alert: CavraCheckpointsPostponed
+        expr: max by (instance) (evidence_checkpoint_postponed_seconds) > 900
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Evidence checkpoints on {{ $labels.instance }} have been postponed for over 15 minutes'
+          runbook_url: '{{ $externalLabels.cavra_url }}/docs/guides/incidents.md#cavracheckpointspostponed'
       - alert: CavraClockStepped
         expr: sum by (instance) (increase(clock_steps_total[10m])) > 0
         labels: {severity: ticket}

@@ -319,6 +319,20 @@ tests:
       - {series: 'journal_append_duration_seconds_bucket{outcome="committed",le="+Inf"}', values: '0+2.5x30'}
     alert_rule_test:
       - {eval_time: 25m, alertname: CavraAppendsSlow, exp_alerts: []}
+  - name: CavraCheckpointsPostponed
+    interval: 1m
+    external_labels: *server
+    input_series:
+      - {series: 'evidence_checkpoint_postponed_seconds{instance="a"}', values: '0+60x30'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CavraCheckpointsPostponed, exp_alerts: []}
+      - eval_time: 20m
+        alertname: CavraCheckpointsPostponed
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: 'Evidence checkpoints on a have been postponed for over 15 minutes'
+              runbook_url: https://cavra.example/docs/guides/incidents.md#cavracheckpointspostponed
   - name: CavraClockStepped
     interval: 1m
     external_labels: *server

@@ -12,7 +12,7 @@ namespace Cavra.Actors.Application.Workers;
 /// <summary>Whether the connected workers would accept a plan.</summary>
 /// <param name="HasEligibleWorker">Whether any connected worker meets the plan's requirements. If none does, the run waits for one.</param>
 /// <param name="Problem">The reason why every eligible worker would refuse the plan, or null.</param>
-/// <param name="Warning">Set if the outcome depends on a worker policy that the server does not know.</param>
+/// <param name="Warning">Set if the outcome depends on a worker policy that the server does not know, or if only a sandbox is missing.</param>
 public sealed record WorkerAcceptance(bool HasEligibleWorker, Refusal? Problem = null, string? Warning = null);
 
 /// <summary>Predicts the result of the workers' own policy check, so that a preview does not promise a run that no worker accepts.</summary>
@@ -33,10 +33,10 @@ public static class WorkerAcceptancePredictor
             Requirements = plan.Requirements,
             SandboxProfile = plan.SandboxProfile,
         };
-        var eligible = workers.Where(w => w is { Registered: true, State: not (WorkerState.Offline or WorkerState.Errored or WorkerState.Draining) }
-            && WorkerMatcher.FindUnmetRequirement(w, request) is null).ToList();
+        var available = workers.Where(IsAvailable).ToList();
+        var eligible = available.FindAll(w => WorkerMatcher.FindUnmetRequirement(w, request) is null);
         if (eligible.Count == 0)
-            return new(HasEligibleWorker: false);
+            return new(HasEligibleWorker: false, Warning: FindSandboxProblem(available, request));
         if (eligible.Exists(w => EnforcesPolicy(w, active)))
             return new(HasEligibleWorker: true);
         var defaultDenial = WorkerPolicyChecker.FindPlanDenialReason(plan, WorkerPresetRules.GetShippedPolicy(plan.Requirements));
@@ -50,10 +50,22 @@ public static class WorkerAcceptancePredictor
             : $"Cavra cannot confirm that any worker will accept this run, because {FormatNames(unknown)} may enforce a different policy. {Remedy}");
     }
 
-    private static bool EnforcesPolicy(WorkerView worker, PolicyData active) =>
+    /// <summary>Returns whether the worker's state lets it take new runs.</summary>
+    public static bool IsAvailable(WorkerView worker) =>
+        worker is { Registered: true, State: not (WorkerState.Offline or WorkerState.Errored or WorkerState.Draining) };
+
+    /// <summary>Returns whether the worker is known to accept every plan that the active policy allows.</summary>
+    public static bool EnforcesPolicy(WorkerView worker, PolicyData active) =>
         GetLabel(worker) is { } label && (label is WorkerPolicyLabel.Accepted or WorkerPolicyLabel.Server
             || WorkerPresetRules.FollowsPreset(label, worker.Capabilities, active)
             || label == WorkerPolicyLabel.ForFile(active) || (label == WorkerPolicyLabel.Default && active.Revision == PolicyData.Default.Revision));
+
+    private static string? FindSandboxProblem(List<WorkerView> workers, DispatchRequest request) =>
+        workers.OrderBy(w => w.WorkerId.Value, StringComparer.Ordinal)
+            .Select(w => WorkerMatcher.FindUnmetRequirement(w, request) is { Rule: WorkerMatcher.SandboxProfileRule } unmet
+                ? $"Worker {w.WorkerId} {unmet.Detail}."
+                : null)
+            .FirstOrDefault(problem => problem is not null);
 
     private static string? GetLabel(WorkerView worker) => worker.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);
 

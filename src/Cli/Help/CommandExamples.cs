@@ -55,6 +55,8 @@ internal static class CommandExamples
         "login cavra.example.com",
         "login cavra.example.com --device",
         "whoami",
+        "doctor",
+        "doctor -o json",
         "context list",
         "context use production",
         "schedule add nightly --runbook rb-check --cron \"0 3 * * *\"",

@@ -13,7 +13,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
         ("Core commands", ["do", "run", "runbook", "approvals", "approve", "reject", "investigate"]),
         ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "notification", "hook", "source", "mcp"]),
-        ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass", "setup"]),
+        ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass", "setup", "doctor"]),
         ("Maintenance commands", ["backup", "restore", "upgrade"]),
         ("Audit commands", ["evidence", "retention", "assurance", "verify", "gameday"]),
         ("Local instance commands", ["up", "down", "reset", "cluster", "demo", "dev"]),
@@ -24,7 +24,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
     internal static readonly string[] ListedCommands =
     [
         "do", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification", "hook",
-        "source", "host", "kube", "credential", "worker", "policy", "evidence", "up", "setup",
+        "source", "host", "kube", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
     ];
 
     /// <summary>Help must work even when required arguments are missing.</summary>

@@ -61,7 +61,7 @@ internal static class WorkerCommands
                 new JsonTableColumn("VERSION", "version") { IsOptional = true },
                 new JsonTableColumn("REASON", "reason") { IsFreeText = true });
             if (!call.Printer.IsJson)
-                foreach (var worker in page.GetItems("items")) PrintPresetProblem(call.Printer, worker);
+                foreach (var worker in page.GetItems("items")) PrintProblems(call.Printer, worker);
             return exitCode;
         });
     }
@@ -108,9 +108,10 @@ internal static class WorkerCommands
     private static long GetUsedSlotCount(JsonElement worker) =>
         (worker.GetInt64OrNull("current_load") ?? 0) - (worker.GetInt64OrNull("waiting") ?? 0);
 
-    private static void PrintPresetProblem(CliOutputPrinter printer, JsonElement worker)
+    private static void PrintProblems(CliOutputPrinter printer, JsonElement worker)
     {
         if (worker.GetText("preset_problem") is { Length: > 0 } problem) printer.PrintStatus("warning: " + problem);
+        if (worker.GetText("sandbox_problem") is { Length: > 0 } sandbox) printer.PrintStatus("warning: " + sandbox);
     }
 
     private static void PrintWorker(CliOutputPrinter printer, JsonElement worker)
@@ -129,7 +130,7 @@ internal static class WorkerCommands
             ("version", worker.GetText("version")),
             ("registered", worker.GetLocalTimeText("registered_at")),
             ("heartbeat", worker.GetLocalTimeText("last_heartbeat_at")));
-        PrintPresetProblem(printer, worker);
+        PrintProblems(printer, worker);
         foreach (var assignment in worker.GetItems("assignments"))
             printer.PrintLine(
                 $"assignment {assignment.GetText("assignment_id")}: run {assignment.GetText("session_id")}{(assignment.IsTrue("running") ? ", running a step" : "")}"

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Signing;
@@ -21,6 +22,7 @@ internal sealed partial class EvidenceCheckpointService(
     SiloIdentity place,
     SiloStorage storage,
     IEvidenceSigner signer,
+    Meter meter,
     TimeProvider time,
     ILogger<EvidenceCheckpointService> log
 ) : BackgroundService, ICheckpointWriter
@@ -35,6 +37,9 @@ internal sealed partial class EvidenceCheckpointService(
     private readonly DataDirectory _data = new(place.DataDirectory);
     private AnchorFile? _file;
     private bool _isSigningDown;
+
+    // When the oldest of the pending heads first failed to be written, in UTC ticks, or 0 if none has.
+    private long _postponedAtTicks;
 
     /// <summary>Records a session's new chain head for the next checkpoint. Only the latest head is retained.</summary>
     public void RecordHead(AnchoredHead head) =>
@@ -61,6 +66,8 @@ internal sealed partial class EvidenceCheckpointService(
     {
         // Fail startup if the anchor file cannot be opened: a server that cannot anchor evidence must not run.
         _file = AnchorFile.Open(_data);
+        meter.CreateObservableGauge("evidence_checkpoint_postponed_seconds", GetPostponedSeconds,
+            description: "Age of the oldest evidence checkpoint that this server could not sign or write; 0 if none is postponed");
         return base.StartAsync(cancellationToken);
     }
 
@@ -108,6 +115,10 @@ internal sealed partial class EvidenceCheckpointService(
             }
         }
     }
+
+    private double GetPostponedSeconds() => Volatile.Read(ref _postponedAtTicks) is var ticks and not 0
+        ? TimeSpan.FromTicks(time.GetUtcNow().UtcTicks - ticks).TotalSeconds
+        : 0;
 
     private async Task LoadUnanchoredHeadsAsync(CancellationToken cancellationToken)
     {
@@ -164,6 +175,7 @@ internal sealed partial class EvidenceCheckpointService(
             );
             if (_isSigningDown) LogSigningResumed(heads.Count);
             _isSigningDown = false;
+            if (includeChanged) Volatile.Write(ref _postponedAtTicks, 0);
             for (var index = 0; index < requests.Count; index++)
                 requests[index].Completion.TrySetResult(lines[index]);
         }
@@ -188,6 +200,7 @@ internal sealed partial class EvidenceCheckpointService(
 
     private void RequeueHeadsAndFailRequests(List<AnchoredHead> heads, List<CheckpointRequest> requests, IOException error)
     {
+        if (heads.Count > 0) Interlocked.CompareExchange(ref _postponedAtTicks, time.GetUtcNow().UtcTicks, 0);
         foreach (var head in heads) RecordHead(head);
         foreach (var request in requests) request.Completion.TrySetException(error);
     }

@@ -12,7 +12,7 @@ namespace Cavra.Actors.WorkerAgent.Channel;
 /// <summary>Keeps the worker registered and its channel open, and relays frames between the server and the assignments.</summary>
 internal sealed partial class WorkerServerConnection(
     WorkerAgentOptions options,
-    ImmutableArray<string> profiles,
+    WorkerHealthMonitor health,
     IOrchestratorClient server,
     AssignmentManager assignments,
     FrameOutbox outbox,
@@ -35,15 +35,18 @@ internal sealed partial class WorkerServerConnection(
         {
             try
             {
+                var profilesChanged = health.NextChange;
                 _timing = await server.RegisterWorkerAsync(BuildRegistration(), cancellationToken);
                 registered = true;
                 await using var link = await server.OpenChannelAsync(cancellationToken);
                 LogConnected(log, options.Name, server.Description);
-                await RunChannelAsync(link, backoff, cancellationToken);
+                health.ReportConnection(server.Description, problem: null);
+                await RunChannelAsync(link, backoff, profilesChanged, cancellationToken);
             }
             catch (OrchestratorClientException error) when (registered || !error.IsPermanent)
             {
                 LogConnectionFailed(log, server.Description, error.Code, error.Message);
+                health.ReportConnection(server.Description, error.Message);
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -81,12 +84,13 @@ internal sealed partial class WorkerServerConnection(
 
     public void Dispose() => _heartbeatLock.Dispose();
 
-    private async Task RunChannelAsync(IWorkerLink link, JitteredBackoff backoff, CancellationToken cancellationToken)
+    /// <summary>Relays frames until the channel fails, or until the worker must register again with other profiles.</summary>
+    private async Task RunChannelAsync(IWorkerLink link, JitteredBackoff backoff, Task profilesChanged, CancellationToken cancellationToken)
     {
         using var channelCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         outbox.RequeueUnacknowledged();
         Task[] loops = [RunReceiveLoopAsync(link, channelCts.Token), RunSendLoopAsync(link, channelCts.Token),
-            RunHeartbeatLoopAsync(backoff, channelCts.Token)];
+            RunHeartbeatLoopAsync(backoff, channelCts.Token), profilesChanged.WaitAsync(channelCts.Token)];
         var firstCompleted = await Task.WhenAny(loops);
         await channelCts.CancelAsync();
         // Disposing the link also unblocks a receiver that ignores its cancellation token.
@@ -186,9 +190,10 @@ internal sealed partial class WorkerServerConnection(
                 .Add(PlanFormatVersion.Label, PlanFormatVersion.Current)
                 .AddRange(options.IdentityLabels)
                 .Add(AgentRegistration.ResumesLabel, "true")
+                .AddRange(health.CreateLabels())
                 .AddRange(options.PolicyLabel is { } policy ? [KeyValuePair.Create(WorkerPolicyLabel.Name, policy)] : []),
             Version = options.Version,
-            Sandbox = profiles,
+            Sandbox = health.Profiles,
         };
 
     private async Task DelayBeforeReconnectAsync(TimeSpan delay, CancellationToken cancellationToken)

@@ -1,8 +1,8 @@
+using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
@@ -20,9 +20,7 @@ internal static class WorkerCheckCommand
     /// <param name="arguments">The arguments that the worker would be started with.</param>
     internal static Task<int> RunAsync(string[] arguments, TextWriter output)
     {
-        // The worker name and orchestrator address are required settings, but irrelevant to this check.
-        string[] placeholderArgs = ["--name", "check", "--api", "https://127.0.0.1:1", "--gateway", "127.0.0.1:1"];
-        var options = WorkerProcessSettings.Load([.. placeholderArgs, .. arguments], Directory.GetCurrentDirectory()).Options;
+        var options = LoadOptions(arguments);
         return DiagnosticCheckRunner.RunInScratchFolderAsync(async folder =>
         {
             // Use a temporary data folder, because a running worker may be using the real one.
@@ -31,6 +29,36 @@ internal static class WorkerCheckCommand
             var hasConnectors = PrintConnectorStatus(options, output);
             return PrintSandboxStatus(setup, options, output) && hasConnectors ? 0 : 1;
         });
+    }
+
+    /// <summary>Prints the <see cref="WorkerReport"/> that a worker with these arguments would write.</summary>
+    internal static Task<int> PrintReportAsync(string[] arguments, TextWriter output)
+    {
+        var options = LoadOptions(arguments);
+        return DiagnosticCheckRunner.RunInScratchFolderAsync(async folder =>
+        {
+            ImmutableArray<DiagnosticCheck> checks;
+            try
+            {
+                var setup = await SandboxInfrastructure.CreateAsync(options with { DataFolder = folder }, TimeProvider.System);
+                setup.Cgroups?.RemoveFolders();
+                checks = MachineDiagnostics.DescribeControls(setup.Machine, options.Environments);
+            }
+            catch (WorkerStartupException error)
+            {
+                checks = [MachineDiagnostics.DescribeBubblewrapProblem(error.Message)];
+            }
+
+            await output.WriteLineAsync(new WorkerReport(Environment.ProcessId, checks).ToJson());
+            return 0;
+        });
+    }
+
+    private static WorkerAgentOptions LoadOptions(string[] arguments)
+    {
+        // The worker name and orchestrator address are required settings, but irrelevant to this check.
+        string[] placeholderArgs = ["--name", "check", "--api", "https://127.0.0.1:1", "--gateway", "127.0.0.1:1"];
+        return WorkerProcessSettings.Load([.. placeholderArgs, .. arguments], Directory.GetCurrentDirectory()).Options;
     }
 
     private static bool PrintConnectorStatus(WorkerAgentOptions options, TextWriter output)
@@ -61,15 +89,11 @@ internal static class WorkerCheckCommand
         {
             var missing = setup.Machine.FindMissingControl(profile);
             PrintStatusRow(output, profile.Name, missing is null ? null : $"{missing.Name}: {missing.Detail}", "");
-            allAvailable &= missing is null || !options.Environments.Any(environment => IsProfileForEnvironment(profile, environment));
+            allAvailable &= missing is null || !options.Environments.SelectMany(WorkerSandboxRules.ListProfiles).Contains(profile.Name);
         }
 
         return allAvailable;
     }
-
-    /// <summary>Returns whether the profile is for the environment. Profile names start with their environment's name.</summary>
-    private static bool IsProfileForEnvironment(SandboxProfile profile, TargetEnvironment environment) =>
-        profile.Name.StartsWith(environment + "-", StringComparison.OrdinalIgnoreCase);
 
     private static void PrintStatusRow(TextWriter output, string name, string? problem, string limitation) =>
         output.WriteLine($"{name,-22} {(problem is not null ? "no: " + problem : limitation.Length > 0 ? "yes: " + limitation : "yes")}");

@@ -1,3 +1,4 @@
+using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
@@ -48,6 +49,8 @@ internal static partial class WorkerEntryPoint
         {
             if (args is [WorkerCheckCommand.ModeArgument, .. var workerArgs])
                 return await WorkerCheckCommand.RunAsync(workerArgs, Console.Out);
+            if (args is [WorkerReport.ModeArgument, .. var reportArgs])
+                return await WorkerCheckCommand.PrintReportAsync(reportArgs, Console.Out);
             var settings = WorkerProcessSettings.Load(args, Directory.GetCurrentDirectory());
             using var logs = WorkerLoggingSetup.CreateLoggerFactory(settings.Options.Name, settings.LogPath, settings.Configuration);
             using var traces = OtlpTracing.StartExport("cavra-worker", settings.Options.Name);

@@ -32,7 +32,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
     private static readonly TimeSpan UnregisterPollInterval = TimeSpan.FromMilliseconds(500);
     private readonly IOrchestratorClient _server;
     private readonly StepJournal _journal;
-    private readonly CgroupHierarchy? _cgroups;
+    private readonly SandboxInfrastructure _sandbox;
     private readonly FrameOutbox _outbox;
     private readonly AssignmentManager _assignments;
     private readonly WorkerServerConnection _connection;
@@ -44,7 +44,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
     private WorkerRuntime(
         IOrchestratorClient server,
         StepJournal journal,
-        CgroupHierarchy? cgroups,
+        SandboxInfrastructure sandbox,
         FrameOutbox outbox,
         AssignmentManager assignments,
         WorkerServerConnection connection,
@@ -52,10 +52,10 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
         TimeProvider time
     )
     {
-        (_server, _journal, _cgroups, _outbox, _assignments, _connection, _vault, _time) = (
+        (_server, _journal, _sandbox, _outbox, _assignments, _connection, _vault, _time) = (
             server,
             journal,
-            cgroups,
+            sandbox,
             outbox,
             assignments,
             connection,
@@ -69,7 +69,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
     public Task Completion { get; }
 
     /// <summary>The sandbox profiles that this machine supports.</summary>
-    public ImmutableArray<string> Profiles { get; private init; } = [];
+    public ImmutableArray<string> Profiles => _sandbox.Machine.SupportedProfiles;
 
     private SharedLoginPool SharedLogins { get; init; } = null!;
 
@@ -137,7 +137,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
             static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         await _server.DisposeAsync();
         _journal.Dispose();
-        _cgroups?.RemoveFolders();
+        _sandbox.Cgroups?.RemoveFolders();
         _vault?.Dispose();
         _connection.Dispose();
         _outbox.Dispose();
@@ -171,7 +171,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
         // If the first sweep found orphaned processes, sweep again to detect any that survived.
         var processesStopped = OrphanedSandboxKiller.KillByLabel(label) == 0 || OrphanedSandboxKiller.KillByLabel(label) == 0;
         var vault = CreateVaultAuthenticator(options, time);
-        var setup = await SandboxInfrastructure.CreateAsync(options, time);
+        var (setup, health) = await WorkerHealthMonitor.CreateAsync(options, time, loggerFactory);
         var outbox = new FrameOutbox();
         var lease = new WorkerStartLease(time);
         var credentials = new LeasedCredentialSource(
@@ -181,15 +181,14 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
             .Create(server, journal, outbox, lease, credentials, ct => connection!.SendHeartbeatIfDueAsync(ct));
         assignments.RecoverFromJournal(processesStopped);
         connection = new WorkerServerConnection(
-            options, setup.Machine.SupportedProfiles, server, assignments, outbox, lease, credentials.SharedLogins, time,
+            options, health, server, assignments, outbox, lease, credentials.SharedLogins, time,
             loggerFactory.CreateLogger<WorkerServerConnection>());
-        var agent = new WorkerRuntime(server, journal, setup.Cgroups, outbox, assignments, connection, vault, time)
+        var agent = new WorkerRuntime(server, journal, setup, outbox, assignments, connection, vault, time)
         {
-            Profiles = setup.Machine.SupportedProfiles,
             SharedLogins = credentials.SharedLogins,
         };
-        agent._verificationTask = RunSandboxVerificationLoopAsync(
-            setup.Proofs, setup.Machine, options, time, loggerFactory.CreateLogger<WorkerRuntime>(), agent._shutdownCts.Token);
+        agent._verificationTask = Task.WhenAll(health.RunUntilHealthyAsync(agent._shutdownCts.Token), RunSandboxVerificationLoopAsync(
+            setup.Proofs, setup.Machine, options, time, loggerFactory.CreateLogger<WorkerRuntime>(), agent._shutdownCts.Token));
         return agent;
     }
 
@@ -220,12 +219,10 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
     {
         if (options.UseNoopExecutor || !options.Environments.Contains(Sessions.TargetEnvironment.Prod))
             return;
-        var profiles = machine.SupportedProfiles.Select(SandboxProfile.FindByName).OfType<SandboxProfile>()
-            .Where(profile => profile.RequiresProbe).ToList();
         while (!cancellationToken.IsCancellationRequested)
         {
             var delay = options.ProofMaxAge / 2;
-            foreach (var profile in profiles)
+            foreach (var profile in machine.SupportedProfiles.Select(name => SandboxProfile.FindByName(name)!).Where(p => p.RequiresProbe))
             {
                 var proof = await proofs.RefreshVerificationAsync(profile);
                 if (proof.FirstFailure is null)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
@@ -15,12 +16,21 @@ internal static class AppArmorProfileManager
     private const string EnabledFlagPath = "/sys/module/apparmor/parameters/enabled";
     private const string LoadedProfilesPath = "/sys/kernel/security/apparmor/profiles";
     private const string UserNsRestrictionPath = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
-    private const string LoadInstructions = "as root, run worker --apparmor-profile | apparmor_parser -r";
+    private const string ProfilePath = "/etc/apparmor.d/cavra";
     private static readonly TimeSpan ParserTimeout = TimeSpan.FromSeconds(20);
     private static readonly string[] LabelFiles = ["/proc/thread-self/attr/apparmor/exec", "/proc/thread-self/attr/exec"];
 
     /// <summary>The path of <c>apparmor_parser</c>, or null if it is not installed.</summary>
     internal static string? ParserPath => MachineSandboxSupport.FindProgram("apparmor_parser", Environment.GetEnvironmentVariable("PATH"));
+
+    /// <summary>The command with which an ordinary user loads the profiles, now and at every boot.</summary>
+    internal static string LoadCommand =>
+        (ParserPath is null ? "sudo apt-get install apparmor && " : "")
+        + string.Join(' ', WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder).Select(ShellQuoting.Quote))
+        + $" --apparmor-profile | sudo tee {ProfilePath} >/dev/null && sudo apparmor_parser -r {ProfilePath}";
+
+    /// <summary>The end of every message that <see cref="LoadCommand"/> fixes.</summary>
+    internal static string LoadInstructions => ". Run: " + LoadCommand;
 
     /// <summary>Whether the kernel supports AppArmor and has it enabled.</summary>
     internal static bool IsEnabled => File.Exists(EnabledFlagPath) && File.ReadAllText(EnabledFlagPath).StartsWith('Y');
@@ -44,7 +54,7 @@ internal static class AppArmorProfileManager
     /// <returns>An empty string if the kernel has no such restriction.</returns>
     internal static string GetUserNamespaceAdvice(string settingPath = UserNsRestrictionPath) =>
         File.Exists(settingPath) && File.ReadAllText(settingPath).Trim() != "0"
-            ? $"; this kernel allows user namespaces only for programs that have an AppArmor profile: {LoadInstructions}"
+            ? $"; this kernel allows user namespaces only for programs that have an AppArmor profile{LoadInstructions}"
             : "";
 
     /// <summary>
@@ -101,7 +111,7 @@ internal static class AppArmorProfileManager
             && (TryLoadProfiles(parser, FormatProfiles(withNamespaces: true)) || TryLoadProfiles(parser, FormatProfiles(withNamespaces: false)));
         return isLoaded || IsStepProfileLoaded()
             ? (true, $"AppArmor, profile {StepProfileName}")
-            : (false, $"AppArmor is enabled but the profile {StepProfileName} is not loaded: {LoadInstructions}");
+            : (false, $"AppArmor is enabled but the profile {StepProfileName} is not loaded{LoadInstructions}");
     }
 
     /// <summary>
@@ -149,19 +159,15 @@ internal static class AppArmorProfileManager
         {
             return File.ReadLines(LoadedProfilesPath).Any(line => line == $"{StepProfileName} (enforce)");
         }
-        catch (UnauthorizedAccessException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return CanSwitchToSandboxProfile();
-        }
-        catch (IOException)
-        {
-            return false;
         }
     }
 
     /// <summary>
-    /// Checks that the sandbox profile exists by requesting a transition to it. Used when not root, because only root can list the
-    /// profiles.
+    /// Checks that the sandbox profile exists by requesting a transition to it. Only root can list the profiles, and containers
+    /// have no securityfs to list them in.
     /// </summary>
     private static bool CanSwitchToSandboxProfile()
     {

@@ -114,7 +114,12 @@ internal static class BubblewrapArgumentBuilder
             "--tmpfs",
             "/tmp"
         );
-        AddOptions(options, "--dir", "/run", "--symlink", "/run", "/var/run", "--symlink", "/tmp", "/var/tmp");
+        AddOptions(options, "--dir", "/run", "--symlink", "/run", "/var/run");
+        // A mount below a symbolic link would end up elsewhere, and could not be verified from outside.
+        if (files.Binds.Any(bind => bind.Target.StartsWith("/var/tmp/", StringComparison.Ordinal)))
+            AddOptions(options, "--size", size, "--perms", "1777", "--tmpfs", "/var/tmp");
+        else
+            AddOptions(options, "--symlink", "/tmp", "/var/tmp");
         AddBindMounts(options, files);
     }
 

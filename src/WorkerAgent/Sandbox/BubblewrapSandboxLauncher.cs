@@ -20,14 +20,14 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
 
     private readonly string _bubblewrap;
     private readonly string _etcFolder;
-    private readonly CgroupHierarchy? _cgroups;
     private readonly StepUser? _user;
     private readonly ConcurrentDictionary<int, IdMapNamespaceCache> _idMapsByUser = new();
     private readonly ExclusiveStepUserPool? _exclusiveUsers;
     private readonly PrivatePathMasker _pathMasker;
-    private readonly string? _appArmorProfile;
     private readonly string _sandboxLabel;
     private readonly Lock _lock = new();
+    private CgroupHierarchy? _cgroups;
+    private string? _appArmorProfile;
     private Task<string>? _etcMountSource;
     private int _cgroupCounter;
 
@@ -67,6 +67,9 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
 
     /// <inheritdoc/>
     public string ProgramPath => _bubblewrap;
+
+    /// <summary>Applies controls that have become available since startup to the sandboxes that start from now on.</summary>
+    internal void UseControls(CgroupHierarchy? cgroups, string? appArmorProfile) => (_cgroups, _appArmorProfile) = (cgroups, appArmorProfile);
 
     /// <summary>
     /// The ports that no sandbox may reach, directly or through a jump host. This launcher starts all steps, connectors and SSH logins, so

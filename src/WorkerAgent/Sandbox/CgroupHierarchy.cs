@@ -102,7 +102,8 @@ internal sealed class CgroupHierarchy
 
     private static string CreateUnifiedWorkerCgroup(string ownPath, string label)
     {
-        var folder = CreateWorkerCgroup(MountRoot, ownPath, label);
+        // An earlier attempt may have moved this process into the child cgroup below.
+        var folder = CreateWorkerCgroup(MountRoot, ownPath.Replace($"/{label}-worker", "", StringComparison.Ordinal), label);
         var parent = Path.GetDirectoryName(folder)!;
         try
         {

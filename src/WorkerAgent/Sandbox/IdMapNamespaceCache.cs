@@ -30,16 +30,26 @@ internal sealed class IdMapNamespaceCache(string bubblewrap, StepUser user, stri
     private static bool HasIdMaps(int pid) =>
         File.ReadAllText($"/proc/{pid}/uid_map").Length > 0 && File.ReadAllText($"/proc/{pid}/gid_map").Length > 0;
 
+    private static async Task<string> ReadErrorAsync(SafeFileHandle pipe, CancellationToken cancellationToken)
+    {
+        using var reader = new StreamReader(new FileStream(pipe, FileAccess.Read));
+        return await reader.ReadLineAsync(cancellationToken) ?? "it gave no reason";
+    }
+
     private async Task<SafeFileHandle> CreateNamespaceAsync(int owner, int group)
     {
         using var devNull = FileDescriptorHelper.OpenFile("/dev/null", LibC.OpenReadWrite);
         using var barrier = FileDescriptorHelper.CreateBarrierPipe();
         var (read, write) = FileDescriptorHelper.CreatePipe();
+        var (errorRead, errorWrite) = FileDescriptorHelper.CreatePipe();
+        using var errors = errorRead;
         var argv = BuildHelperArguments(owner, group);
         ProcessFdHandle monitor;
         using (write)
+        using (errorWrite)
         {
-            var pid = await ProcessSpawnerThread.Shared.SpawnProcessAsync(bubblewrap, argv, [], [devNull, devNull, devNull, write, barrier], user);
+            var pid = await ProcessSpawnerThread.Shared.SpawnProcessAsync(
+                bubblewrap, argv, [], [devNull, devNull, errorWrite, write, barrier], user);
             monitor = ProcessFdHandle.OpenIfExists(pid) ?? throw new SandboxException("files", "bwrap exited immediately");
         }
 
@@ -48,7 +58,7 @@ internal sealed class IdMapNamespaceCache(string bubblewrap, StepUser user, stri
         {
             using var timeoutCts = new CancellationTokenSource(HelperTimeout);
             var childPid = await status.ReadChildPidAsync(timeoutCts.Token)
-                ?? throw new SandboxException("files", "bwrap did not create the user namespace needed to map file ownership");
+                ?? throw new SandboxException("files", $"bwrap did not create a user namespace: {await ReadErrorAsync(errors, timeoutCts.Token)}");
             // bwrap reports the PID before it writes the ID maps, and the namespace is useless without them.
             while (!HasIdMaps(childPid))
             {

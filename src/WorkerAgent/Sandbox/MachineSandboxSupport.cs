@@ -4,10 +4,13 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>The sandbox controls that this machine supports, detected once at startup.</summary>
-internal sealed record MachineSandboxSupport(ImmutableDictionary<string, (bool Ok, string Detail)> DetectedControls)
+/// <summary>The sandbox controls that this machine supports.</summary>
+internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok, string Detail)> detectedControls)
 {
     private static readonly string[] SystemFolders = ["/usr/bin", "/usr/sbin", "/bin", "/usr/local/bin"];
+
+    /// <summary>The latest result for each control that depends on the machine. It is replaced when the machine is checked again.</summary>
+    internal ImmutableDictionary<string, (bool Ok, string Detail)> DetectedControls { get; set; } = detectedControls;
 
     /// <summary>Returns each of the profile's controls, with whether it is available and whether it is required.</summary>
     internal ImmutableArray<SandboxControlCheckResult> CheckControls(SandboxProfile profile) =>
@@ -36,6 +39,7 @@ internal sealed record MachineSandboxSupport(ImmutableDictionary<string, (bool O
     /// Whether the operator has declared that mandatory access control is in place (<c>CAVRA_SANDBOX__MAC=available</c>).
     /// </param>
     /// <param name="label">Labels the test sandbox, so that the next worker can clean it up if this one is killed.</param>
+    /// <param name="earlierTest">The result of an earlier test sandbox that still applies, or null to run one.</param>
     internal static async Task<MachineSandboxSupport> DetectControlsAsync(
         ISandboxLauncher launcher,
         string cgroupDetail,
@@ -43,10 +47,11 @@ internal sealed record MachineSandboxSupport(ImmutableDictionary<string, (bool O
         (bool Ok, string Detail) mac,
         bool macAssumed,
         string workFolder,
-        string label
+        string label,
+        (bool Ok, string Detail)? earlierTest = null
     )
     {
-        var (started, detail) = await RunTestSandboxAsync(launcher, workFolder, label);
+        var (started, detail) = earlierTest ?? await RunTestSandboxAsync(launcher, workFolder, label);
         var controls = ImmutableDictionary.CreateBuilder<string, (bool, string)>(StringComparer.Ordinal);
         controls[SandboxControlNames.Namespaces] = (started, detail);
         controls[SandboxControlNames.UidMapping] = CheckStepUser(launcher.User);
@@ -118,6 +123,6 @@ internal sealed record MachineSandboxSupport(ImmutableDictionary<string, (bool O
     }
 
     private static (bool Ok, string Detail) CheckMandatoryAccessControl((bool Ok, string Detail) mac, bool assumed) => mac.Ok || !assumed
-        ? (mac.Ok, mac.Ok ? mac.Detail : mac.Detail + " (to run steps anyway, set CAVRA_SANDBOX__MAC=available)")
+        ? (mac.Ok, mac.Ok || AppArmorProfileManager.IsEnabled ? mac.Detail : mac.Detail + " (to run steps anyway, set CAVRA_SANDBOX__MAC=available)")
         : (true, mac.Detail + "; accepted because CAVRA_SANDBOX__MAC=available");
 }

@@ -80,10 +80,12 @@ public sealed class VaultTransitSigningTests(RealVaultFixture vault) : IClassFix
             (await host.Api.Services.GetRequiredService<RetentionSweeper>().SweepAllTenantsAsync(CancellationToken.None)).ShouldBeTrue();
             (await tenant.Viewer.GetAsync($"{SessionsPath}/{requested}/steps/1/output")).Text.ShouldBe("hello\n");
             ListAnchoredSessions(host).ShouldBeEmpty();
+            (await tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldContain("postponed for");
 
             await vault.UnsealAsync();
             VerifyOffline(host, await DownloadAsAuditorAsync(host, $"{SessionsPath}/{requested}/evidence"));
             ListAnchoredSessions(host).ShouldContain(other);
+            (await tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldContain("none is postponed");
         }
         finally
         {

@@ -28,6 +28,9 @@ public sealed class DatabaseGaugeCollectorTests
 
         public Task<ImmutableArray<InstallationCount>> ReadCountsAsync(CancellationToken cancellationToken) =>
             IsUnavailable ? throw new StoreUnavailableException() : Task.FromResult(ImmutableArray<InstallationCount>.Empty);
+
+        public Task<(string Version, DateTimeOffset Now)> ReadDatabaseStatusAsync(CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
     }
 
     private sealed class GaugeLogLevelRecorder : ILogger<DatabaseGaugeCollector>

@@ -63,6 +63,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/executions/{id}/steps/{step}/hosts"] = null,
         ["GET /api/v1/executions/{id}/steps/{step}/output"] = null,
         ["GET /api/v1/approvals"] = null,
+        ["GET /api/v1/diagnostics"] = null,
         ["GET /api/v1/workers"] = null,
         ["GET /api/v1/workers/{id}"] = null,
         ["POST /api/v1/workers/{id}/drain"] = """{"reason":"r"}""",

@@ -96,6 +96,17 @@ internal sealed class TestWorker : IAsyncDisposable
             labels = new { policy, format = $"{FormatLevel.Newest}" },
         });
 
+    /// <summary>Connects a staging worker that declares no sandbox profiles.</summary>
+    public static Task<TestWorker> ConnectWithLabelsAsync(TestApiServer host, string id, string tenant, Dictionary<string, string> labels) =>
+        RegisterAndConnectAsync(
+            host, id, CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow)), "cavra.agent.batch.v1", new
+            {
+                capabilities = new[] { "shell" },
+                network_segment = "local",
+                environments = new[] { "staging" },
+                labels = new Dictionary<string, string>(labels) { ["format"] = $"{FormatLevel.Newest}" },
+            });
+
     /// <summary>Connects a worker again with the same ID and certificate.</summary>
     public static Task<TestWorker> ReconnectAsync(TestApiServer host, TestWorker previous) =>
         RegisterAndConnectAsync(host, previous.Id, previous.Tls, "cavra.agent.batch.v1", CreateRegistration());

@@ -65,6 +65,25 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
     }
 
     [Fact]
+    public async Task Sandbox_WritablePathUnderVarTmp_PersistsWritesOnMachine()
+    {
+        var folder = Directory.CreateDirectory($"/var/tmp/cavra-writable-{Guid.NewGuid():N}").FullName;
+        try
+        {
+            var request = sandbox.CreateRequest("prod-standard", "/bin/sh", "-c", $"touch /var/tmp/scratch && echo hello >{folder}/note");
+
+            var result = await sandbox.RunInSandboxAsync(request with { Writable = [folder] });
+
+            result.ExitCode.ShouldBe(0, result.Error);
+            File.ReadAllText(folder + "/note").ShouldBe("hello\n");
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    [Fact]
     public async Task Sandbox_CredentialFile_IsVisibleOnlyToItsStep()
     {
         var request = sandbox.CreateRequest(

@@ -113,7 +113,7 @@ internal sealed class WorkerEndpoints(
                 && (environment is null || w.Environments.Contains(environment.Value))
             );
             var page = PaginationHelper.CreatePage(visible, w => w.WorkerId.Value, limit, cursor);
-            return page with { Items = await HideOtherTenantsSessionsAsync(context, [.. page.Items.Select(w => AddPresetProblem(w, tenant))]) };
+            return page with { Items = await HideOtherTenantsSessionsAsync(context, [.. page.Items.Select(w => AddProblems(w, tenant))]) };
         });
     }
 
@@ -180,8 +180,11 @@ internal sealed class WorkerEndpoints(
         ];
     }
 
-    private WorkerView AddPresetProblem(WorkerView worker, TenantId tenant) =>
-        worker with { PresetProblem = WorkerPresetRules.FindProblem(worker, policy.GetForTenant(tenant)) };
+    private WorkerView AddProblems(WorkerView worker, TenantId tenant) => worker with
+    {
+        PresetProblem = WorkerPresetRules.FindProblem(worker, policy.GetForTenant(tenant)),
+        SandboxProblem = WorkerSandboxRules.FindProblem(worker),
+    };
 
     private static string ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength) ?? "";
 
@@ -190,7 +193,7 @@ internal sealed class WorkerEndpoints(
         var id = context.Request.RouteValues["id"] as string ?? "";
         if (WorkerNameValidator.IsValid(id) && await grains.GetGrain<IAgentWorker>(id).GetWorkerViewAsync() is { } worker
             && worker.IsAvailableToTenant(AuthenticatedCaller.FromContext(context).Actor.Tenant))
-            return AddPresetProblem(worker, AuthenticatedCaller.FromContext(context).Actor.Tenant);
+            return AddProblems(worker, AuthenticatedCaller.FromContext(context).Actor.Tenant);
         await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The worker was not found.");
         return null;
     }

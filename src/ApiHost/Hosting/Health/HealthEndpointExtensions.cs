@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Endpoints.Diagnostics;
 using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
@@ -9,5 +10,9 @@ internal static class HealthEndpointExtensions
         .AddSingleton<DatabaseGaugeCollector>()
         .AddHostedService(s => s.GetRequiredService<DatabaseGaugeCollector>());
 
-    public static void MapHealthEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<HealthEndpoints>().Map(routes);
+    public static void MapHealthEndpoints(this IEndpointRouteBuilder routes)
+    {
+        routes.GetOrCreateEndpoints<HealthEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<DiagnosticEndpoints>().Map(routes);
+    }
 }

@@ -25,12 +25,17 @@ internal sealed class LocalInstanceSupervisor(CliContext context, LocalInstallat
         _installation.RecordPorts(devFile);
         api.StartSupervising(cancellationToken);
         PrintStatus($"API ready after {_context.Time.GetElapsedTime(started).TotalSeconds:0.0} s");
+        LocalChildProcess? firstWorker = null;
         for (var number = 1; number <= _installation.Settings.WorkerCount; number++)
         {
             var workerNumber = number;
             var worker = StartProcess(ProgramRole.Worker, () => _installation.CreateWebSocketWorkerProgram(workerNumber, devFile.Agent));
+            firstWorker ??= worker.Current;
             if (RestartsWorkers) worker.StartSupervising(cancellationToken);
         }
+        if (firstWorker is not null)
+            (await LocalSandboxChecker.CheckAsync(_context, _installation.Data, firstWorker, WorkerJoinTimeout, cancellationToken))
+                .ForEach(PrintStatus);
         if (_context.GetVariable("CAVRA_SANDBOX__MAC") is null)
             PrintStatus("assuming that mandatory access control (AppArmor) is available for runs with the prod-critical profile (CAVRA_SANDBOX__MAC=available)");
         if (_context.GetVariable("CAVRA_SANDBOX__NETWORK_ALLOW") is null)

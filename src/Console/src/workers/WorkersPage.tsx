@@ -70,6 +70,7 @@ function Card({ worker, running, failure }: CardProps) {
       <div className="inside stack">
         {worker.reason && <p className="muted">{plain(worker.reason)}</p>}
         {worker.preset_problem && <Note tone="wait">{worker.preset_problem}</Note>}
+        {worker.sandbox_problem && <Note tone="wait">{worker.sandbox_problem}</Note>}
         <Load worker={worker} />
         <Running worker={worker} running={running} />
         <dl className="facts">

@@ -5,6 +5,9 @@ public interface IInstallationCountReader
 {
     /// <summary>Reads all counts in a single SQL statement.</summary>
     Task<ImmutableArray<InstallationCount>> ReadCountsAsync(CancellationToken cancellationToken);
+
+    /// <summary>Reads the database server's version and its current time.</summary>
+    Task<(string Version, DateTimeOffset Now)> ReadDatabaseStatusAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>One value of an instance-wide gauge.</summary>

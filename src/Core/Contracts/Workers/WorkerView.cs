@@ -83,6 +83,9 @@ public sealed record WorkerView
 
     /// <summary>Why the active preset excludes the worker from the tenant's staging and prod runs, with the fix; absent if it does not.</summary>
     [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PresetProblem { get; init; }
+
+    /// <summary>Why the worker cannot run a sandbox profile of its environments, with the fix; absent if it can run them all.</summary>
+    [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? SandboxProblem { get; init; }
 }
 
 /// <summary>A run that is assigned to a worker.</summary>

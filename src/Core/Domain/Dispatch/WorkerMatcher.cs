@@ -14,6 +14,9 @@ internal readonly record struct UnmetRule(string Rule, string Detail);
 /// </summary>
 internal static class WorkerMatcher
 {
+    /// <summary>The last requirement that is checked, so a worker that fails it meets all the others.</summary>
+    public const string SandboxProfileRule = "sandbox_profile";
+
     /// <summary>How long a worker stays ineligible after it was errored or offline.</summary>
     public static readonly TimeSpan UnhealthyCooldown = TimeSpan.FromSeconds(60);
 
@@ -63,11 +66,8 @@ internal static class WorkerMatcher
         if (!worker.Environments.Contains(request.Environment))
             return new("environment", $"does not serve {request.Environment.ToWireName()}");
 
-        // A worker that declares no sandbox profiles validates the profile in its pre-flight check. Credential scope needs no rule here:
-        // the plan compiler encodes it in the environment and capabilities.
-        return worker.Sandbox.IsEmpty || worker.Sandbox.Contains(request.SandboxProfile, StringComparer.Ordinal)
-            ? null
-            : new("sandbox_profile", $"does not support the sandbox profile {request.SandboxProfile}");
+        // Credential scope needs no rule here: the plan compiler encodes it in the environment and capabilities.
+        return WorkerSandboxRules.FindProfileProblem(worker, request.SandboxProfile) is { } problem ? new(SandboxProfileRule, problem) : null;
     }
 
     private static UnmetRule? CheckHealth(WorkerView worker, DateTimeOffset now)

@@ -35,4 +35,10 @@ internal sealed class InstallationCountReader(DatabaseExecutor database) : IInst
             DatabaseExecutor.CreateArrayReader(r => new InstallationCount(r.GetString(0), r.GetString(1), r.GetString(2), r.GetDouble(3))),
             cancellationToken
         );
+
+    public async Task<(string Version, DateTimeOffset Now)> ReadDatabaseStatusAsync(CancellationToken cancellationToken) =>
+        (await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand("SELECT split_part(current_setting('server_version'), ' ', 1), clock_timestamp()"),
+            DatabaseExecutor.CreateArrayReader(r => (r.GetString(0), new DateTimeOffset(r.GetDateTime(1)))),
+            cancellationToken))[0];
 }

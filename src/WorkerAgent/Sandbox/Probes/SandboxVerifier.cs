@@ -44,6 +44,9 @@ internal sealed class SandboxVerifier(
     private readonly ConcurrentDictionary<string, SandboxVerificationResult> _results = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Task<SandboxVerificationResult>> _inFlight = new(StringComparer.Ordinal);
 
+    /// <summary>Whether mandatory access control is active and sandboxes have cgroups. Both can become true after a repair.</summary>
+    internal (bool IsMacActive, bool HasCgroups) ActiveControls { get; set; } = (macActive, hasCgroups);
+
     /// <summary>Returns the cached result if it passed and is still valid; otherwise null.</summary>
     internal SandboxVerificationResult? GetValidCachedResult(SandboxProfile profile) =>
         _results.TryGetValue(profile.Name, out var proof)
@@ -129,7 +132,7 @@ internal sealed class SandboxVerifier(
             listeners.AbstractSocketName,
             listeners.AllowedPort,
             Environment.ProcessId,
-            macActive
+            ActiveControls.IsMacActive
         );
         var (argv, tools) = WorkerExecutable.BuildSandboxCommand([SandboxProbeProgram.ModeArgument, profile.Name, .. context.ToArguments()]);
         return new SandboxRequest
@@ -149,7 +152,9 @@ internal sealed class SandboxVerifier(
     {
         if (!profile.Required.Contains(SandboxControlNames.Cgroup))
             return [];
-        var failure = !hasCgroups || process.InitPid is null ? "the process is not in a control group" : process.VerifyCgroupLimits(profile.Limits);
+        var failure = !ActiveControls.HasCgroups || process.InitPid is null
+            ? "the process is not in a control group"
+            : process.VerifyCgroupLimits(profile.Limits);
         return [new SandboxProbeResult(SandboxProbeCatalog.CgroupProbeName, SandboxControlNames.Cgroup, failure)];
     }
 
@@ -170,7 +175,7 @@ internal sealed class SandboxVerifier(
         const string bootIdPath = "/proc/sys/kernel/random/boot_id";
         var program = new FileInfo(launcher.ProgramPath);
         var file = program.Exists ? string.Create(CultureInfo.InvariantCulture, $"{program.Length} {program.LastWriteTimeUtc.Ticks}") : "gone";
-        return $"{(File.Exists(bootIdPath) ? File.ReadAllText(bootIdPath).Trim() : "")} {launcher.ProgramPath} {file}";
+        return $"{(File.Exists(bootIdPath) ? File.ReadAllText(bootIdPath).Trim() : "")} {launcher.ProgramPath} {file} {ActiveControls}";
     }
 
     private static async Task<string> ReadLimitedTextAsync(Stream stream)

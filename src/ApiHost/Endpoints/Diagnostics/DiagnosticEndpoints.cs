@@ -1,0 +1,60 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Diagnostics;
+
+/// <summary>The checks for <c>cavra doctor</c>. Callers see their own workers; only the admin tenant's admins see the server.</summary>
+internal sealed class DiagnosticEndpoints(
+    IGrainFactory grains, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, PolicyDataProvider policy, IServiceProvider services)
+{
+    private readonly ServerDiagnostics _server = ActivatorUtilities.CreateInstance<ServerDiagnostics>(services);
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(
+        "/api/v1/diagnostics",
+        RunChecksAsync,
+        new RouteDoc("Check the caller's workers and, for an admin of the admin tenant, the server")
+        {
+            ResponseExample = """{"time":"2026-01-05T09:30:00+00:00","checks":[{"name":"workers","subject":"prod","status":"ok","detail":"ready: db-1"}]}""",
+        }).RequireAuthorization(AccessPolicies.Read);
+
+    private async Task RunChecksAsync(HttpContext context)
+    {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var all = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
+        var workers = all.Where(w => w is { InProcess: false, Registered: true } && w.IsAvailableToTenant(actor.Tenant) && scope.CanRead(actor, w))
+            .OrderBy(w => w.WorkerId.Value, StringComparer.Ordinal).ToList();
+        List<DiagnosticCheck> checks = [];
+        if (actor.HasRole(Roles.Admin) && await adminTenant.IsAdminTenantAsync(actor.Tenant, context.RequestAborted))
+        {
+            var hiddenWorkers = all.Select(w => w.WorkerId.Value).Except(workers.Select(w => w.WorkerId.Value), StringComparer.Ordinal);
+            checks.AddRange(await _server.RunChecksAsync([.. hiddenWorkers], context.RequestAborted));
+        }
+        else
+        {
+            checks.Add(new("server", DiagnosticStatus.Skipped,
+                "only an admin of the admin tenant can check the database, identity provider, certificates and checkpoints"));
+        }
+
+        if (await grains.GetGrain<IFeatureFlags>("all").IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, actor.Tenant))
+            checks.AddRange(WorkerDiagnostics.RunChecks(workers, scope.GetReadableEnvironments(actor), policy.GetForTenant(actor.Tenant)));
+        else
+            checks.Add(new("workers", DiagnosticStatus.Skipped, "runs use the server's built-in worker"));
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            // Token validation uses the machine's clock, not the server's steady one.
+            json.WriteString("time", TimeProvider.System.GetUtcNow());
+            DiagnosticCheck.WriteAll(json, checks);
+            json.WriteEndObject();
+        });
+    }
+}

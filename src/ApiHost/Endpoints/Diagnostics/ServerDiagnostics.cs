@@ -1,0 +1,60 @@
+using System.Diagnostics.Metrics;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Queries;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Diagnostics;
+
+/// <summary>Checks this server's database, identity provider, certificates and evidence checkpoints.</summary>
+internal sealed class ServerDiagnostics(IInstallationCountReader database, JwksKeyCache keys, Meter meter)
+{
+    private const string ExpiryGauge = "certificate_expires_in_seconds";
+    private const string LifetimeGauge = "certificate_lifetime_seconds";
+    private const string CheckpointGauge = "evidence_checkpoint_postponed_seconds";
+
+    /// <param name="hiddenWorkers">The workers whose certificates the caller may not see.</param>
+    public async Task<List<DiagnosticCheck>> RunChecksAsync(HashSet<string> hiddenWorkers, CancellationToken cancellationToken)
+    {
+        var (version, databaseTime) = await database.ReadDatabaseStatusAsync(cancellationToken);
+        List<DiagnosticCheck> checks =
+        [
+            // The server does not start with an unsupported version.
+            DiagnosticCheck.ForSuccess("database", $"PostgreSQL {version}"),
+            DiagnosticCheck.ForClock("database_clock", databaseTime - TimeProvider.System.GetUtcNow(), "the server and its database"),
+            await keys.CheckProviderAsync(cancellationToken),
+        ];
+        var gauges = ReadGauges();
+        foreach (var ((_, subject), remaining) in gauges.Where(g => g.Key.Name == ExpiryGauge && !hiddenWorkers.Contains(g.Key.Subject)))
+        {
+            var lifetime = TimeSpan.FromSeconds(gauges.GetValueOrDefault((LifetimeGauge, subject)));
+            checks.Add(DiagnosticCheck.ForCertificate(subject, TimeSpan.FromSeconds(remaining), lifetime, subject is "agent_port" or "cluster"
+                ? "sudo systemctl restart cavra-host  # after replacing the certificate, if it is your own"
+                : $"sudo journalctl -u cavra-worker@{subject} --grep certificate  # on the worker: shows why it was not renewed"));
+        }
+
+        if (gauges.TryGetValue((CheckpointGauge, ""), out var age))
+            checks.Add(age == 0
+                ? DiagnosticCheck.ForSuccess("checkpoints", "none is postponed on this server")
+                : new("checkpoints", DiagnosticStatus.Failed,
+                    FormattableString.Invariant($"postponed for {age:0} seconds, because Vault does not sign them or their file cannot be written"),
+                    "sudo journalctl -u cavra-host --grep checkpoint  # shows the cause; they catch up once it is fixed"));
+        return checks;
+    }
+
+    /// <summary>Reads the gauges that the alerts use, so that the checks and the alerts cannot disagree.</summary>
+    private SortedDictionary<(string Name, string Subject), double> ReadGauges()
+    {
+        var values = new SortedDictionary<(string Name, string Subject), double>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, self) =>
+        {
+            if (instrument.Meter == meter && instrument.Name is ExpiryGauge or LifetimeGauge or CheckpointGauge)
+                self.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, value, tags, _) => values[(instrument.Name, tags.IsEmpty ? "" : tags[0].Value?.ToString() ?? "")] = value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return values;
+    }
+}

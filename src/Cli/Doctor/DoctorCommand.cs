@@ -1,0 +1,49 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Login;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Diagnostics;
+
+namespace Cavra.Actors.Cli.Doctor;
+
+/// <summary>Implements <c>cavra doctor</c>, which checks this machine and, if the user is logged in, the installation.</summary>
+internal static class DoctorCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var command = new Command(
+            "doctor",
+            "Check this machine and the installation for problems\nEach problem comes with a command that fixes it. Exits with 1 if a check "
+                + "fails. Use -o wide to list every check.");
+        var output = new OutputOptions();
+        output.AddToCommand(command);
+        ConnectionOptions.AddToCommand(command, context);
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            var printer = output.CreatePrinter(context, parsed);
+            var (target, notConnected) = FindServer(context, ConnectionOptions.Read(parsed));
+            var isClient = notConnected?.Status != DiagnosticStatus.Skipped && target?.IsDevelopment != true;
+            var machine = await MachineChecker.RunChecksAsync(context, isClient, cancellationToken);
+            var installation = target is null ? [notConnected!] : await InstallationChecker.RunChecksAsync(context, target, cancellationToken);
+            return DoctorReportPrinter.Print(printer, machine, installation) ? ExitCodes.Ok : ExitCodes.Failed;
+        });
+        return command;
+    }
+
+    private static (ApiConnectionSettings? Target, DiagnosticCheck? NotConnected) FindServer(CliContext context, ConnectionArguments arguments)
+    {
+        var login = $"{context.CommandName} login SERVER";
+        try
+        {
+            return (new ConnectionResolver(context, arguments, "admin").Resolve(), null);
+        }
+        catch (ApiUnreachableException)
+        {
+            return (null, new("login", DiagnosticStatus.Skipped, $"not logged in, so the installation was not checked. Run `{login}`"));
+        }
+        catch (LoginRequiredException error)
+        {
+            return (null, new("login", DiagnosticStatus.Warning, error.Message, login));
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Buffers;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Diagnostics;
+
+namespace Cavra.Actors.Cli.Doctor;
+
+/// <summary>Prints the results of <c>cavra doctor</c>: what was checked, and details only for what needs attention.</summary>
+internal static class DoctorReportPrinter
+{
+    /// <summary>Prints the results and returns whether no check failed.</summary>
+    internal static bool Print(CliOutputPrinter printer, List<DiagnosticCheck> machine, List<DiagnosticCheck> installation)
+    {
+        var failed = machine.Concat(installation).Count(check => check.Status == DiagnosticStatus.Failed);
+        var warnings = machine.Concat(installation).Count(check => check.Status == DiagnosticStatus.Warning);
+        if (printer.IsJson)
+        {
+            printer.PrintJson(ToJson(failed == 0, ("machine", machine), ("installation", installation)));
+            return failed == 0;
+        }
+
+        PrintSection(printer, "This machine", machine);
+        PrintSection(printer, "Installation", installation);
+        var warningText = FormatCount(warnings, "warning");
+        printer.PrintLine(failed > 0 ? $"{FormatCount(failed, "check")} failed{(warnings > 0 ? $", with {warningText}" : "")}."
+            : warnings > 0 ? $"No check failed, but see the {warningText} above."
+            : "No problems found.");
+        return failed == 0;
+    }
+
+    /// <summary>Returns the check's name and detail on one line.</summary>
+    internal static string FormatCheck(DiagnosticCheck check) =>
+        $"{check.Name.Replace('_', ' ')}{(check.Subject is null ? "" : $" ({check.Subject})")}: {check.Detail.ReplaceLineEndings(" ")}";
+
+    private static void PrintSection(CliOutputPrinter printer, string heading, List<DiagnosticCheck> checks)
+    {
+        printer.PrintLine(heading);
+        var passed = checks.Where(check => check.Status == DiagnosticStatus.Ok).Select(check => check.Name)
+            .Except(checks.Where(check => check.IsProblem).Select(check => check.Name), StringComparer.Ordinal).ToList();
+        if (!printer.IsWide && passed.Count > 0) printer.PrintWrapped(string.Join(", ", passed).Replace('_', ' '), "  ok       ");
+        foreach (var check in checks.Where(check => printer.IsWide || check.Status != DiagnosticStatus.Ok).OrderBy(check => check.Status))
+        {
+            printer.PrintWrapped(FormatCheck(check), $"  {check.StatusName,-9}");
+            // The command is not wrapped, so that it can be pasted.
+            if (check.Fix is not null) printer.PrintLine($"           fix: {check.Fix}");
+        }
+
+        printer.PrintLine("");
+    }
+
+    private static JsonElement ToJson(bool isOk, params (string Scope, List<DiagnosticCheck> Checks)[] sections)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            json.WriteStartObject();
+            json.WriteBoolean("ok", isOk);
+            json.WriteStartArray("checks");
+            foreach (var (scope, check) in sections.SelectMany(section => section.Checks, (section, check) => (section.Scope, check)))
+            {
+                json.WriteStartObject();
+                json.WriteString("scope", scope);
+                check.WriteProperties(json);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return JsonElement.Parse(buffer.WrittenSpan);
+    }
+
+    private static string FormatCount(int count, string noun) => FormattableString.Invariant($"{count} {noun}{(count == 1 ? "" : "s")}");
+}

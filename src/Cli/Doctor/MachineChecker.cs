@@ -1,0 +1,91 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Installation.Runtime;
+
+namespace Cavra.Actors.Cli.Doctor;
+
+/// <summary>Checks this machine in the role that it has: packaged services, a local instance, or only a client.</summary>
+internal static class MachineChecker
+{
+    private const int MinPostgresVersion = 15;
+    private const string PostgresFolder = "/usr/lib/postgresql";
+    private static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(60);
+
+    /// <param name="usesRemoteServer">Whether the user has selected a server that is not a local instance.</param>
+    internal static async Task<List<DiagnosticCheck>> RunChecksAsync(CliContext context, bool usesRemoteServer, CancellationToken cancellationToken)
+    {
+        if (!OperatingSystem.IsLinux())
+            return [new(WorkerReport.SandboxCheck, DiagnosticStatus.Skipped, "this machine is only a client; servers and workers need Linux")];
+        if (await new ServiceChecker(context).RunChecksAsync(cancellationToken) is { Count: > 0 } services)
+            return services;
+        if (usesRemoteServer && !Directory.Exists(ApiConnectionSettings.FindDataDirectory(context).KeysDirectory))
+            return [new(WorkerReport.SandboxCheck, DiagnosticStatus.Skipped, "this machine is only a client")];
+        return [.. await TestSandboxAsync(context, cancellationToken), CheckPostgres()];
+    }
+
+    /// <summary>Runs a program and returns its output, or why it could not be run.</summary>
+    internal static async Task<(string Output, string Error)> RunProgramAsync(ProcessStartInfo startInfo, CancellationToken cancellationToken)
+    {
+        startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ProgramTimeout);
+        try
+        {
+            using var process = Process.Start(startInfo)!;
+            try
+            {
+                var texts = await Task.WhenAll(
+                    process.StandardOutput.ReadToEndAsync(timeout.Token), process.StandardError.ReadToEndAsync(timeout.Token));
+                return (texts[0], texts[1].Trim());
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                process.Kill(entireProcessTree: true);
+                return ("", "it did not finish in time");
+            }
+        }
+        catch (Win32Exception error)
+        {
+            return ("", error.Message);
+        }
+    }
+
+    /// <summary>Runs the worker's own checks with the settings that <c>cavra up</c> gives its workers.</summary>
+    private static async Task<ImmutableArray<DiagnosticCheck>> TestSandboxAsync(CliContext context, CancellationToken cancellationToken)
+    {
+        ImmutableArray<string> argv;
+        try
+        {
+            argv = DotnetRuntimeLocator.BuildLaunchCommand(ServerAssemblyPaths.LocateAssemblies().WorkerAgent);
+        }
+        catch (CliFailureException)
+        {
+            return [new(WorkerReport.SandboxCheck, DiagnosticStatus.Skipped, "the worker program is not installed")];
+        }
+
+        var startInfo = new ProcessStartInfo(argv[0], [.. argv[1..], WorkerReport.ModeArgument]);
+        startInfo.Environment["CAVRA_SANDBOX__MAC"] = context.GetVariable("CAVRA_SANDBOX__MAC") ?? "available";
+        var (output, error) = await RunProgramAsync(startInfo, cancellationToken);
+        return WorkerReport.Parse(output)?.Checks
+            ?? [new(WorkerReport.SandboxCheck, DiagnosticStatus.Failed, $"the test did not run: {error}", $"{context.CommandName} worker --check")];
+    }
+
+    private static DiagnosticCheck CheckPostgres()
+    {
+        var newest = (Directory.Exists(PostgresFolder) ? Directory.GetDirectories(PostgresFolder) : [])
+            .Where(folder => File.Exists(Path.Combine(folder, "bin", "postgres")))
+            .Select(folder => int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var major) ? major : 0)
+            .DefaultIfEmpty().Max();
+        return newest switch
+        {
+            0 => new("postgresql", DiagnosticStatus.Skipped, $"not found in {PostgresFolder}; only a server without an external database needs it"),
+            >= MinPostgresVersion => DiagnosticCheck.ForSuccess("postgresql", FormattableString.Invariant($"version {newest} is installed")),
+            _ => new("postgresql", DiagnosticStatus.Warning,
+                FormattableString.Invariant($"version {newest} is installed, but a server needs {MinPostgresVersion} or newer"),
+                "sudo apt-get install postgresql  # on Debian 12, Ubuntu 24.04 or later"),
+        };
+    }
+}

@@ -1,0 +1,95 @@
+using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Hosting;
+
+/// <summary>Explains the detected sandbox controls, with a command that fixes each missing one.</summary>
+internal static class MachineDiagnostics
+{
+    private const string SettingsFile = "/etc/cavra/worker.env";
+
+    // The kernel settings that disable user namespaces when they are 0, each with a value that enables them.
+    private static readonly (string Name, string Value)[] NamespaceSettings =
+        [("user.max_user_namespaces", "16384"), ("kernel.unprivileged_userns_clone", "1")];
+
+    /// <summary>Returns the failed check for a worker that cannot start because bubblewrap is missing or too old.</summary>
+    internal static DiagnosticCheck DescribeBubblewrapProblem(string problem) =>
+        new(WorkerReport.BubblewrapCheck, DiagnosticStatus.Failed, problem, "sudo apt-get update && sudo apt-get install bubblewrap");
+
+    /// <summary>Returns one check per control. A missing control is a failure if it leaves one of the environments without a profile.</summary>
+    /// <param name="settingsFolder">The folder of the kernel's settings.</param>
+    internal static ImmutableArray<DiagnosticCheck> DescribeControls(
+        MachineSandboxSupport machine, ImmutableArray<TargetEnvironment> environments, string settingsFolder = "/proc/sys")
+    {
+        var sandbox = machine.DetectedControls[SandboxControlNames.Namespaces];
+        var namespaces = sandbox.Ok ? DiagnosticCheck.ForSuccess("user_namespaces", "available") : DescribeUserNamespaces(settingsFolder);
+        DiagnosticCheck Describe(string name, string control, Func<string> getFix)
+        {
+            var (isAvailable, detail) = machine.DetectedControls[control];
+            var blocked = SandboxProfile.Names.Where(profile => SandboxProfile.FindByName(profile)!.Required.Contains(control)).ToList();
+            if (isAvailable)
+                return DiagnosticCheck.ForSuccess(name, detail);
+            var isFatal = environments.Any(environment => WorkerSandboxRules.ListProfiles(environment).All(blocked.Contains));
+            var effect = blocked.Count == SandboxProfile.Names.Length ? "No step can run" : $"Steps cannot run under {string.Join(", ", blocked)}";
+            return new(name, isFatal ? DiagnosticStatus.Failed : DiagnosticStatus.Warning, $"{GetCause(detail)}. {effect}", getFix());
+        }
+
+        return
+        [
+            DiagnosticCheck.ForSuccess(WorkerReport.BubblewrapCheck, "a supported version is installed"),
+            Describe(WorkerReport.SandboxCheck, SandboxControlNames.Namespaces, () => namespaces.Fix ?? GetSandboxFix(sandbox.Detail)),
+            namespaces,
+            Describe("step_user", SandboxControlNames.UidMapping, () => $"sudoedit {SettingsFile}  # set CAVRA_SANDBOX__UID, then restart"),
+            Describe("seccomp", SandboxControlNames.Seccomp, () => "sudo apt-get install linux-image-generic  # then reboot"),
+            Describe("cgroups", SandboxControlNames.Cgroup, GetCgroupFix),
+            Describe("apparmor", SandboxControlNames.Mac, () => AppArmorProfileManager.IsEnabled
+                ? AppArmorProfileManager.LoadCommand
+                : $"echo CAVRA_SANDBOX__MAC=available | sudo tee -a {SettingsFile}  # only if other access control confines it; then restart"),
+        ];
+    }
+
+    /// <summary>Returns a control's detail without the command that fixes it.</summary>
+    internal static string GetCause(string detail) =>
+        detail.Replace(AppArmorProfileManager.LoadInstructions, "", StringComparison.Ordinal).TrimEnd('.');
+
+    private static DiagnosticCheck DescribeUserNamespaces(string settingsFolder)
+    {
+        const string name = "user_namespaces";
+        foreach (var (setting, value) in NamespaceSettings)
+        {
+            var path = Path.Combine(settingsFolder, setting.Replace('.', '/'));
+            if (File.Exists(path) && File.ReadAllText(path).Trim() == "0")
+                return new(name, DiagnosticStatus.Failed, $"the kernel disables user namespaces ({setting} is 0)",
+                    $"echo {setting}={value} | sudo tee -a /etc/sysctl.d/60-cavra.conf && sudo sysctl -p /etc/sysctl.d/60-cavra.conf");
+        }
+
+        var restriction = Path.Combine(settingsFolder, "kernel/apparmor_restrict_unprivileged_userns");
+        return AppArmorProfileManager.GetUserNamespaceAdvice(restriction).Length > 0 && !AppArmorProfileManager.EnsureProfilesLoaded().Ok
+            ? new(name, DiagnosticStatus.Failed, "the kernel allows user namespaces only for programs that have an AppArmor profile",
+                AppArmorProfileManager.LoadCommand)
+            : new(name, DiagnosticStatus.Skipped, "no kernel setting disables them, but the sandbox did not start");
+    }
+
+    private static string GetSandboxFix(string detail)
+    {
+        if (IsContainer())
+            return "docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined IMAGE";
+        // The kernel refuses a fresh /proc while parts of the existing one are covered.
+        return detail.Contains("mount proc", StringComparison.Ordinal)
+            ? "sudo systemctl edit cavra-worker@.service  # set ProtectKernelTunables=no, ProtectKernelLogs=no and ProtectHostname=no"
+            : "sudo apt-get install --reinstall bubblewrap";
+    }
+
+    private static string GetCgroupFix() =>
+        IsContainer() ? "docker run --privileged --cgroupns=private IMAGE"
+        : Environment.GetEnvironmentVariable("SYSTEMD_EXEC_PID") == Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
+            ? "sudo systemctl edit cavra-worker@.service  # set Delegate=yes, then restart"
+        : $"sudo {(Environment.GetEnvironmentVariable("CAVRA_HOME") is { } home ? ShellQuoting.Quote(home + "/cavra") : "cavra")} up";
+
+    private static bool IsContainer() =>
+        File.Exists("/.dockerenv") || File.Exists("/run/.containerenv") || Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null;
+}
