@@ -107,6 +107,13 @@ public sealed class VaultServerStandIn : IAsyncDisposable
             return;
         }
 
+        // As in Vault Enterprise, the health endpoint exists only in the root namespace.
+        if (path == "sys/health" && http.Request.Headers.ContainsKey("X-Vault-Namespace"))
+        {
+            http.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
         var body =
             http.Request.ContentLength is > 0 || http.Request.Headers.TransferEncoding.Count > 0
                 ? (JsonObject)(await JsonNode.ParseAsync(http.Request.Body))!
@@ -127,6 +134,8 @@ public sealed class VaultServerStandIn : IAsyncDisposable
     {
         switch (request.Method, request.Path)
         {
+            case ("GET", "sys/health"):
+                return (200, new JsonObject { ["initialized"] = true, ["sealed"] = false });
             case ("POST", "auth/approle/login"):
                 return GetBodyString(request, "role_id") == RoleId && GetBodyString(request, "secret_id") == SecretId
                     ? CompleteLogin(request)

@@ -20,6 +20,7 @@ public sealed class IssuerSignInTests(IssuerSignInTests.IssuerServerFixture fixt
         _browser.Dispose();
         Directory.Delete(_folder, recursive: true);
         // Reset the shared identity provider for the next test.
+        (_issuer.EndedLoginError, _issuer.Roles) = (("invalid_grant", 400), ["operator"]);
         (_issuer.ClientSecret, _issuer.AcceptsSecretInForm, _issuer.Audience) = (null, false, "cavra");
         (_issuer.ClockSkew, _issuer.AccessTokenLifetime, _issuer.IsUnavailable) = (TimeSpan.Zero, TimeSpan.FromMinutes(5), false);
     }
@@ -124,6 +125,41 @@ public sealed class IssuerSignInTests(IssuerSignInTests.IssuerServerFixture fixt
         var host = fixture.Host;
         (await SignInAsync(host)).ShouldBe("/");
         GetToken(await GetBrowserSessionAsync(host)).ShouldNotBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(120)]
+    [InlineData(-3600)]
+    public async Task SignIn_LargeClockSkew_NamesTheClocks(int aheadSeconds)
+    {
+        _issuer.ClockSkew = TimeSpan.FromSeconds(aheadSeconds);
+        (await SignInAsync(fixture.Host)).ShouldBe("/?sign_in=clock_skew");
+    }
+
+    [Fact]
+    public async Task GetSession_DexEndsLogin_SignsOutInsteadOfWaiting()
+    {
+        var clock = new OffsetClock();
+        await using var host = await StartServerAsync(clock: clock);
+        (await GetRedirectLocationAsync(host, "/auth/issuer")).Query.ShouldContain("access_type=offline");
+        await SignInAsync(host);
+        (clock.Offset, _issuer.EndedLoginError) = (TimeSpan.FromHours(1), ("invalid_request", 400));
+        _issuer.RevokeRefreshTokens();
+
+        (await GetBrowserSessionAsync(host))["issuer_away"].GetBoolean().ShouldBeFalse();
+
+        _issuer.LastRefreshScope.ShouldBe("openid");
+    }
+
+    [Fact]
+    public async Task Request_UserWithoutRole_IsToldTheirGroups()
+    {
+        _issuer.Roles = ["platform-team"];
+        _browser.DefaultRequestHeaders.Authorization = new("Bearer", _issuer.CreateAccessToken());
+
+        var response = await new TestApiClient(_browser).GetAsync(BuildUrl(fixture.Host, "/api/v1/me"));
+
+        response["detail"].GetString()!.ShouldContain("None of the groups of otto has a role: platform-team.");
     }
 
     [Fact]

@@ -16,6 +16,14 @@ public sealed class VaultClientTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
+    [Fact]
+    public async Task CheckHealth_WithNamespace_AsksRootNamespace()
+    {
+        using var client = CreateClient(("NAMESPACE", "team-a"));
+
+        await Should.NotThrowAsync(() => client.CheckHealthAsync(CancellationToken.None));
+    }
+
     [Theory]
     [InlineData("jwt")]
     [InlineData("endpoint")]

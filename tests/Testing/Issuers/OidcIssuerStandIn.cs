@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
+using System.Net;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -66,6 +68,11 @@ public sealed class OidcIssuerStandIn : IAsyncDisposable
     /// <summary>The number of access tokens issued in exchange for refresh tokens.</summary>
     public int RefreshCount { get; private set; }
 
+    public string? LastRefreshScope { get; private set; }
+
+    /// <summary>The response to a refresh token that is no longer valid.</summary>
+    public (string Code, int Status) EndedLoginError { get; set; } = ("invalid_grant", 400);
+
     public int SignOutCount { get; private set; }
 
     /// <summary>Waits for a token refresh. Each refresh satisfies one call, even if the refresh happened earlier.</summary>
@@ -77,12 +84,15 @@ public sealed class OidcIssuerStandIn : IAsyncDisposable
     /// <summary>Ends all sign-in sessions, so that existing refresh tokens are rejected.</summary>
     public void RevokeRefreshTokens() => _refreshTokens.Clear();
 
-    /// <summary>Starts the issuer on the given port, or on a free port by default.</summary>
-    public static async Task<OidcIssuerStandIn> StartAsync(int port = 0)
+    /// <summary>Starts the issuer on the given port, or on a free port by default. With a certificate, it serves HTTPS.</summary>
+    public static async Task<OidcIssuerStandIn> StartAsync(int port = 0, X509Certificate2? certificate = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port, listener =>
+        {
+            if (certificate is not null) listener.UseHttps(certificate);
+        }));
         var app = builder.Build();
         var issuer = new OidcIssuerStandIn(app);
         app.Use((context, next) =>
@@ -161,7 +171,8 @@ public sealed class OidcIssuerStandIn : IAsyncDisposable
                 nonce = authorizeQuery["nonce"];
                 break;
             case "refresh_token":
-                if (!_refreshTokens.TryRemove(form["refresh_token"]!, out _)) return CreateErrorResult("invalid_grant");
+                LastRefreshScope = form["scope"];
+                if (!_refreshTokens.TryRemove(form["refresh_token"]!, out _)) return CreateErrorResult(EndedLoginError.Code, EndedLoginError.Status);
                 RefreshCount++;
                 _refreshSignal.Release();
                 break;
