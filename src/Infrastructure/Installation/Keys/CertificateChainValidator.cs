@@ -96,7 +96,8 @@ public static class CertificateChainValidator
         if (otherErrors != SslPolicyErrors.None || certificate is not X509Certificate2 leaf || chain is null)
             throw new AuthenticationException($"The remote certificate is invalid according to the validation procedure: {otherErrors}");
         var chainErrors = GetChainErrors(leaf, chain, authorities);
-        if (chainErrors == X509ChainStatusFlags.NoError) return true;
-        throw new AuthenticationException($"The remote certificate is invalid because of errors in the certificate chain: {chainErrors}");
+        return chainErrors == X509ChainStatusFlags.NoError
+            ? true
+            : throw new AuthenticationException($"The remote certificate is invalid because of errors in the certificate chain: {chainErrors}");
     };
 }
