@@ -9,12 +9,13 @@ ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0.401-noble
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0.12-noble
 ARG NODE=docker.io/library/node:22.20.0-slim
 ARG KUBECTL=registry.k8s.io/kubectl:v1.34.3
-# Helm publishes no image of its own. Any image with /usr/bin/helm works here.
-ARG HELM=docker.io/alpine/helm:4.0.1
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2.3.2
 
 FROM ${KUBECTL} AS kubectl
 
-FROM ${HELM} AS helm
+# Helm publishes no image, and Ubuntu has no package. The tests use the same build.
+FROM ${MICROMAMBA} AS helm
+RUN micromamba create -y -q -p /var/tmp/helm --override-channels -c conda-forge kubernetes-helm=4.2.0
 
 FROM ${NODE} AS console
 WORKDIR /source
@@ -83,7 +84,7 @@ RUN apt-get update \
  && apt-get install -y --no-install-recommends ansible-core bubblewrap git jq libseccomp2 openssh-client openssl postgresql-client rsync \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=kubectl /bin/kubectl /usr/local/bin/kubectl
-COPY --from=helm /usr/bin/helm /usr/local/bin/helm
+COPY --from=helm /var/tmp/helm/bin/helm /usr/local/bin/helm
 
 FROM sandbox AS engine
 COPY --from=build /published/host .
