@@ -107,7 +107,7 @@ public sealed class SchemaMigratorTests
     {
         var error = Should.Throw<StorageStartException>(() => DatabaseStartupChecker.EnsureSupportedVersion(new Version(13, 4)));
         error.Code.ShouldBe("server_too_old");
-        error.Message.ShouldContain("postgresql-15");
+        error.Message.ShouldContain("15 or newer");
         Should.NotThrow(() => DatabaseStartupChecker.EnsureSupportedVersion(new Version(15, 0)));
     }
 

@@ -47,8 +47,7 @@ internal static class DatabaseStartupChecker
         if (server.Major < PostgresBinaries.MinMajorVersion)
             throw new StorageStartException(
                 "server_too_old",
-                $"The database server is PostgreSQL {server}; {PostgresBinaries.MinMajorVersion} or newer is required. Upgrade it (Debian package "
-                    + "postgresql-15)."
+                $"The database server is PostgreSQL {server}; {PostgresBinaries.MinMajorVersion} or newer is required. Upgrade the database server."
             );
     }
 
