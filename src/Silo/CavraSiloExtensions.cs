@@ -189,9 +189,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Retention);
         services.AddStore(s => s.BreakGlass);
         services.AddStore(s => s.BreakGlassReader);
-        services.AddStore(s => s.Notifications);
-        services.AddStore(s => s.NotificationLog);
-        services.AddStore(s => s.NotificationChannels);
+        services.AddNotificationStores();
         services.AddStore(s => s.CredentialLeases);
         services.AddStore(s => s.Counts);
         services.AddStore(s => s.PastSessions);
@@ -202,6 +200,13 @@ public static class CavraSiloExtensions
         services.AddStore<IConsoleKeyStore>(s => s.ConsoleKeys);
         services.AddStore(s => s.Assurance);
         services.AddStore(s => s.AssuranceReader);
+    }
+
+    private static void AddNotificationStores(this IServiceCollection services)
+    {
+        services.AddStore(s => s.Notifications);
+        services.AddStore(s => s.NotificationLog);
+        services.AddStore(s => s.NotificationChannels);
     }
 
     // The storage owns and disposes its stores; the container must not dispose them.

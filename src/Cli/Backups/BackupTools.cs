@@ -34,6 +34,7 @@ internal sealed class BackupTools(CancellationToken cancellationToken)
     {
         var start = new ProcessStartInfo(argv[0], argv.Skip(1))
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

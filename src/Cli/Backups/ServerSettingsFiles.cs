@@ -31,7 +31,7 @@ internal sealed record ServerSettingsFiles(string? Variables, string? Json)
     internal void WriteWithDatabase(string directory, string connectionString)
     {
         var json = ParseJson();
-        json["Database"] = connectionString;
+        json[nameof(Database)] = connectionString;
         File.WriteAllText(Path.Combine(directory, JsonName), json.ToJsonString(new() { WriteIndented = true }));
         File.WriteAllLines(Path.Combine(directory, VariablesName),
             (Variables ?? "").TrimEnd().Split('\n').Where(line => !line.TrimStart().StartsWith("CAVRA_DATABASE=", StringComparison.Ordinal)));

@@ -70,7 +70,8 @@ internal static class InstallationChecker
         return channels.ConvertAll(channel => (channel.GetInt64OrNull("failed") > 0
             ? new DiagnosticCheck(name, DiagnosticStatus.Warning, $"{channel.GetText("failed")} could not be delivered",
                 $"{context.CommandName} notification list --connector {ShellQuoting.Quote(channel.GetText("name"))}  # shows each error")
-            : DiagnosticCheck.ForSuccess(name, "no delivery has failed")) with { Subject = channel.GetText("name") });
+            : DiagnosticCheck.ForSuccess(name, "no delivery has failed")) with
+        { Subject = channel.GetText("name") });
     }
 
     /// <summary>Reads the expiry of the server's certificate. The handshake is then abandoned, so nothing is sent.</summary>
@@ -78,6 +79,7 @@ internal static class InstallationChecker
     {
         if (server.Scheme != Uri.UriSchemeHttps) return null;
         DiagnosticCheck? check = null;
+#pragma warning disable MA0039 // The callback accepts no certificate.
         using var handler = new HttpClientHandler
         {
             ServerCertificateCustomValidationCallback = (_, certificate, _, _) =>
@@ -88,6 +90,7 @@ internal static class InstallationChecker
                 return false;
             },
         };
+#pragma warning restore MA0039
         using var http = new HttpClient(handler) { Timeout = HandshakeTimeout };
         try
         {

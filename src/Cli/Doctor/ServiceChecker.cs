@@ -66,7 +66,8 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
         "inactive" => new DiagnosticCheck("service", DiagnosticStatus.Failed, "is stopped", $"sudo systemctl enable --now {unit.Id}"),
         _ => new DiagnosticCheck("service", DiagnosticStatus.Failed, $"is not running: {unit.State} ({unit.SubState})",
             $"sudo journalctl -u {unit.Id} -n 20  # shows why; then: sudo systemctl restart {unit.Id}"),
-    }) with { Subject = unit.Id };
+    }) with
+    { Subject = unit.Id };
 
     private async Task<IEnumerable<DiagnosticCheck>> ReadWorkerChecksAsync(Unit unit, CancellationToken cancellationToken)
     {

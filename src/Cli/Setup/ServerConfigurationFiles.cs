@@ -43,7 +43,7 @@ internal sealed class ServerConfigurationFiles
     internal bool IsManual { get; }
 
     internal string? Database =>
-        Host["CAVRA_DATABASE"] ?? (_settings["Database"]?.ToString() is { Length: > 0 } connectionString ? connectionString : null);
+        Host["CAVRA_DATABASE"] ?? (_settings[nameof(Database)]?.ToString() is { Length: > 0 } connectionString ? connectionString : null);
 
     internal string? Tenant => Host["CAVRA_ADMIN_TENANT"] ?? Host["CAVRA_CLAIMS__DEFAULT_TENANT"];
 
@@ -66,7 +66,7 @@ internal sealed class ServerConfigurationFiles
     internal async Task SaveDatabaseAsync(string connectionString)
     {
         if (connectionString == Database) return;
-        _settings["Database"] = connectionString;
+        _settings[nameof(Database)] = connectionString;
         await WriteAsync("settings.json", _settings.ToJsonString(new() { WriteIndented = true }) + "\n", SecretMode);
         Host["CAVRA_DATABASE"] = null;
     }

@@ -30,6 +30,7 @@ internal static class SetupProcessRunner
     {
         var start = new ProcessStartInfo(command[0], command[1..])
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = !showsErrors,

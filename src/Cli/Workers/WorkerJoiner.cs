@@ -109,7 +109,7 @@ internal static class WorkerJoiner
     {
         var unit = $"cavra-worker@{name}.service";
         using var process = Process.Start(
-            new ProcessStartInfo("systemctl", [verb, unit]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            new ProcessStartInfo("systemctl", [verb, unit]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
         var output = Task.WhenAll(process.StandardError.ReadToEndAsync(cancellationToken), process.StandardOutput.ReadToEndAsync(cancellationToken));
         var exit = process.WaitForExitAsync(cancellationToken);
         if (await Task.WhenAny(exit, Task.Delay(SystemctlTimeout, cancellationToken)) != exit)

@@ -71,7 +71,7 @@ public sealed class WorkerHealthTests : WorkerTestBase
         var command = AppArmorProfileManager.LoadCommand.Split(" | ")[0].Split(" && ")[^1];
 
         using var process = System.Diagnostics.Process.Start(
-            new System.Diagnostics.ProcessStartInfo("sh", ["-c", command]) { RedirectStandardOutput = true })!;
+            new System.Diagnostics.ProcessStartInfo("sh", ["-c", command]) { UseShellExecute = false, RedirectStandardOutput = true })!;
 
         (await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken)).ShouldStartWith("profile cavra_sandbox");
     }

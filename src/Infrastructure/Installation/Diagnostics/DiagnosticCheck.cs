@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Cavra.Actors.Installation.Diagnostics;
 
 /// <summary>The outcome of a <see cref="DiagnosticCheck"/>.</summary>
