@@ -5,11 +5,15 @@ internal class CliFailureException(string message, int exitCode = ExitCodes.Fail
 {
     internal int ExitCode { get; } = exitCode;
 
-    /// <summary>The API error code, if the API rejected the request.</summary>
+    /// <summary>The stable error code, if there is one.</summary>
     internal string? Code { get; init; }
 
     /// <summary>The API's error response, or an undefined element if there is none.</summary>
     internal JsonElement Problem { get; init; }
+
+    /// <summary>Creates a failure whose message starts with a stable code, as those from the API do.</summary>
+    internal static CliFailureException WithCode(string code, string message, int exitCode = ExitCodes.Failed) =>
+        new($"{code}: {message}", exitCode) { Code = code };
 }
 
 /// <summary>Thrown when no server is configured or reachable. The request was not sent.</summary>

@@ -12,6 +12,7 @@ namespace Cavra.Actors.Cli.Doctor;
 /// <param name="root">The folder that contains <c>etc</c> and <c>var</c>.</param>
 internal sealed class ServiceChecker(CliContext context, string root = "/")
 {
+    private const string RenewalCommand = "sudo cavra setup  # add --cert FILE --key FILE unless the certificate is generated";
     private const string HostUnit = "cavra-host.service";
     private const string WorkerUnitPrefix = "cavra-worker@";
     private const int MaxReportPolls = 60;
@@ -25,7 +26,8 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
         var startInfo = new ProcessStartInfo("systemctl",
         [
             "show", "--property=Id,ActiveState,SubState,UnitFileState,MainPID", "--", HostUnit, WorkerUnitPrefix + "*",
-            .. ListEntries("etc/cavra/workers", "*").Select(folder => $"{WorkerUnitPrefix}{Path.GetFileName(folder)}.service"),
+            .. ListEntries("etc/cavra/workers", "*").Where(folder => !IsUnfinishedJoin(folder))
+                .Select(folder => $"{WorkerUnitPrefix}{Path.GetFileName(folder)}.service"),
         ]);
         return await CheckUnitsAsync((await MachineChecker.RunProgramAsync(startInfo, cancellationToken)).Output, cancellationToken);
     }
@@ -41,7 +43,7 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
             if (unit.Id == HostUnit && isWanted)
             {
                 checks.Add(CheckUnit(unit));
-                checks.AddRange(ListEntries("etc/cavra/tls", "server.pem").Select(file => CheckCertificate(file, "sudo cavra setup")));
+                checks.AddRange(ListEntries("etc/cavra/tls", "server.pem").Select(file => CheckCertificate(file, RenewalCommand)));
             }
             else if (unit.Id.StartsWith(WorkerUnitPrefix, StringComparison.Ordinal))
             {
@@ -52,6 +54,9 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
 
         return checks;
     }
+
+    // Such a worker has no certificate yet, so advice to start it would be wrong.
+    private bool IsUnfinishedJoin(string folder) => ListEntries(folder, "joining-*.key").Length > 0 && ListEntries(folder, "worker.key").Length == 0;
 
     private static Unit ParseUnit(string block)
     {

@@ -26,6 +26,11 @@ internal sealed class EnvironmentFile(string text)
         }
     }
 
+    /// <summary>The names of the assigned variables.</summary>
+    internal IEnumerable<string> Names =>
+        _lines.Where(line => line.Contains('=', StringComparison.Ordinal)).Select(line => line.Split('=', 2)[0].Trim())
+            .Where(name => name is not ['#', ..]);
+
     /// <summary>Returns whether systemd reads the value back unchanged, without escaping.</summary>
     internal static bool CanStore(string value) => !value.Any(c => char.IsControl(c) || c is '"' or '\\' or '`') && !value.StartsWith('\'');
 

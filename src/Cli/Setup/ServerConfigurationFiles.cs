@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Setup;
 
@@ -47,6 +48,10 @@ internal sealed class ServerConfigurationFiles
 
     internal string? Tenant => Host["CAVRA_ADMIN_TENANT"] ?? Host["CAVRA_CLAIMS__DEFAULT_TENANT"];
 
+    internal int HttpPort => ReadPort("CAVRA_API_PORT", 8080);
+
+    internal int WorkerPort => ReadPort("CAVRA_AGENT_PORT", 8443);
+
     internal string CertificatePath => GetPath("tls/server.pem");
 
     /// <summary>The file with the private CAs that clients need for the server and the identity provider.</summary>
@@ -89,6 +94,8 @@ internal sealed class ServerConfigurationFiles
     {
         var provider = answers.Provider;
         var isNewIssuer = Host["CAVRA_ISSUER"] != provider.Issuer;
+        // Only on a new server, whose admins its operator has just named. An operator who turns it off later keeps that choice.
+        if (Host["CAVRA_ISSUER"] is null) Host["CAVRA_API__WORKER_ENROLLMENT"] ??= "true";
         if (isNewIssuer) Host["CAVRA_ISSUER_CA"] = Host["CAVRA_CONSOLE__CLIENT_SECRET_FILE"] = Host["CAVRA_CLI__PUBLIC_SECRET"] = null;
         await SaveReferencedFilesAsync(answers);
         var kept = new List<string>();
@@ -138,7 +145,9 @@ internal sealed class ServerConfigurationFiles
     {
         Directory.CreateDirectory(GetPath("tls"));
         File.SetUnixFileMode(GetPath("tls"), FolderMode);
-        if (answers.CertificatePem != ReadCertificateBundle())
+        var isNewCertificate = answers.CertificatePem != ReadCertificateBundle();
+        if (isNewCertificate || answers.CertificateSource is not null) await SaveRenewalHookAsync(answers.CertificateSource);
+        if (isNewCertificate)
         {
             await WriteAsync(CertificatePath, answers.CertificatePem, SecretMode);
             Host["CAVRA_API_TLS__CERT"] = Host["CAVRA_API_TLS__KEY"] = null;
@@ -162,6 +171,34 @@ internal sealed class ServerConfigurationFiles
         }
     }
 
+    // The server cannot read certbot's private folder, so certbot has to deliver each renewal.
+    private async Task SaveRenewalHookAsync(string? source)
+    {
+        var certbot = Path.GetFullPath(GetPath("../letsencrypt"));
+        var hook = Path.Combine(certbot, "renewal-hooks/deploy/cavra-setup");
+        var lineage = Path.GetDirectoryName(source);
+        if (lineage is null || Path.GetDirectoryName(lineage) != Path.Combine(certbot, "live"))
+        {
+            if (File.Exists(hook)) File.Delete(hook);
+            return;
+        }
+
+        Directory.CreateDirectory(Path.GetDirectoryName(hook)!);
+        var target = ShellQuoting.Quote(CertificatePath);
+        await WriteAsync(hook, $"""
+            #!/bin/sh
+            # Written by `cavra setup`. The server loads the renewed certificate without a restart.
+            [ "$RENEWED_LINEAGE" = {ShellQuoting.Quote(lineage)} ] && [ -f {target} ] || exit 0
+            pem=$(cat "$RENEWED_LINEAGE/fullchain.pem" "$RENEWED_LINEAGE/privkey.pem") && printf '%s\n' "$pem" >{target}
+
+            """, FolderMode);
+    }
+
+    private int ReadPort(string name, int fallback) =>
+        Host[name] is not { } text ? fallback
+        : ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port
+        : throw CliFailureException.WithCode("settings_invalid", $"{name} in {GetPath("host.env")} must be a port, not '{text}'.", ExitCodes.Usage);
+
     /// <summary>Returns the current certificate chain and key, or null if there are none.</summary>
     internal string? ReadCertificateBundle()
     {
@@ -178,7 +215,9 @@ internal sealed class ServerConfigurationFiles
         }
         catch (JsonException e)
         {
-            throw new CliFailureException($"{GetPath("settings.json")}:{e.LineNumber + 1 ?? 1} is not a valid JSON object. Correct it first.", ExitCodes.Usage);
+            throw CliFailureException.WithCode(
+                "settings_invalid",
+                $"{GetPath("settings.json")}:{e.LineNumber + 1 ?? 1} is not a valid JSON object. Correct it first.", ExitCodes.Usage);
         }
     }
 

@@ -9,6 +9,9 @@ internal sealed class SetupAnswers
     /// <summary>The certificate chain, followed by the private key.</summary>
     internal required string CertificatePem { get; init; }
 
+    /// <summary>The absolute path of the certificate file that this run was given, or null.</summary>
+    internal string? CertificateSource { get; init; }
+
     internal required IdentityProviderProfile Provider { get; init; }
 
     internal required string ClientId { get; init; }

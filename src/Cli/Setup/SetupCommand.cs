@@ -23,13 +23,22 @@ internal static class SetupCommand
     private static async Task<int> ExecuteAsync(CliContext context, SetupOptions options, ParseResult parsed)
     {
         if (!OperatingSystem.IsLinux() || !Directory.Exists(SettingsFolder) || !Directory.Exists("/run/systemd/system"))
-            throw new CliFailureException($"setup requires the Debian package and systemd. To try Cavra without them, run `{context.CommandName} up`.");
-        if (!Environment.IsPrivilegedProcess) throw new CliFailureException("setup requires root. Run `sudo cavra setup`.", ExitCodes.Usage);
+            throw CliFailureException.WithCode(
+                "package_required", $"setup requires the Debian package and systemd. To try Cavra without them, run `{context.CommandName} up`.");
+        if (!Environment.IsPrivilegedProcess)
+            throw CliFailureException.WithCode("root_required", "setup requires root. Run `sudo cavra setup`.", ExitCodes.Usage);
         await using var exclusive = AcquireLock();
         var files = new ServerConfigurationFiles(SettingsFolder, path => context.RunOrFailAsync(["chgrp", "cavra", path]));
         var answers = await new SetupQuestionnaire(context, options, parsed, files).AskAsync();
-        return await new SetupInstaller(context, files, answers)
-            .InstallAsync(parsed.GetValue(options.InstallPostgres), !parsed.GetValue(options.NoLogin));
+        try
+        {
+            return await new SetupInstaller(context, files, answers)
+                .InstallAsync(parsed.GetValue(options.InstallPostgres), !parsed.GetValue(options.NoLogin));
+        }
+        catch (OperationCanceledException) when (context.CancellationToken.IsCancellationRequested)
+        {
+            throw CliFailureException.WithCode("setup_interrupted", "to continue, run the same command again.");
+        }
     }
 
     // `FileShare.None` takes an exclusive flock, which the kernel releases if the process dies.
@@ -41,7 +50,7 @@ internal static class SetupCommand
         }
         catch (IOException)
         {
-            throw new CliFailureException("another `cavra setup` is running. Wait for it to finish.");
+            throw CliFailureException.WithCode("setup_busy", "another `cavra setup` is running. Wait for it to finish.");
         }
     }
 }

@@ -12,6 +12,18 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
     internal const string Creating = "creating";
 
     private const int MinVersion = 150000;
+    private const int MaxStartChecks = 60;
+
+    // Instead of having CREATEROLE, the user may have been granted the server's two roles. A migrated database needs no new schema.
+    private const string InspectionSql = """
+        SELECT current_setting('server_version_num'),
+            rolsuper OR rolcreaterole
+                OR (SELECT count(*) >= 2 FROM pg_roles r WHERE r.rolname ~ '^cavra_(writer|app)' AND pg_has_role(r.oid, 'MEMBER')),
+            has_database_privilege(current_database(), 'CREATE') OR to_regnamespace('orleans') IS NOT NULL,
+            quote_ident(current_database()), quote_ident(current_user)
+        FROM pg_roles WHERE rolname = current_user
+        """;
+
     private static readonly string[] Psql = ["psql", "-XAtqw", "-v", "ON_ERROR_STOP=1"];
     private static readonly string[] LocalPsql = ["runuser", "-u", "postgres", "--", .. Psql];
 
@@ -31,7 +43,8 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
         CheckVersion(await context.RunOrFailAsync(LocalPsql, "SHOW server_version_num"));
         const string ConflictSql = "SELECT 1 FROM pg_database WHERE datname = 'cavra' UNION SELECT 1 FROM pg_roles WHERE rolname = 'cavra_owner'";
         if (files.State["DATABASE"] != Creating && (await context.RunOrFailAsync(LocalPsql, ConflictSql)).Length > 0)
-            throw new CliFailureException(
+            throw CliFailureException.WithCode(
+                "database_exists",
                 "PostgreSQL already has the database cavra or the role cavra_owner. To use them, pass their connection string with --database-file.",
                 ExitCodes.Usage);
     }
@@ -75,13 +88,27 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
     private static void CheckVersion(string number)
     {
         if (int.TryParse(number, CultureInfo.InvariantCulture, out var version) && version < MinVersion)
-            throw new CliFailureException($"PostgreSQL {version / 10000} is too old. Cavra needs {MinVersion / 10000} or later.", ExitCodes.Usage);
+            throw CliFailureException.WithCode(
+                "database_too_old", $"PostgreSQL {version / 10000} is too old. Cavra needs {MinVersion / 10000} or later.", ExitCodes.Usage);
+    }
+
+    private static void CheckInspection(string output)
+    {
+        if (output.Split('|', 5) is not [var version, var hasRoles, var canCreate, var database, var user]) return;
+        CheckVersion(version);
+        var grants = (hasRoles == "t" ? "" : $" ALTER ROLE {user} CREATEROLE;")
+            + (canCreate == "t" ? "" : $" ALTER DATABASE {database} OWNER TO {user};");
+        if (grants.Length > 0)
+            throw CliFailureException.WithCode(
+                "database_right_missing", $"{user} must be able to create roles and schemas. As a database admin, run:{grants}", ExitCodes.Usage);
     }
 
     private static DbConnectionStringBuilder Parse(string connectionString)
     {
-        var error = new CliFailureException(
-            "the connection string must have the form Host=db.example.com;Database=cavra;Username=cavra_owner;Password=...", ExitCodes.Usage);
+        var error = CliFailureException.WithCode(
+            "database_setting_invalid",
+            "the connection string must have the form Host=db.example.com;Database=cavra;Username=cavra_owner;Password=...",
+            ExitCodes.Usage);
         try
         {
             var parts = new DbConnectionStringBuilder { ConnectionString = connectionString };
@@ -99,12 +126,28 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
         {
             if (!canInstall && !(TerminalPrompt.IsAvailable(context)
                 && await TerminalPrompt.ConfirmAsync(context, "PostgreSQL is not installed. Install it?", context.CancellationToken)))
-                throw new CliFailureException("PostgreSQL is not installed. Add --install-postgresql, or use a database with --database-file.", ExitCodes.Usage);
+                throw CliFailureException.WithCode(
+                    "database_missing",
+                    "PostgreSQL is not installed. Add --install-postgresql, or use a database with --database-file.", ExitCodes.Usage);
             context.Report("Installing PostgreSQL");
-            await context.RunOrFailAsync(["apt-get", "install", "-y", "postgresql"], variables: new() { ["DEBIAN_FRONTEND"] = "noninteractive" });
+            // A new machine has no package lists, and its first automatic upgrade holds the lock. If the update fails, the old lists may do.
+            await context.RunAsync(["apt-get", "update"]);
+            await context.RunOrFailAsync(
+                ["apt-get", "install", "-y", "-o", "DPkg::Lock::Timeout=300", "postgresql"],
+                variables: new() { ["DEBIAN_FRONTEND"] = "noninteractive" });
         }
 
         await context.RunOrFailAsync(["systemctl", "start", "postgresql"]);
+        // That unit only groups the clusters, so it reports success whatever their state.
+        for (var check = 1; await context.RunAsync(LocalPsql, "SELECT 1") is { Code: not 0 } failed; check++)
+        {
+            if (check == MaxStartChecks)
+                throw CliFailureException.WithCode(
+                    "database_unreachable",
+                    $"PostgreSQL does not respond: {failed.Error}\n"
+                        + "  Start a cluster that `pg_lsclusters` lists, or create one with `pg_createcluster`.");
+            await context.Delay(TimeSpan.FromMilliseconds(500), context.CancellationToken);
+        }
     }
 
     private async Task CheckExistingAsync(string connectionString)
@@ -115,9 +158,11 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
         var hosts = (Get("Host", "Server") ?? "").Split(',', StringSplitOptions.TrimEntries)
             .Select(host => host.Split(':') is [var name, var port] ? (Name: name, Port: port) : (Name: host, Port: Get("Port") ?? "5432")).ToList();
         // Other ways to authenticate depend on the server's own user and files, so only the server can try them.
-        if (Get("Password", "PSW", "PWD") is { } password && Get("SSL Certificate", "SslCertificate") is null)
+        var password = Get("Password", "PSW", "PWD") ?? files.Host["PGPASSWORD"];
+        if ((Get("SSL Certificate", "SslCertificate", "Passfile") ?? files.Host["PGPASSFILE"]) is null
+            && (password is not null || !hosts[0].Name.StartsWith('/')))
         {
-            var (code, output, error) = await context.RunAsync(Psql, "SHOW server_version_num", new()
+            var (code, output, error) = await context.RunAsync(Psql, InspectionSql, new()
             {
                 ["PGHOST"] = string.Join(',', hosts.Select(h => h.Name)),
                 ["PGPORT"] = string.Join(',', hosts.Select(h => h.Port)),
@@ -127,14 +172,18 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
                 ["PGSSLMODE"] = Get("SSL Mode", "SslMode")?.ToUpperInvariant() is "REQUIRE" or "VERIFYCA" or "VERIFYFULL" ? "require" : "prefer",
                 ["PGCONNECT_TIMEOUT"] = "10",
             });
-            if (code == 2) throw new CliFailureException($"cannot connect to the database: {error}");
-            CheckVersion(output);
+            if (code == 2 && (password is not null || error.Contains("no password supplied", StringComparison.Ordinal)))
+                throw CliFailureException.WithCode("database_unreachable", $"cannot connect to the database: {error}");
+            CheckInspection(output);
             if (code == 0) return;
+            if (code != 2) context.Report("warning: the database user cannot be checked without psql, from the package postgresql-client.");
         }
 
         foreach (var (name, port) in hosts)
             if (name.StartsWith('/') || await CanConnectAsync(name, port)) return;
-        throw new CliFailureException($"cannot connect to the database at {hosts[0].Name}:{hosts[0].Port}. Check the connection string's Host and Port.");
+        throw CliFailureException.WithCode(
+            "database_unreachable",
+            $"cannot connect to the database at {hosts[0].Name}:{hosts[0].Port}. Check the connection string's Host and Port.");
     }
 
     private async Task<bool> CanConnectAsync(string host, string port)

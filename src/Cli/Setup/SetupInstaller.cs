@@ -16,13 +16,13 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
 
     private Uri LocalUrl => new UriBuilder(
         Uri.UriSchemeHttp, files.Host["CAVRA_API_ADDRESS"] is null or "0.0.0.0" or "::" ? "127.0.0.1" : files.Host["CAVRA_API_ADDRESS"],
-        int.Parse(files.Host["CAVRA_API_PORT"] ?? "8080", CultureInfo.InvariantCulture)).Uri;
+        files.HttpPort).Uri;
 
     private string[] CaArguments => File.Exists(files.ClientCaPath) ? ["--ca-file", files.ClientCaPath] : [];
 
     internal async Task<int> InstallAsync(bool canInstallPostgres, bool shouldLogIn)
     {
-        CheckPortIsFree();
+        await CheckPortsAreFreeAsync();
         var database = new SetupDatabase(context, files);
         await database.CheckAsync(answers.Database, canInstallPostgres);
 
@@ -47,18 +47,30 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         return (!shouldLogIn || token is not null) && (hasPassed || !answers.HasLocalWorker) ? ExitCodes.Ok : ExitCodes.Failed;
     }
 
-    private void CheckPortIsFree()
+    // Another program on the HTTP port, such as a trial from `cavra up`, would even answer the readiness check in the server's place.
+    private async Task CheckPortsAreFreeAsync()
     {
-        if (files.Host["CAVRA_API_TLS__PORT"] == answers.Url.Port.ToString(CultureInfo.InvariantCulture)) return;
+        var isRunning = (await context.RunAsync(["systemctl", "is-active", "--quiet", ServerUnit])).Code == 0;
+        if (!isRunning || files.Host["CAVRA_API_TLS__PORT"] != answers.Url.Port.ToString(CultureInfo.InvariantCulture))
+            CheckPortIsFree(IPAddress.Any, answers.Url.Port, "pass another --port");
+        if (isRunning) return;
+        CheckPortIsFree(GetAddress("CAVRA_API_ADDRESS", IPAddress.Loopback), files.HttpPort, $"set CAVRA_API_PORT in {files.GetPath("host.env")}");
+        CheckPortIsFree(GetAddress("CAVRA_AGENT_ADDRESS", IPAddress.Any), files.WorkerPort, $"set CAVRA_AGENT_PORT in {files.GetPath("host.env")}");
+
+        IPAddress GetAddress(string name, IPAddress fallback) => IPAddress.TryParse(files.Host[name], out var address) ? address : fallback;
+    }
+
+    private static void CheckPortIsFree(IPAddress address, int port, string alternative)
+    {
         try
         {
-            using var listener = new TcpListener(IPAddress.Any, answers.Url.Port);
+            using var listener = new TcpListener(address, port);
             listener.Start();
         }
         catch (SocketException e)
         {
-            throw new CliFailureException(
-                $"cannot listen on port {answers.Url.Port}: {e.Message}. Stop the program that uses it, or pass another --port.", ExitCodes.Usage);
+            throw CliFailureException.WithCode(
+                "port_in_use", $"cannot listen on port {port}: {e.Message}. Stop the program that uses it, or {alternative}.", ExitCodes.Usage);
         }
     }
 
@@ -76,7 +88,8 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
             if (context.Time.GetElapsedTime(started) > StartTimeout || await CountRestartsAsync() > restarts + 1)
             {
                 var log = await context.RunAsync(["journalctl", "-u", ServerUnit, "-n", "12", "-o", "cat", "--no-pager"]);
-                throw new CliFailureException($"the server did not start. Fix the cause, then run `sudo cavra setup` again.\n{log.Output}");
+                throw CliFailureException.WithCode(
+                    "server_start_failed", $"the server did not start. Fix the cause, then run `sudo cavra setup` again.\n{log.Output}");
             }
 
             await context.Delay(TimeSpan.FromMilliseconds(500), context.CancellationToken);
@@ -126,7 +139,8 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
             HasPipedInput = () => true,
         };
         if (await CliApplication.RunAsync(["worker", "join", "--force"], joinContext) != ExitCodes.Ok)
-            throw new CliFailureException("the server is running, but its worker could not join. Fix the cause, then run `sudo cavra setup` again.");
+            throw CliFailureException.WithCode(
+                "worker_join_failed", "the server is running, but its worker could not join. Fix the cause, then run `sudo cavra setup` again.");
     }
 
     private async Task<string> CreateJoinTokenAsync(string name, string host)
@@ -134,7 +148,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         await using var output = new StringWriter();
         await using var error = new StringWriter();
         string[] policy = answers.Preset == "team" ? ["--policy", "team"] : [];
-        var url = new UriBuilder(Uri.UriSchemeHttps, host, int.Parse(files.Host["CAVRA_AGENT_PORT"] ?? "8443", CultureInfo.InvariantCulture)).Uri;
+        var url = new UriBuilder(Uri.UriSchemeHttps, host, files.WorkerPort).Uri;
         var code = await CliApplication.RunAsync(
             ["worker", "token", name, "--env", answers.Environments, "--tenant", answers.Tenant, "--worker-url", url.AbsoluteUri, .. policy],
             CreateContext(new() { ["CAVRA_DATA"] = files.Host["CAVRA_DATA"] }) with { Out = output, Error = error, IsTerminal = false });
@@ -182,6 +196,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         if (code != ExitCodes.Ok)
         {
             context.Report($"The server is running, but the login failed. Check the registration, then run: cavra {string.Join(' ', login)}");
+            context.Report("If you signed in but have no role, no --admin names you. Run setup again with your verified email or `sub` claim.");
             return null;
         }
 

@@ -17,15 +17,31 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
 
     internal async Task<SetupAnswers> AskAsync()
     {
+        try
+        {
+            return await CollectAnswersAsync();
+        }
+        catch (CliFailureException e) when (e.Code is null)
+        {
+            throw CliFailureException.WithCode("answer_invalid", e.Message, e.ExitCode);
+        }
+        catch (EndOfStreamException)
+        {
+            throw CliFailureException.WithCode("answer_invalid", "no answer was given, so nothing was changed.", ExitCodes.Usage);
+        }
+    }
+
+    private async Task<SetupAnswers> CollectAnswersAsync()
+    {
         if (files.IsManual && !parsed.GetValue(options.Force))
-            throw CreateError($"{files.GetPath("")} holds a manual installation. To let setup change it and keep its other settings, add --force.");
+            throw RequireForce($"{files.GetPath("")} holds a manual installation. To let setup change it and keep its other settings, add --force.");
         if (new[] { options.ClientSecretFile, options.CliSecretFile, options.DatabaseFile }.Count(o => parsed.GetValue(o) == "-") > 1)
             throw CreateError("only one secret can come from standard input. Put the others in files.");
         var (tenant, environments) = (ReadTenant(), ReadEnvironments());
         var remoteWorker = ReadOption(options.RemoteWorker, null, CheckName);
         if (remoteWorker == SetupInstaller.LocalWorkerName) throw CreateError($"{remoteWorker} is the local worker's name. Choose another --remote-worker.");
         var url = await AskUrlAsync();
-        var certificate = await AskCertificateAsync(url.IdnHost);
+        var (certificate, certificateSource) = await AskCertificateAsync(url.IdnHost);
         var provider = await AskProviderAsync();
         var isSameIssuer = provider.Issuer == files.Host["CAVRA_ISSUER"];
         if (!isSameIssuer && TerminalPrompt.IsAvailable(context))
@@ -34,6 +50,7 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
         {
             Url = url,
             CertificatePem = certificate,
+            CertificateSource = certificateSource,
             Provider = provider,
             ClientId = await AskAsync(options.ClientId, "Console client ID", GetClientId("CAVRA_CONSOLE__CLIENT_ID", "cavra-console"), CheckWord),
             ClientSecret = await ReadSecretAsync(options.ClientSecretFile, isSameIssuer ? null : "Console client secret (empty for none)"),
@@ -59,6 +76,8 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
 
     private static CliFailureException CreateError(string message) => new(message, ExitCodes.Usage);
 
+    private static CliFailureException RequireForce(string message) => CliFailureException.WithCode("force_required", message, ExitCodes.Usage);
+
     private static string? CheckWord(string text) =>
         text.Length is > 0 and <= 200 && EnvironmentFile.CanStore(text) && !text.Any(c => c == ',' || char.IsWhiteSpace(c))
             ? null
@@ -74,7 +93,8 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
         var tenant = ReadOption(options.Tenant, files.Tenant ?? (files.Host["CAVRA_ISSUER"] is null ? "default" : null), CheckName)
             ?? throw CreateError("pass --tenant with the tenant that this installation's users are in.");
         return files.Tenant is { } current && current != tenant && !parsed.GetValue(options.Force)
-            ? throw CreateError($"the tenant is '{current}', and its runs and workers would not move to '{tenant}'. To change it anyway, add --force.")
+            ? throw RequireForce(
+                $"the tenant is '{current}', and its runs and workers would not move to '{tenant}'. To change it anyway, add --force.")
             : tenant;
     }
 
@@ -87,7 +107,7 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
         var current = Uri.TryCreate(files.Host["CAVRA_PUBLIC_URL"], UriKind.Absolute, out var url) ? url : null;
         var port = ReadOption(options.Port, files.Host["CAVRA_API_TLS__PORT"] ?? "443", text =>
             !ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number == 0 ? "must be a number from 1 to 65535"
-            : text == (files.Host["CAVRA_API_PORT"] ?? "8080") || text == (files.Host["CAVRA_AGENT_PORT"] ?? "8443") ? "is one of the server's other ports"
+            : number == files.HttpPort || number == files.WorkerPort ? "is one of the server's other ports"
             : null)!;
         var host = await AskAsync(options.HostName, "Host name", current?.IdnHost, name =>
             Uri.CheckHostName(name) == UriHostNameType.Unknown || name.Length > 253
@@ -96,7 +116,7 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
         return new UriBuilder(Uri.UriSchemeHttps, host.TrimEnd('.'), int.Parse(port, CultureInfo.InvariantCulture)).Uri;
     }
 
-    private async Task<string> AskCertificateAsync(string hostName)
+    private async Task<(string Pem, string? Source)> AskCertificateAsync(string hostName)
     {
         var now = context.Time.GetUtcNow();
         var path = parsed.GetValue(options.Certificate);
@@ -107,21 +127,26 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
         {
             var isGenerated = ServerCertificateBundle.IsGenerated(current);
             var currentProblem = ServerCertificateBundle.FindProblem(current, hostName, now);
-            if (currentProblem is null && (isGenerated || !shouldGenerate)) return current;
+            // `cavra doctor` starts to warn at this point, and advises running setup.
+            if (isGenerated && ServerCertificateBundle.FindProblem(current, hostName, now.AddDays(30)) is not null)
+                currentProblem ??= "expires soon, so a new one is generated";
+            if (currentProblem is null && (isGenerated || !shouldGenerate)) return (current, null);
             if (currentProblem is not null) context.Report($"The current certificate {currentProblem}.");
             if (shouldGenerate && !isGenerated && !parsed.GetValue(options.Force))
-                throw CreateError("--generate-cert would overwrite your own certificate and key. To do that, add --force.");
+                throw RequireForce("--generate-cert would overwrite your own certificate and key. To do that, add --force.");
             shouldGenerate |= isGenerated;
         }
 
         if (!shouldGenerate && path is null && !TerminalPrompt.IsAvailable(context))
             throw CreateError("pass --cert FILE and --key FILE, or --generate-cert for a trial.");
         if (!shouldGenerate) path ??= await AskAsync(options.Certificate, $"Certificate file, or `{Generate}` for a trial", null, _ => null);
-        if (path is null or Generate) return ServerCertificateBundle.Generate(hostName, now);
+        if (path is null or Generate) return (ServerCertificateBundle.Generate(hostName, now), null);
         var pem = await ReadFileAsync(path);
         if (parsed.GetValue(options.Key) is not null || !pem.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
             pem += "\n" + await ReadFileAsync(await AskAsync(options.Key, "Private key file", null, _ => null));
-        return ServerCertificateBundle.FindProblem(pem, hostName, now) is { } problem ? throw CreateError($"{path} {problem}.") : pem;
+        return ServerCertificateBundle.FindProblem(pem, hostName, now) is { } problem
+            ? throw CreateError($"{path} {problem}.")
+            : (pem, Path.GetFullPath(path, context.CurrentDirectory));
     }
 
     private async Task<IdentityProviderProfile> AskProviderAsync()
@@ -171,7 +196,7 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
             options.DatabaseFile, files.Database is null ? "Connection string of an existing database (empty to create one here)" : null);
         return database is not null && files.Database is { } current && current != database && files.State["DATABASE"] != SetupDatabase.Creating
             && !parsed.GetValue(options.Force)
-            ? throw CreateError("the server already has another connection string. To replace it, add --force.")
+            ? throw RequireForce("the server already has another connection string. To replace it, add --force.")
             : database;
     }
 

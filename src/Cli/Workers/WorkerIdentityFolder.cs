@@ -9,6 +9,7 @@ namespace Cavra.Actors.Cli.Workers;
 internal sealed class WorkerIdentityFolder(string root, WorkerJoinToken token)
 {
     private const string MarkerPrefix = "# Joined with token ";
+    private readonly bool _isNew = !Directory.Exists(root);
 
     internal string SettingsPath => Path.Combine(root, "worker.env");
 
@@ -35,7 +36,12 @@ internal sealed class WorkerIdentityFolder(string root, WorkerJoinToken token)
         return key;
     }
 
-    internal void DiscardPendingKey() => File.Delete(PendingKeyPath);
+    /// <summary>Undoes a refused join. An empty folder would make <c>cavra doctor</c> report a stopped worker.</summary>
+    internal void DiscardPendingKey()
+    {
+        File.Delete(PendingKeyPath);
+        if (_isNew && !Directory.EnumerateFileSystemEntries(root).Any()) Directory.Delete(root);
+    }
 
     /// <summary>Installs the identity. Settings that the token does not fix keep their values.</summary>
     /// <param name="hasOwnData">Whether the worker's data directory is inside the folder. The service has its own.</param>

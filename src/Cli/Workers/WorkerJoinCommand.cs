@@ -1,12 +1,15 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Investigations.Guided;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Workers;
 
 /// <summary>Implements <c>cavra worker join</c>. The token is never an argument, so it stays out of process lists and shell history.</summary>
 internal static class WorkerJoinCommand
 {
+    private static readonly TimeSpan PastePause = TimeSpan.FromMilliseconds(500);
+
     internal static Command Create(CliContext context)
     {
         var file = new Option<string?>("--token-file") { Description = "File that contains the token", HelpName = "FILE" };
@@ -24,35 +27,50 @@ internal static class WorkerJoinCommand
         {
             var target = parsed.GetValue(folder) is { } path ? Path.GetFullPath(path, context.CurrentDirectory) : null;
             // Check before the prompt, so that nobody pastes a token in vain.
-            if (target is null) WorkerJoiner.ValidateMachine();
+            if (target is null) WorkerMachineValidator.CheckPrerequisites();
             var token = WorkerJoinToken.Parse(await ReadTokenAsync(context, parsed.GetValue(file), cancellationToken))
-                ?? throw new CliFailureException("this is not a complete join token. Copy the whole output of `cavra worker token`.", ExitCodes.Usage);
+                ?? throw CliFailureException.WithCode(
+                    ApiError.JoinTokenInvalid, "this is not a complete join token. Copy the whole output of `cavra worker token`.", ExitCodes.Usage);
             await WorkerJoiner.JoinAsync(context, token, target, parsed.GetValue(force), cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
     }
 
+    // Copying often breaks the token into lines. The shell would run any that stay unread, and keep them in its history.
+    private static string ReadPastedLines()
+    {
+        var text = "";
+        do text += AnswerReader.ReadWithoutEcho() + "\n";
+        while (text.Length < WorkerJoinToken.MaxLength && WorkerJoinToken.Parse(text) is null
+            && SpinWait.SpinUntil(() => Console.KeyAvailable, PastePause));
+        return text;
+    }
+
     private static async Task<string> ReadTokenAsync(CliContext context, string? file, CancellationToken cancellationToken)
     {
         if (file is null && context.CanPrompt && !context.HasPipedInput())
         {
+            // Polling the keyboard turns off the terminal's echo, which must happen before the prompt invites a paste.
+            _ = Console.KeyAvailable;
             await context.Error.WriteAsync("Join token (not shown): ");
-            var pasted = AnswerReader.ReadWithoutEcho();
+            // Reading from the console ignores cancellation, so Ctrl-C would have no effect on this thread.
+            var pasted = await Task.Run(ReadPastedLines, cancellationToken).WaitAsync(cancellationToken);
             await context.Error.WriteLineAsync();
-            return pasted ?? "";
+            return pasted;
         }
 
         try
         {
-            using var fileReader = file is null ? null : new StreamReader(Path.GetFullPath(file, context.CurrentDirectory));
+            using var fileReader = file is null or "-" ? null : new StreamReader(Path.GetFullPath(file, context.CurrentDirectory));
             var buffer = new char[WorkerJoinToken.MaxLength];
             return new string(buffer, 0, await (fileReader ?? context.In).ReadBlockAsync(buffer, cancellationToken));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The value is not repeated, because it may be the token itself.
-            throw new CliFailureException("--token-file must be the path of a readable file that contains the token.", ExitCodes.Usage);
+            throw CliFailureException.WithCode(
+                "answer_invalid", "--token-file must be the path of a readable file that contains the token.", ExitCodes.Usage);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
 
@@ -9,42 +10,36 @@ namespace Cavra.Actors.Cli.Workers;
 /// <summary>Turns a join token into a worker on this machine.</summary>
 internal static class WorkerJoiner
 {
-    private const string WorkersFolder = "/etc/cavra/workers";
-    private const string WorkerProgram = "/usr/lib/cavra/Cavra.Actors.WorkerAgent";
+    internal const string WorkersFolder = "/etc/cavra/workers";
+    internal const string WorkerProgram = "/usr/lib/cavra/Cavra.Actors.WorkerAgent";
+
     private const int MaxConnectionChecks = 120;
     private static readonly TimeSpan ConnectionCheckInterval = TimeSpan.FromSeconds(1);
 
     // A running worker finishes its steps before it restarts, which its unit allows ten minutes for.
     private static readonly TimeSpan SystemctlTimeout = TimeSpan.FromMinutes(11);
 
-    /// <summary>Checks that this machine can run the packaged worker.</summary>
-    internal static void ValidateMachine()
-    {
-        var problem = !OperatingSystem.IsLinux() ? "workers run only on Linux."
-            : !File.Exists(WorkerProgram) ? $"{WorkerProgram} does not exist. Install the cavra package, or pass --out DIR to write only the worker's files."
-            : !Environment.IsPrivilegedProcess ? $"writing {WorkersFolder} requires root. Run `sudo cavra worker join`, or pass --out DIR."
-            : !File.Exists("/usr/bin/bwrap") && !File.Exists("/usr/local/bin/bwrap") ? "steps need bubblewrap. Run `sudo apt install bubblewrap`."
-            : null;
-        if (problem is not null) throw new CliFailureException(problem);
-    }
-
     /// <summary>Enrolls the worker. Without a folder, also starts its service and waits until it is connected.</summary>
     /// <param name="folder">The absolute path for the worker's files, or null for the package's location.</param>
     /// <param name="replace">Whether to replace an existing identity.</param>
     internal static async Task JoinAsync(CliContext context, WorkerJoinToken token, string? folder, bool replace, CancellationToken cancellationToken)
     {
-        if (folder is null) ValidateMachine();
         var (name, root) = (token.Grant.WorkerId, folder ?? Path.Combine(WorkersFolder, token.Grant.WorkerId));
         if (root.Any(c => c == '\'' || char.IsControl(c)))
-            throw new CliFailureException("--out must not contain single quotes or control characters.", ExitCodes.Usage);
+            throw CliFailureException.WithCode("answer_invalid", "--out must not contain single quotes or control characters.", ExitCodes.Usage);
         if (token.Credential.ExpiresAt < context.Time.GetUtcNow())
-            throw new CliFailureException(
-                $"the join token expired at {token.Credential.ExpiresAt.ToUniversalTime():u}. Create another one with `cavra worker token`, or correct this machine's clock.")
-            { Code = ApiError.JoinTokenInvalid };
+            throw CliFailureException.WithCode(
+                ApiError.JoinTokenInvalid,
+                $"the join token expired at {token.Credential.ExpiresAt.ToUniversalTime():u}. "
+                    + "Create another one with `cavra worker token`, or correct this machine's clock.");
         var files = new WorkerIdentityFolder(root, token);
+        if (files.HasOtherIdentity && !replace)
+            throw CliFailureException.WithCode(
+                "force_required", $"{root} already contains a worker's identity. To replace it, pass --force.", ExitCodes.Usage);
+        if (folder is null) await WorkerMachineValidator.TestSandboxAsync(token.Grant, files.SettingsPath, cancellationToken);
         var usesService = folder is null && Directory.Exists("/run/systemd/system");
         if (usesService) await RunSystemctlAsync("cat", name, cancellationToken);
-        using var key = await EnrollAsync(files, root, token, replace, hasOwnData: !usesService, cancellationToken);
+        using var key = await EnrollAsync(files, root, token, hasOwnData: !usesService, cancellationToken);
         void Print(string line) => context.Out.WriteLine(TerminalTextEscaper.EscapeLine(line));
         Print($"Enrolled {name} ({token.Grant.Describe()}). Its settings are in {files.SettingsPath}.");
         if (!usesService)
@@ -58,16 +53,17 @@ internal static class WorkerJoiner
         await RunSystemctlAsync("restart", name, cancellationToken);
         await WaitUntilConnectedAsync(context, token, key, cancellationToken);
         Print($"{name} is connected. To see what it can run, use `cavra worker show {name}` where you are logged in.");
+        foreach (var check in WorkerReport.Read(Path.Combine("/var/lib/cavra", name))?.Checks ?? [])
+            if (check.Status == DiagnosticStatus.Failed && check.Name != WorkerReport.ConnectionCheck)
+                await context.Error.WriteLineAsync(TerminalTextEscaper.EscapeMultiline("warning: " + WorkerMachineValidator.Describe(check)));
     }
 
     private static async Task<ECDsa> EnrollAsync(
-        WorkerIdentityFolder files, string root, WorkerJoinToken token, bool replace, bool hasOwnData, CancellationToken cancellationToken)
+        WorkerIdentityFolder files, string root, WorkerJoinToken token, bool hasOwnData, CancellationToken cancellationToken)
     {
         try
         {
             var hasOtherIdentity = files.HasOtherIdentity;
-            if (hasOtherIdentity && !replace)
-                throw new CliFailureException($"{root} already contains a worker's identity. To replace it, pass --force.", ExitCodes.Usage);
             var key = files.LoadOrCreateKey();
             files.Install((await WorkerCertificateClient.JoinAsync(token, key, hasOtherIdentity, cancellationToken)).CertificatePem, hasOwnData);
             return key;
@@ -76,11 +72,12 @@ internal static class WorkerJoiner
         {
             // After any other failure, the server may have bound the token to this key.
             if (e.Code == ApiError.JoinTokenInvalid) files.DiscardPendingKey();
-            throw new CliFailureException($"cannot join: {e.Message}") { Code = e.Code };
+            throw CliFailureException.WithCode(e.Code ?? "api_unreachable", $"cannot join: {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw new CliFailureException($"cannot write the worker's files in {root}: {e.Message} Fix this and join again with the same token.");
+            throw CliFailureException.WithCode(
+                "worker_files", $"cannot write the worker's files in {root}: {e.Message} Fix this and join again with the same token.");
         }
     }
 
@@ -101,7 +98,8 @@ internal static class WorkerJoiner
             }
         }
 
-        throw new CliFailureException(
+        throw CliFailureException.WithCode(
+            "worker_not_connected",
             $"{token.Grant.WorkerId} is enrolled but has not connected. To see why, run `journalctl -u cavra-worker@{token.Grant.WorkerId}`.{lastProblem}");
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Testing;
@@ -78,6 +79,64 @@ public sealed class SetupAnswerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Save_NewInstallation_LetsAdminsEnrollWorkersUntilTurnedOff()
+    {
+        await SaveAsync(Complete);
+        Host["CAVRA_API__WORKER_ENROLLMENT"].ShouldBe("true");
+        var edited = Host;
+        edited["CAVRA_API__WORKER_ENROLLMENT"] = null;
+        _cli.WriteFile("etc/host.env", edited.ToString());
+
+        await SaveAsync("");
+
+        Host["CAVRA_API__WORKER_ENROLLMENT"].ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Save_CertbotCertificate_AddsHookUntilAnotherCertificateReplacesIt()
+    {
+        var (hook, installed) = (Path.Combine(_cli.Folder, "letsencrypt/renewal-hooks/deploy/cavra-setup"), Path.Combine(Folder, "tls/server.pem"));
+        var (lineage, other) = (Path.Combine(_cli.Folder, "letsencrypt/live/it's"), Path.Combine(_cli.Folder, "letsencrypt/live/other"));
+        IssueCertificate(lineage);
+        await SaveAsync(Complete.Replace("--generate-cert", $"--cert {lineage}/fullchain.pem --key {lineage}/privkey.pem", StringComparison.Ordinal));
+        await SaveAsync("");
+        var renewed = IssueCertificate(lineage);
+        IssueCertificate(other);
+
+        foreach (var folder in new[] { lineage, other })
+        {
+            using var process = Process.Start(new ProcessStartInfo(hook) { Environment = { ["RENEWED_LINEAGE"] = folder } })!;
+            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        }
+
+        (await File.ReadAllTextAsync(installed, TestContext.Current.CancellationToken)).ShouldBe(renewed);
+        File.GetUnixFileMode(installed).HasFlag(UnixFileMode.OtherRead).ShouldBeFalse();
+        _cli.WriteFile("own.pem", ServerCertificateBundle.Generate("cavra.test", DateTimeOffset.UtcNow));
+        await SaveAsync("--cert own.pem");
+        File.Exists(hook).ShouldBeFalse();
+
+        string IssueCertificate(string folder)
+        {
+            var pem = ServerCertificateBundle.Generate("cavra.test", DateTimeOffset.UtcNow);
+            var keyStart = pem.IndexOf("-----BEGIN PRIVATE", StringComparison.Ordinal);
+            _cli.WriteFile(folder + "/fullchain.pem", pem[..keyStart]);
+            _cli.WriteFile(folder + "/privkey.pem", pem[keyStart..]);
+            return pem;
+        }
+    }
+
+    [Fact]
+    public async Task Save_GeneratedCertificateExpiresSoon_ReplacesIt()
+    {
+        await SaveAsync(Complete);
+        var path = _cli.WriteFile("etc/tls/server.pem", ServerCertificateBundle.Generate("cavra.test", DateTimeOffset.UtcNow.AddDays(-350)));
+
+        await SaveAsync("");
+
+        ServerCertificateBundle.FindProblem(File.ReadAllText(path), "cavra.test", DateTimeOffset.UtcNow.AddDays(300)).ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Save_ManualInstallation_NeedsForceAndKeepsClaimMapping()
     {
         _cli.WriteFile("etc/host.env", $"CAVRA_ISSUER={_issuer.Address}\nCAVRA_AUDIENCE=mine\n");
@@ -87,6 +146,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
         await SaveAsync("");
 
         Host["CAVRA_AUDIENCE"].ShouldBe("mine");
+        Host["CAVRA_API__WORKER_ENROLLMENT"].ShouldBeNull();
         Host["CAVRA_CLAIMS__TENANT"].ShouldBeNull();
         Host["CAVRA_CLAIMS__DEFAULT_TENANT"].ShouldBeNull();
     }
@@ -120,6 +180,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
     [InlineData("ISSUER", "ISSUER/wrong", "Check --issuer")]
     [InlineData("bob", "b\"ob", "without spaces, commas, quotes")]
     [InlineData("team", "team --port 8443", "other ports")]
+    [InlineData("team", "team --port 08080", "other ports")]
     [InlineData("team", "team --env qa", "must list dev, staging or prod")]
     [InlineData("team", "team --issuer-ca etc/host.env", "contains no PEM certificate")]
     [InlineData("team", "team --provider entra", "--client-id is required")]
@@ -132,6 +193,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
 
         var failure = await Should.ThrowAsync<CliFailureException>(() => SaveAsync(Complete.Replace(valid, invalid, StringComparison.Ordinal)));
 
+        failure.Message.ShouldStartWith("answer_invalid: ");
         failure.Message.ShouldContain(message);
         failure.Message.ShouldNotContain("hunter2");
         ReadAllFiles().ShouldBe(before);

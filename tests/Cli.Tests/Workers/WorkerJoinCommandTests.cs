@@ -1,4 +1,6 @@
 using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Cli.Workers;
+using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Tests.Workers;
@@ -13,7 +15,7 @@ public sealed class WorkerJoinCommandTests
 
         (await cli.RunAsync("worker", "join", "--out", "w")).ShouldBe(ExitCodes.Usage);
 
-        cli.Error.ShouldContain("not a complete join token");
+        cli.Error.ShouldContain("join_token_invalid: this is not a complete join token");
         cli.Error.ShouldNotContain(token.Split('.')[2]);
         Directory.Exists(Path.Combine(cli.Folder, "w")).ShouldBeFalse();
     }
@@ -25,7 +27,7 @@ public sealed class WorkerJoinCommandTests
 
         (await cli.RunAsync("worker", "join", "--out", "w")).ShouldBe(ExitCodes.Failed);
 
-        cli.Error.ShouldContain("the join token expired");
+        cli.Error.ShouldContain("join_token_invalid: the join token expired");
     }
 
     [Fact]
@@ -36,8 +38,19 @@ public sealed class WorkerJoinCommandTests
 
         (await cli.RunAsync("worker", "join", "--out", "w")).ShouldBe(ExitCodes.Usage);
 
-        cli.Error.ShouldContain("--force");
+        cli.Error.ShouldContain("force_required: ");
         Directory.GetFiles(Path.GetDirectoryName(key)!).Select(File.ReadAllText).ShouldBe(["existing"]);
+    }
+
+    [Theory]
+    [InlineData("sandbox", DiagnosticStatus.Failed, true)]
+    [InlineData("apparmor", DiagnosticStatus.Warning, false)]
+    [InlineData("cgroups", DiagnosticStatus.Failed, false)]
+    public void CheckReport_Problem_RefusesOnlyWhatWouldStopTheService(string name, DiagnosticStatus status, bool isRefused)
+    {
+        var failure = Record.Exception(() => WorkerMachineValidator.CheckReport(new(1, [new(name, status, "broken", "repair it")])));
+
+        (failure is CliFailureException { Code: "machine_unsuitable" }).ShouldBe(isRefused);
     }
 
     private static string CreateToken(DateTimeOffset now)
