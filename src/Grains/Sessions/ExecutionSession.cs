@@ -272,7 +272,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
 
     public Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost) => _effects.ApplyWorkerUpdateAsync(
         lost ? new SessionInput.WorkerDisconnected(worker, assignment, SilentWorkerContext.IsSilent)
-            : new SessionInput.WorkerReconnected(worker, assignment));
+            : new SessionInput.WorkerReconnected(worker, assignment, WorkerReleaseContext.Release));
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {

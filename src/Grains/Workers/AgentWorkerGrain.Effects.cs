@@ -131,7 +131,8 @@ internal sealed partial class AgentWorkerGrain
 
     private void NotifySession(SessionId session, AssignmentId assignment, bool lost) =>
         _ = AwaitAndLogFailureAsync(SilentWorkerContext.CallWithSilentFlagAsync(
-            !_hasDisconnected, () => GrainFactory.GetGrain<IExecutionSession>(session.Value).OnWorkerConnectionChangedAsync(_id, assignment, lost)));
+            !_hasDisconnected, () => WorkerReleaseContext.CallWithReleaseAsync(_status.Registration?.Version,
+                () => GrainFactory.GetGrain<IExecutionSession>(session.Value).OnWorkerConnectionChangedAsync(_id, assignment, lost))));
 
     private void AddWaitingDispatcher(string dispatchKey)
     {

@@ -54,13 +54,35 @@ public class SessionPreviewTests
         scenario.State.ShouldBe(state);
     }
 
-    /// <summary>The preview runs again just before the change, so other sessions need not wait for the approval.</summary>
+    [Theory]
+    [InlineData(null, true, SessionState.Executing)]
+    [InlineData("1.0", true, SessionState.Executing)]
+    [InlineData("1.0", false, SessionState.Executing)]
+    [InlineData("2.0", true, SessionState.Paused)]
+    public void PreviewMismatch_WorkerKeptAssignment_PreviewsAgainOnlyIfUpgraded(string? previousRelease, bool wasLost, SessionState expected)
+    {
+        var scenario = new SessionScenario(Plan(PreviewStep, CreatePreviewedStep(2)).WithGatesAt(2)) { WorkerRelease = previousRelease }
+            .AssignWorker();
+        scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "old")] });
+        if (wasLost) scenario.ApplyInput(new SessionInput.WorkerReleaseRequested(WorkerA, scenario.Assignment, IsStopping: true));
+        scenario.ApplyInput(new SessionInput.WorkerReconnected(WorkerA, scenario.Assignment, "2.0"));
+        scenario.CastVote(approved: true);
+
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.DigestMismatch));
+
+        scenario.State.ShouldBe(expected);
+        if (expected == SessionState.Paused) return;
+        scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "new")] });
+        scenario.State.ShouldBe(SessionState.WaitingForApproval);
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData("1.0")]
     public void PreviewMismatch_AfterUpgrade_AsksAgainOnce(string? previousRelease)
     {
-        var scenario = new SessionScenario(Plan(PreviewStep, CreatePreviewedStep(2)).WithGatesAt(2)) { WorkerRelease = previousRelease }.AssignWorker();
+        var scenario = new SessionScenario(Plan(PreviewStep, CreatePreviewedStep(2)).WithGatesAt(2)) { WorkerRelease = previousRelease }
+            .AssignWorker();
         scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "old")] });
         scenario.ApplyInput(new SessionInput.WorkerDisconnected(WorkerA, scenario.Assignment));
         scenario.WorkerRelease = "2.0";
@@ -76,6 +98,7 @@ public class SessionPreviewTests
         scenario.State.ShouldBe(SessionState.Paused);
     }
 
+    /// <summary>The preview runs again just before the change, so other sessions need not wait for the approval.</summary>
     [Fact]
     public void TargetLocks_OnlyPreviewed_AreReleasedDuringApproval()
     {

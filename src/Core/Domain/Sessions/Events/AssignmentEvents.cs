@@ -133,4 +133,8 @@ internal sealed record WorkerRecovered : SessionEvent
     /// <summary>True if the worker restarted and confirmed that none of the step's processes are still running on its machine.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ProcessesStopped { get; init; }
+
+    /// <summary>The worker's new version, if it was upgraded and the run has previews.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WorkerRelease { get; init; }
 }

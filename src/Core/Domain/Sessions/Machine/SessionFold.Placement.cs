@@ -68,8 +68,8 @@ internal static partial class SessionFold
 
     private static Session ApplyWorkerRecovered(Session session, WorkerRecovered e)
     {
-        var updated = session.Placement.Assignment == e.AssignmentId && session.Placement.Lost
-            ? session with { Placement = session.Placement with { Lost = false } }
+        var updated = session.Placement.Assignment == e.AssignmentId
+            ? session with { Placement = session.Placement with { Lost = false, Release = e.WorkerRelease ?? session.Placement.Release } }
             : session;
         if (e.Step is not { } step || e.Outcome is not { } outcome)
             return updated;

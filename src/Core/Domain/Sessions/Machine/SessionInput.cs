@@ -31,7 +31,7 @@ internal abstract record SessionInput
     /// <param name="IsSilent">Whether the worker stopped responding without closing its connection.</param>
     public sealed record WorkerDisconnected(WorkerId Worker, AssignmentId Assignment, bool IsSilent = false) : SessionInput;
 
-    public sealed record WorkerReconnected(WorkerId Worker, AssignmentId Assignment) : SessionInput;
+    public sealed record WorkerReconnected(WorkerId Worker, AssignmentId Assignment, string? Release = null) : SessionInput;
 
     /// <summary>
     /// Requests that a session that is waiting for a person release its worker, because the worker is shutting down or another session

@@ -30,7 +30,7 @@ internal static partial class SessionMachine
             TransportChannel = offer.Transport,
             AckBy = turn.Now + turn.Options.AckTimeout,
             StopsBetweenHosts = offer.StopsBetweenHosts,
-            WorkerRelease = turn.Session.Plan.Steps.Any(step => step.Preview is not null) ? offer.Release : null,
+            WorkerRelease = HasPreviews(session) ? offer.Release : null,
         });
         return turn.ToAcceptedDecision();
     }

@@ -44,8 +44,11 @@ internal static partial class SessionMachine
 
     private static SessionDecision HandleWorkerReconnected(SessionTurn turn, SessionInput.WorkerReconnected reconnect)
     {
-        if (!turn.Session.Placement.Lost) return turn.ToAcceptedDecision();
-        turn.EmitEvent(new WorkerRecovered { WorkerId = reconnect.Worker, AssignmentId = reconnect.Assignment });
+        // A worker keeps its assignments while it is upgraded.
+        var session = turn.Session;
+        var newRelease = reconnect.Release != session.Placement.Release && HasPreviews(session) ? reconnect.Release : null;
+        if (!session.Placement.Lost && newRelease is null) return turn.ToAcceptedDecision();
+        turn.EmitEvent(new WorkerRecovered { WorkerId = reconnect.Worker, AssignmentId = reconnect.Assignment, WorkerRelease = newRelease });
         return turn.ToAcceptedDecision();
     }
 
