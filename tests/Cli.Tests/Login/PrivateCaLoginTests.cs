@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Installation.Keys;
 using static Cavra.Actors.Cli.Tests.StandIn.ApiResponseSamples;
 
 namespace Cavra.Actors.Cli.Tests.Login;
@@ -43,6 +44,25 @@ public sealed class PrivateCaLoginTests
 
         cli.Error.ShouldContain(error ?? "");
         api.Requests.Count.ShouldBe(error is null ? 1 : 0);
+    }
+
+    /// <summary>Errors above the configured CA are ignored, so they must not hide one below it.</summary>
+    [Theory]
+    [InlineData(true, X509ChainStatusFlags.NoError)]
+    [InlineData(false, X509ChainStatusFlags.NotSignatureValid)]
+    public void ChainErrors_BadSignatureAboveIntermediate_StillChecksTheLeaf(bool isLeafGenuine, X509ChainStatusFlags expected)
+    {
+        using var root = Issue("root", null);
+        using var otherRoot = Issue("root", null);
+        using var upper = Issue("upper", root);
+        using var issuer = Issue("issuer", upper);
+        using var otherIssuer = Issue("issuer", upper);
+        using var leaf = Issue("server", isLeafGenuine ? issuer : otherIssuer, isCa: false);
+        using var presented = new X509Chain();
+        presented.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        presented.ChainPolicy.ExtraStore.AddRange(new[] { upper, otherRoot });
+
+        CertificateChainValidator.GetChainErrors(leaf, presented, [issuer]).ShouldBe(expected);
     }
 
     [Fact]
