@@ -7,6 +7,10 @@ namespace Cavra.Actors.Cli.Backups;
 /// <summary>Implements <c>cavra backup</c>, which saves the database, keys and settings in one file.</summary>
 internal static class BackupCommand
 {
+    // The settings that name keys or data that cannot be created again.
+    private static readonly string[] FileSettings =
+        ["SECRETS__KEY_FILE", "EVIDENCE__KEY", "RETENTION__ARCHIVE", "AGENT_TLS__KEY", "CLUSTER__TLS__KEY"];
+
     internal static Command Create(CliContext context)
     {
         var file = new Argument<string>("FILE") { Description = "The backup file to create" };
@@ -21,12 +25,13 @@ internal static class BackupCommand
         {
             var path = Path.GetFullPath(parsed.GetValue(file)!, context.CurrentDirectory);
             if (Path.Exists(path)) throw new CliFailureException($"{path} already exists. Choose another name.");
-            var locations = FindInstallation(context, parsed.GetValue(settings));
+            var printer = new CliOutputPrinter(context, isJson: false);
+            void Warn(string warning) => printer.PrintStatus("warning: " + warning);
+            var locations = FindInstallation(context, parsed.GetValue(settings), Warn);
             if (new[] { locations.Data.Root, locations.SettingsDirectory }
                 .Any(d => d is not null && path.StartsWith(d + "/", StringComparison.Ordinal)))
                 throw new CliFailureException($"{path} is in a directory that is backed up. Choose another directory.");
-            var printer = new CliOutputPrinter(context, isJson: false);
-            await WriteBackupAsync(context, locations, path, warning => printer.PrintStatus("warning: " + warning));
+            await WriteBackupAsync(context, locations, path, Warn);
             printer.PrintLine($"Saved {locations.Data.Root} and its database in {path}. The file contains keys, so store it like a password.");
             return ExitCodes.Ok;
         });
@@ -39,15 +44,24 @@ internal static class BackupCommand
         HelpName = "DIR",
     };
 
-    private static BackupLocations FindInstallation(CliContext context, string? settings)
+    private static BackupLocations FindInstallation(CliContext context, string? settings, Action<string> warn)
     {
         var local = BackupLocations.ForLocalInstance(context);
         var hasPackage = Directory.Exists(BackupLocations.PackageSettings);
         var isLocal = settings is null && (!hasPackage || (local.Data.Root != BackupLocations.PackageData && Directory.Exists(local.Data.Root)));
+        // A forgotten trial in root's home directory must not take the server's place in a nightly backup.
+        if (isLocal && hasPackage && Environment.IsPrivilegedProcess && context.GetVariable("CAVRA_DATA") is null
+            && BackupLocations.ForServer(context, null) is var server && Directory.Exists(server.Data.KeysDirectory))
+        {
+            warn($"this backs up the server. To back up the local instance instead, set CAVRA_DATA={local.Data.Root}.");
+            isLocal = false;
+        }
+
         var locations = isLocal ? local : BackupLocations.ForServer(context, settings);
         return Directory.Exists(locations.Data.Root) && (locations.Database ?? locations.FindEmbeddedHome()) is not null
             ? locations
-            : throw new CliFailureException($"there is no Cavra installation in {locations.Data.Root}. Set CAVRA_DATA, or pass --settings DIR.");
+            : throw new CliFailureException($"there is no Cavra installation in {locations.Data.Root}. Set CAVRA_DATA, or pass --settings DIR. "
+                + "For a local instance with an external database, set CAVRA_DATABASE.");
     }
 
     private static async Task WriteBackupAsync(CliContext context, BackupLocations locations, string path, Action<string> warn)
@@ -71,7 +85,7 @@ internal static class BackupCommand
                     await writer.AddDirectoryAsync(BackupManifest.DataPrefix, locations.Data.Root);
                     if (locations.SettingsDirectory is { } settings) await writer.AddDirectoryAsync(BackupManifest.SettingsPrefix, settings);
                     writer.WriteManifest(new(BackupManifest.CurrentFormat, context.Time.GetUtcNow(), await locations.FindPackageVersionAsync(tools),
-                        locations.Database is null, roles, await locations.ListUnitsAsync(tools), []));
+                        locations.Database is null, roles, await locations.ListUnitsAsync(tools, includesEnabled: true), []));
                 }
 
                 await stream.FlushAsync(context.CancellationToken);
@@ -80,7 +94,7 @@ internal static class BackupCommand
             await tools.RunAsync(["sync", partial]);
             BackupReader.OpenVerified(partial).Dispose();
             File.Move(partial, path);
-            WarnAboutExternalKey(context, locations, warn);
+            WarnAboutExternalFiles(context, locations, warn);
         }
         finally
         {
@@ -95,12 +109,16 @@ internal static class BackupCommand
         return await embedded.Client.DumpAsync(dump);
     }
 
-    private static void WarnAboutExternalKey(CliContext context, BackupLocations locations, Action<string> warn)
+    private static void WarnAboutExternalFiles(CliContext context, BackupLocations locations, Action<string> warn)
     {
-        var key = context.GetVariable("CAVRA_SECRETS__KEY_FILE")
-            ?? ServerSettingsFiles.FromDirectory(locations.SettingsDirectory).GetValue("SECRETS__KEY_FILE");
-        if (key is not null && !new[] { locations.Data.Root, locations.SettingsDirectory ?? locations.Data.Root }
-            .Any(directory => key.StartsWith(directory + "/", StringComparison.Ordinal)))
-            warn($"the installation key {key} is not in the backup. Back it up separately, or the stored secrets cannot be restored.");
+        var settings = ServerSettingsFiles.FromDirectory(locations.SettingsDirectory);
+        foreach (var name in FileSettings)
+        {
+            var path = context.GetVariable("CAVRA_" + name) ?? settings.GetValue(name);
+            if (path is not null && !path.StartsWith("s3://", StringComparison.Ordinal)
+                && !new[] { locations.Data.Root, locations.SettingsDirectory ?? locations.Data.Root }
+                    .Any(directory => path.StartsWith(directory + "/", StringComparison.Ordinal)))
+                warn($"{path} (CAVRA_{name}) is not in the backup. Back it up separately, because a restored server needs it.");
+        }
     }
 }

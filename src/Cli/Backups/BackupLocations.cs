@@ -11,7 +11,9 @@ internal sealed record BackupLocations(DataDirectory Data, string? SettingsDirec
     internal const string PackageData = "/var/lib/cavra-host";
     internal const string StagingPrefix = ".restore-";
     internal const string PreviousPrefix = "before-restore-";
+    private const string EnabledUnitsDirectory = "/etc/systemd/system/multi-user.target.wants";
 
+    private static readonly string[] UnitPatterns = ["cavra-silo.service", "cavra-host.service", "cavra-worker@*.service"];
     private static readonly string[] RuntimeEntries =
     [
         "logs", "postgres", PrivateDatabaseLocation.LocationFileName, "pids.json", "up.lock", "dev.json", "triage", "redis", "demo", "demo.lock",
@@ -46,12 +48,15 @@ internal sealed record BackupLocations(DataDirectory Data, string? SettingsDirec
         IsPackaged && await tools.TryRunAsync(["dpkg-query", "-W", "-f", "${Version}", "cavra"]) is (0, var version, _) ? version : null;
 
     /// <summary>Lists Cavra's running or restarting systemd units in the order in which they start.</summary>
-    internal async Task<string[]> ListUnitsAsync(BackupTools tools)
+    /// <param name="includesEnabled">Whether to add the stopped units that start at boot.</param>
+    internal async Task<string[]> ListUnitsAsync(BackupTools tools, bool includesEnabled = false)
     {
         if (!IsPackaged || !Directory.Exists("/run/systemd/system")) return [];
-        var units = await tools.RunAsync(["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating",
-            "cavra-silo.service", "cavra-host.service", "cavra-worker@*.service"]);
-        return [.. units.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(line => line.Split(' ')[0])
-            .OrderBy(unit => unit != "cavra-silo.service").ThenBy(unit => unit, StringComparer.Ordinal)];
+        var units = await tools.RunAsync(["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating", .. UnitPatterns]);
+        var names = units.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(line => line.Split(' ')[0]);
+        if (includesEnabled && Directory.Exists(EnabledUnitsDirectory))
+            names = names.Union(UnitPatterns.SelectMany(pattern => Directory.GetFiles(EnabledUnitsDirectory, pattern))
+                .Select(path => Path.GetFileName(path)), StringComparer.Ordinal);
+        return [.. names.OrderBy(unit => unit != "cavra-silo.service").ThenBy(unit => unit, StringComparer.Ordinal)];
     }
 }

@@ -4,7 +4,7 @@ namespace Cavra.Actors.Cli.Backups;
 
 /// <summary>Describes the contents of a backup file.</summary>
 /// <param name="PackageVersion">The version of the Debian package that was installed, which may be older than the CLI that made the backup.</param>
-/// <param name="Units">The systemd units that were running.</param>
+/// <param name="Units">The systemd units that were running or enabled.</param>
 internal sealed record BackupManifest(
     int Format, DateTimeOffset CreatedAt, string? PackageVersion, bool IsEmbedded, string[] Roles, string[] Units, BackupEntry[] Entries)
 {

@@ -1,11 +1,14 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Backups;
 
 /// <summary>Writes the entries and the manifest of a backup file.</summary>
 internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action<string> warn)
 {
+    private const string PackageWorkerData = "/var/lib/cavra";
+
     private readonly List<BackupEntry> _entries = [];
 
     internal static FileStream CreatePrivateFile(string path) => new(path, new FileStreamOptions
@@ -46,7 +49,7 @@ internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action
             var mode = Convert.ToInt32(fields[1], 8) & 0b111_111_111;
             if (fields[0] == "d") _entries.Add(new(name, mode, fields[2], null));
             else if (fields[0] == "l") warn($"{fields[3]} is a symbolic link and is not in the backup. Back up its target separately.");
-            else if (fields[0] == "f" && File.Exists(fields[3])) AddFile(name, fields[3], mode, fields[2]);
+            else if (fields[0] == "f" && File.Exists(fields[3])) AddFile(name, FindRenewal(name, fields[3]) ?? fields[3], mode, fields[2]);
         }
     }
 
@@ -55,6 +58,18 @@ internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action
         var json = JsonSerializer.SerializeToUtf8Bytes(manifest with { Entries = [.. _entries] }, BackupJsonContext.Default.BackupManifest);
         WriteEntry(BackupReader.ManifestPath, json);
         WriteEntry(BackupReader.ManifestChecksumPath, Encoding.UTF8.GetBytes(Convert.ToHexStringLower(SHA256.HashData(json))));
+    }
+
+    /// <summary>
+    /// Returns the renewed copy of a worker's certificate, or null. It is in the worker's data directory, which a new machine lacks, and the
+    /// original may have expired.
+    /// </summary>
+    private static string? FindRenewal(string name, string file)
+    {
+        if (name.Split('/') is not [var root, "workers", var worker, "worker.crt"]) return null;
+        string[] directories = root + "/" == BackupManifest.SettingsPrefix ? [Path.Combine(PackageWorkerData, worker)] : [];
+        return directories.Append(Path.Combine(Path.GetDirectoryName(file)!, "data")).Select(directory => Path.Combine(directory, "renewed.crt"))
+            .FirstOrDefault(renewed => File.Exists(renewed) && CertificateFileMonitor.IsRenewalOf(File.ReadAllText(file), File.ReadAllText(renewed)));
     }
 
     private void WriteEntry(string name, byte[] content)

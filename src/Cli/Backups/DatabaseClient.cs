@@ -68,8 +68,10 @@ internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<str
             WHERE c.relname = 'execution_events'
             """);
         if (roles.Length == 0) throw new CliFailureException($"the database {Name} has no Cavra tables. Check the Database setting.");
+        // Only a superuser could restore other extensions or publications, and a restored server must not contact the original's silos.
+        var dump = BackupTools.AsUser(SystemUser, await FindProgramAsync("pg_dump"), "--no-password", "--format=custom", "--extension=plpgsql",
+            "--exclude-table-data=orleans.orleansmembershiptable");
         // The shell opens the file, to which the system user may have no access.
-        var dump = BackupTools.AsUser(SystemUser, await FindProgramAsync("pg_dump"), "--no-password", "--format=custom");
         await Tools.RunAsync(["sh", "-c", "exec \"$@\" >\"$0\"", file, .. dump], "", Variables);
         return roles.Split('\n');
     }

@@ -7,6 +7,8 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
 {
     internal bool HasData => hasData;
 
+    internal string Description => $"the database {owner.Name} on {owner.Variables["PGHOST"]}";
+
     /// <summary>Inspects the database without changing it.</summary>
     /// <param name="canUseSuperuser">Whether the local <c>postgres</c> account may create a missing login or database.</param>
     internal static async Task<DatabaseRestorer> InspectAsync(DatabaseClient owner, bool canUseSuperuser)

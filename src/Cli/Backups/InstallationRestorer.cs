@@ -48,7 +48,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         var database = connectionString is null
             ? null
             : await DatabaseRestorer.InspectAsync(DatabaseClient.FromConnectionString(_tools, connectionString), locations.IsPackaged);
-        var existing = database is { HasData: true } ? "the database"
+        var existing = database is { HasData: true } ? database.Description
             : Directory.Exists(locations.Data.KeysDirectory) || locations.FindEmbeddedHome() is not null ? locations.Data.Root : null;
         return existing is null || shouldReplace
             ? database

@@ -15,7 +15,10 @@ internal sealed class StagedDirectory : IDisposable
         _target = target;
         _previous = Path.Combine(target, BackupLocations.PreviousPrefix + stamp);
         Root = Path.Combine(target, BackupLocations.StagingPrefix + stamp);
-        if (Path.Exists(Root) || Path.Exists(_previous)) throw new CliFailureException($"another restore has just used {target}. Try again.");
+        if (Path.Exists(_previous)) throw new CliFailureException($"another restore has just used {target}. Try again.");
+        Directory.CreateDirectory(target);
+        // A restore that was killed leaves copies of the keys and of the dump, which may have filled the disk.
+        foreach (var leftover in Directory.GetDirectories(target, BackupLocations.StagingPrefix + "*")) Directory.Delete(leftover, recursive: true);
         Directory.CreateDirectory(Root);
         // PostgreSQL's user must be able to reach an embedded database.
         File.SetUnixFileMode(Root, OwnerOnly | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);

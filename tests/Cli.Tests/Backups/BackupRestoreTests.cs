@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Testing.Postgres;
@@ -18,6 +19,7 @@ public sealed class BackupRestoreTests
         File.GetUnixFileMode(Path.Combine(cli.Folder, "backup")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         (await cli.RunAsync("restore", "backup", "--settings", "etc")).ShouldBe(1);
         cli.Error.ShouldContain("--replace");
+        cli.Error.ShouldContain(source.Name);
         Directory.Delete(Path.Combine(cli.Folder, "data"), recursive: true);
         WriteSettings(cli, target);
 
@@ -27,6 +29,48 @@ public sealed class BackupRestoreTests
         (await target.ReadFirstColumnAsync(query)).ShouldBe(await source.ReadFirstColumnAsync(query));
         (await File.ReadAllTextAsync(Path.Combine(cli.Folder, "data/keys/installation.key"))).ShouldBe("key");
         (await File.ReadAllTextAsync(Path.Combine(cli.Folder, "etc/settings.json"))).ShouldContain(target.Name);
+    }
+
+    [Fact]
+    public async Task Restore_OnAnotherMachine_OmitsExtensionsAndSilosAndLeftovers()
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        await using var target = await TestDatabase.CreateAsync(migrated: false);
+        await source.ExecuteAsync("""
+            CREATE EXTENSION pg_stat_statements;
+            INSERT INTO orleans.orleansmembershipversiontable (deploymentid) VALUES ('cavra');
+            INSERT INTO orleans.orleansmembershiptable (deploymentid, address, port, generation, siloname, hostname, status, starttime, iamalivetime)
+            VALUES ('cavra', '127.0.0.1', 11111, 1, 'silo', 'original', 3, now(), now());
+            """);
+        using var cli = await CreateBackupAsync(source);
+        Directory.Move(Path.Combine(cli.Folder, "data/keys"), Path.Combine(cli.Folder, "data/.restore-20260101000000"));
+        WriteSettings(cli, target);
+
+        (await cli.RunAsync("restore", "backup", "--settings", "etc")).ShouldBe(0, cli.Error);
+
+        (await target.ReadFirstColumnAsync("SELECT extname::text FROM pg_extension")).ShouldBe(["plpgsql"]);
+        (await target.ReadFirstColumnAsync("SELECT hostname FROM orleans.orleansmembershiptable")).ShouldBeEmpty();
+        Directory.GetDirectories(Path.Combine(cli.Folder, "data"), ".restore-*").ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Backup_RenewedWorkerCertificate_ReplacesTheOriginal()
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        using var cli = await CreateBackupAsync(source);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=local-1", key, HashAlgorithmName.SHA256);
+        using var original = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(1));
+        using var renewed = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(2));
+        Directory.CreateDirectory(Path.Combine(cli.Folder, "etc/workers/local-1/data"));
+        cli.WriteFile("etc/workers/local-1/worker.crt", original.ExportCertificatePem());
+        cli.WriteFile("etc/workers/local-1/data/renewed.crt", renewed.ExportCertificatePem());
+
+        (await cli.RunAsync("backup", "second", "--settings", "etc")).ShouldBe(0, cli.Error);
+
+        await using var archive = await ZipFile.OpenReadAsync(Path.Combine(cli.Folder, "second"));
+        using var reader = new StreamReader(await archive.GetEntry("settings/workers/local-1/worker.crt")!.OpenAsync());
+        (await reader.ReadToEndAsync()).ShouldBe(renewed.ExportCertificatePem());
     }
 
     [Theory]

@@ -116,7 +116,8 @@ public sealed class CertificateFileMonitor : IDisposable
         return texts;
     }
 
-    private static bool IsRenewalOf(string originalPem, string renewedPem)
+    /// <summary>Returns whether a certificate is a later one for the same subject, issuer and key.</summary>
+    public static bool IsRenewalOf(string originalPem, string renewedPem)
     {
         try
         {
