@@ -12,7 +12,7 @@ internal static class LinuxOnlyCommands
 {
     private static readonly string[] Paths =
     [
-        "up", "down", "reset", "cluster", "demo", "verify", "gameday", "dev", "setup", "backup", "restore", "upgrade",
+        "up", "down", "reset", "cluster", "demo", "verify", "gameday", "dev", "setup", "backup", "restore",
         "worker enroll", "worker join",
     ];
 

@@ -19,7 +19,7 @@ internal static class LocalPlaybookScanner
             .OfType<string>();
     }
 
-    private static Dictionary<string, string> ReadYamlFiles(string folder) => !Directory.Exists(folder) ? [] : new DirectoryInfo(folder)
+    internal static Dictionary<string, string> ReadYamlFiles(string folder) => !Directory.Exists(folder) ? [] : new DirectoryInfo(folder)
         .EnumerateFiles("*.y*ml", Search).Where(file => file.Length is > 0 and <= MaxFileBytes).Take(MaxFiles).ToDictionary(
             file => Path.GetRelativePath(folder, file.FullName).Replace('\\', '/'), file => File.ReadAllText(file.FullName), StringComparer.Ordinal);
 }

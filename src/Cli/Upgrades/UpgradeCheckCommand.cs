@@ -2,14 +2,21 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.StepConnectors.Ansible;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
-/// <summary>Implements <c>cavra upgrade check</c>. It uses only routes that the previous release has, so it works before an upgrade.</summary>
-internal sealed class UpgradeCheckCommand(ApiCommandContext call)
+/// <summary>
+/// Implements <c>cavra upgrade check</c>. The server's previews and stored runs show what its release decides, and the CLI's own planner
+/// shows what this release decides.
+/// </summary>
+internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext call)
 {
+    private const int MaxItems = 2000;
+    private const int MaxFindingsPerItem = 20;
+
+    private readonly UpgradeApiReader _api = new(call);
     private readonly JsonArray _findings = [];
 
     internal static Command Create(CliContext context)
@@ -18,29 +25,18 @@ internal sealed class UpgradeCheckCommand(ApiCommandContext call)
         return new Command("upgrade", "Prepare for an upgrade")
         {
             ManagedCliLauncher.IsManagedProcess
-                ? check.WithApiHandler(context, "admin", call => new UpgradeCheckCommand(call).CheckAsync())
+                ? check.WithApiHandler(context, "admin", call => new UpgradeCheckCommand(context, call).CheckAsync())
                 : check.WithApiOptions(context).DelegateToManagedCli(),
         };
     }
 
     private async Task<int> CheckAsync()
     {
-        foreach (var summary in await ListAsync("runbooks?limit=200"))
-            CheckRunbook(await GetAsync($"runbooks/{Uri.EscapeDataString(summary.GetText("runbook_id"))}"));
-        foreach (var state in new[] { "waiting_for_approval", "paused", "queued" })
+        var active = await _api.GetAsync("policy");
+        if (LoadPolicy(active) is { } policy)
         {
-            foreach (var run in await ListAsync($"executions?limit=200&steps=false&state={state}"))
-                Add("run", run.GetText("session_id"), "checked_again", $"{run.GetText("runbook_id")} is {state.Replace('_', ' ')}. Its steps are "
-                    + "checked against the current policy, and a preview that the new release words differently needs a new approval.");
-        }
-
-        var revision = (await GetAsync("policy")).GetText("revision");
-        foreach (var proposal in (await ListAsync("policy/proposals?limit=200")).Where(proposal => proposal.GetText("state") == "open"))
-        {
-            var isStale = proposal.GetText("replaces") != revision;
-            Add("policy_proposal", proposal.GetText("proposal_id"), isStale ? "stale" : "open", isStale
-                ? "The active policy has changed since this proposal was made. Propose the change again."
-                : "Accept or decline it before an upgrade, which may change the default policy.");
+            await CheckRunbooksAndRunsAsync(policy);
+            await CheckProposalsAsync(active.GetText("revision"), policy.Revision);
         }
 
         var report = new JsonObject { ["findings"] = _findings }.ToJsonElement();
@@ -49,24 +45,68 @@ internal sealed class UpgradeCheckCommand(ApiCommandContext call)
             new JsonTableColumn("DETAIL", "detail") { IsWrapped = true }));
     }
 
-    private void CheckRunbook(JsonElement stored)
+    /// <summary>Returns the policy that is active after the upgrade, or null if this release cannot read it.</summary>
+    private PolicyData? LoadPolicy(JsonElement active)
     {
-        var id = stored.GetText("runbook_id");
-        var loaded = RunbookLoader.LoadStored(stored.GetByPath("runbook").GetRawText());
-        foreach (var problem in loaded.Problems) Add("runbook", id, "invalid", $"{problem.Path}: {problem.Message}");
-        foreach (var warning in stored.GetItems("warnings")) Add("runbook", id, "run_once", ApiJsonExtensions.ToDisplayString(warning));
-        // An older server neither scans playbooks nor lets a client download them.
-        if (stored.GetByPath("warnings").ValueKind == JsonValueKind.Array || loaded.Runbook is not { } runbook) return;
-        foreach (var step in runbook.EnumerateAllSteps().Select(s => s.Step).Where(RunOnceScanner.MayRunInWaves))
-            Add("runbook", id, "playbook_in_waves", $"step '{step.Name}' runs in waves. If its playbook has run_once tasks, or its hosts share facts "
-                + "or results, set 'rollout: {at_once: 100%}'.");
+        if (active.GetText("kept") == "shipped") return PolicyData.Default;
+        var policy = PolicyData.LoadAllowingWarnings(active.GetText("data"), out var problems, "the policy");
+        foreach (var problem in problems.Take(MaxFindingsPerItem))
+            Add("policy", "active", new("invalid", $"Line {problem.Line}: {problem.Message} Correct the policy, and run this command again."));
+        return policy;
     }
 
-    private void Add(string kind, string subject, string code, string detail) =>
-        _findings.Add((JsonNode)new JsonObject { ["kind"] = kind, ["subject"] = subject, ["code"] = code, ["detail"] = detail });
+    private async Task CheckRunbooksAndRunsAsync(PolicyData policy)
+    {
+        var cluster = await _api.GetAsync("cluster");
+        var serverFormat = cluster.GetInt64OrNull("newest") ?? 0;
+        var isUpgraded = serverFormat >= FormatLevel.Newest;
+        var planner = await UpgradePlanner.LoadAsync(_api, policy, serverFormat, context.Time.GetUtcNow());
+        if (planner.SkipsRequirements && !isUpgraded)
+            Add("policy", "active", UpgradeFinding.CreateUnchecked("its requirements read change records, so only stricter rules are reported."));
+        var playbooks = new PlaybookChecker(context.CurrentDirectory);
+        var schedules = (await _api.ListAsync("schedules", MaxItems)).ToLookup(s => s.GetText("runbook_id"), StringComparer.Ordinal);
+        var runbooks = (await _api.ListAsync("runbooks", MaxItems)).Where(r => r.GetByPath("retired").ValueKind != JsonValueKind.Object);
+        await CheckEachAsync("runbook", [.. runbooks.Select(runbook => runbook.GetText("runbook_id"))],
+            new RunbookUpgradeChecker(_api, planner, playbooks, schedules, isUpgraded).CheckAsync);
+        var runs = new List<JsonElement>();
+        foreach (var state in new[] { "queued", "assigning_worker", "waiting_for_approval", "paused" })
+            runs.AddRange(await _api.ListAsync("executions", MaxItems, $"&steps=false&state={state}"));
+        await CheckEachAsync("run", [.. runs.Select(run => run.GetText("session_id")).Distinct(StringComparer.Ordinal)],
+            new RunUpgradeChecker(_api, planner, playbooks, cluster.GetInt64OrNull("format") ?? 0).CheckAsync);
+    }
 
-    private Task<JsonElement> GetAsync(string path) => call.Api.GetAsync("/api/v1/" + path, call.CancellationToken);
+    private async Task CheckEachAsync(string kind, List<string> ids, Func<string, Task<List<UpgradeFinding>>> check)
+    {
+        foreach (var id in ids.Take(MaxItems))
+        {
+            try
+            {
+                var findings = await check(id);
+                foreach (var finding in findings.Take(MaxFindingsPerItem)) Add(kind, id, finding);
+                if (findings.Count > MaxFindingsPerItem)
+                    Add(kind, id, new("more", $"{findings.Count - MaxFindingsPerItem} more findings are not listed."));
+            }
+            catch (CliFailureException error) when (error.Problem.GetInt64OrNull("status") is 404 or 409 or 422)
+            {
+                Add(kind, id, UpgradeFinding.CreateUnchecked(error.Problem.GetText("detail")));
+            }
+        }
 
-    private async Task<IEnumerable<JsonElement>> ListAsync(string path) =>
-        (await PagedListReader.ReadAllPagesAsync(call, "/api/v1/" + path)).GetItems("items");
+        if (ids.Count > MaxItems) Add(kind, "*", UpgradeFinding.CreateUnchecked($"everything after the first {MaxItems}."));
+    }
+
+    private async Task CheckProposalsAsync(string activeRevision, string nextRevision)
+    {
+        foreach (var proposal in await _api.ListAsync("policy/proposals", MaxItems))
+        {
+            var replaces = proposal.GetText("replaces");
+            if (proposal.GetText("state") != "open" || replaces == nextRevision) continue;
+            Add("policy_proposal", proposal.GetText("proposal_id"), replaces == activeRevision
+                ? new("open", "The upgrade changes the default policy that this proposal replaces. Accept or decline it first.")
+                : new("stale", "The active policy has changed since this proposal was made. Propose the change again."));
+        }
+    }
+
+    private void Add(string kind, string subject, UpgradeFinding finding) =>
+        _findings.Add((JsonNode)new JsonObject { ["kind"] = kind, ["subject"] = subject, ["code"] = finding.Code, ["detail"] = finding.Detail });
 }

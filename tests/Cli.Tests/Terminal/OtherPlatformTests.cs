@@ -13,6 +13,7 @@ public sealed class OtherPlatformTests
     [InlineData("worker enroll a --out b", true)]
     [InlineData("up --help", false)]
     [InlineData("worker list", false)]
+    [InlineData("upgrade check", false)]
     [InlineData("context list", false)]
     public async Task Command_OnMacOS_IsRefusedOnlyIfItNeedsLinux(string line, bool isRefused)
     {

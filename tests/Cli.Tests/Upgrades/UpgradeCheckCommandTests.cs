@@ -1,0 +1,185 @@
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Cli.Tests.Upgrades;
+
+public sealed class UpgradeCheckCommandTests
+{
+    private const string Preview = "/api/v1/executions/preview";
+    private const string Empty = """{"items":[]}""";
+    private const string Shipped = """{"kept":"shipped","revision":"old"}""";
+    private const string Restart = "command: [systemctl, restart, nginx], rollback: {command: ['true']}";
+    private const string HiddenDelete = "command: 'd=/etc; rm -rf \"$d\"', shell: true, rollback: {command: ['true']}";
+    private const string Playbook = "connector: ansible, folder: play, hosts: role=web, command: [site.yml], rollback: {command: [site.yml]}";
+    private const string Tasks = "- hosts: all\n  tasks:\n    - command: /bin/true\n";
+
+    [Theory]
+    [InlineData(Restart, "1 of approver", null, "")]
+    [InlineData(Restart, "1 of approver", "quorum_unsatisfiable", "")]
+    [InlineData(Restart, "2 of approver", null, "approval_changed")]
+    [InlineData(Restart, null, "policy_denied", "newly_allowed")]
+    [InlineData(HiddenDelete, "2 of approver", null, "newly_denied")]
+    [InlineData(HiddenDelete, null, "policy_denied", "")]
+    public async Task Check_Runbook_IsListedOnlyIfItsDecisionDiffers(string step, string? oldQuorum, string? oldProblem, string expected)
+    {
+        await using var api = await StartAsync(Store(step), FormatPreview(oldQuorum, oldProblem));
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+
+        api.Requests.ShouldAllBe(request => request.Method == "GET" || request.Path == Preview);
+    }
+
+    [Fact]
+    public async Task Check_OwnPolicy_IsUsedInsteadOfTheDefault()
+    {
+        var text = PolicyData.Default.Text.Replace(
+            "\nrules:\n", "\nrules:\n  - {id: own.rule, effect: deny, reason: Never., programs: [systemctl]}\n", StringComparison.Ordinal);
+        await using var api = await StartAsync(
+            Store(Restart), FormatPreview(null, "policy_denied"), policy: $$"""{"kept":"accepted","data":"{{JsonEncodedText.Encode(text)}}"}""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe("");
+    }
+
+    [Fact]
+    public async Task Check_UnreadablePolicy_IsReported()
+    {
+        await using var api = await StartAsync(Store(Restart), FormatPreview(null), policy: """{"kept":"file","data":"["}""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe("invalid");
+    }
+
+    [Fact]
+    public async Task Check_RequiredInput_IsPreviewedWithValueThatFits()
+    {
+        var stored = Store("command: [ls, '{{inputs.path}}']", "inputs: [{name: path, required: true, pattern: '/[a-z/]+'}]");
+        await using var api = await StartAsync(stored, FormatPreview("1 of approver"));
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe("");
+
+        JsonElement.Parse(api.Requests.First(request => request.Path == Preview).Body).GetText("inputs.path").ShouldBe("/srv/example");
+    }
+
+    [Theory]
+    [InlineData(Restart, "awaiting_approval", "1 of approver", "")]
+    [InlineData(Restart, "awaiting_approval", "2 of approver", "")]
+    [InlineData(Restart, "pending", "automatic", "approval_changed")]
+    [InlineData(HiddenDelete, "awaiting_approval", "2 of approver", "newly_denied")]
+    [InlineData(HiddenDelete, "succeeded", "2 of approver", "")]
+    public async Task Check_WaitingRun_IsListedOnlyIfRemainingStepIsStricter(string step, string state, string approval, string expected)
+    {
+        await using var api = await StartAsync(Store(step), preview: null);
+        AddWaitingRun(api, FormatRun(FormatStep(1, "Work", state, approval)));
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData("delete configmaps/a in namespace shop", "preview_repeated")]
+    [InlineData("patch configmaps/a in namespace shop", "")]
+    public async Task Check_RunWithKubernetesPreview_IsListedOnlyIfItsWordingChanges(string shown, string expected)
+    {
+        var stored = Store("command: [kubectl, apply, -f, a.yaml], cluster: main, namespace: shop, preview: auto, rollback: auto");
+        await using var api = await StartAsync(stored, preview: null);
+        var steps = FormatStep(1, PlannedPreview.StepNamePrefix + "Work", "succeeded", "1 of approver")
+            + "," + FormatStep(2, "Work", "awaiting_approval", "1 of approver");
+        AddWaitingRun(api, FormatRun(steps, shown));
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
+    [Fact]
+    public async Task Check_AfterUpgrade_ComparesWithLastCompletedRun()
+    {
+        await using var api = await StartAsync(Store(HiddenDelete), FormatPreview(null, "policy_denied"), format: 8);
+        api.AddResponse("GET /api/v1/executions?limit=1&state=completed&runbook_id=rb-a",
+            $$"""{"items":[{{FormatRun(FormatStep(1, "Work", "succeeded", "2 of approver"))}}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe("newly_denied");
+
+        cli.Out.ShouldContain("Unlike in run 7");
+    }
+
+    [Theory]
+    [InlineData("", "", false, "")]
+    [InlineData("", "      run_once: true\n", false, "run_once")]
+    [InlineData("", "    - debug: {var: \"hostvars['web-1'].a\"}\n", false, "shared_data")]
+    [InlineData("", "    - debug: {var: \"hostvars[inventory_hostname].a\"}\n", false, "")]
+    [InlineData("", "      run_once: true\n", true, "playbook_in_waves")]
+    [InlineData(", rollout: {at_once: 100%}", "      run_once: true\n", false, "")]
+    [InlineData(", rollout: {at_once: 100%}", "", true, "")]
+    public async Task Check_Playbook_IsReadOnlyFromIdenticalCopy(string rollout, string lines, bool isCopyEdited, string expected)
+    {
+        using var source = new CliTestHarness();
+        var folder = Path.GetDirectoryName(source.WriteFile("play/site.yml", Tasks + lines))!;
+        using var archive = FolderArchive.Create(folder, source.Folder, InputFile.MaxBytes, InputFile.MaxBytes);
+        var stored = Store(Playbook + rollout, folder: new("play", archive.Size, archive.Sha256));
+        await using var api = await StartAsync(stored, FormatPreview("1 of approver"));
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("ops/play/site.yml", isCopyEdited ? Tasks + "# edited\n" : Tasks + lines);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
+    private static async Task<string> CheckAsync(CliTestHarness cli)
+    {
+        (await cli.RunAsync("upgrade", "check", "-o", "json")).ShouldBe(0, cli.Error);
+        return string.Join(' ', JsonElement.Parse(cli.Out).GetItems("findings").Select(finding => finding.GetText("code")));
+    }
+
+    private static string Store(string step, string inputs = "", StepFolder? folder = null)
+    {
+        var loaded = RunbookLoader.Load($"runbook_id: rb-a\ntitle: A\nenvironments: [prod]\n{inputs}\nsteps: [{{name: Work, {step}}}]");
+        loaded.Problems.ShouldBeEmpty();
+        var runbook = folder is null
+            ? loaded.Runbook!
+            : StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder>(StringComparer.Ordinal) { [folder.Path] = folder });
+        return $$"""{"runbook_id":"rb-a","digest":"d","runbook":{{CanonicalRunbookSerializer.ToJson(runbook)}} }""";
+    }
+
+    private static string FormatPreview(string? quorum, string? problem = null) => $$"""
+        {"environment_profile":"prod-standard","problems":[{{(problem is null ? "" : $$"""{"code":"{{problem}}"}""")}}],
+         "steps":[{"step_number":1,"name":"Work","command":["ansible-playbook","site.yml"],"gate":{"quorum":"{{quorum}}"} }]}
+        """;
+
+    private static string FormatStep(int number, string name, string state, string approval) =>
+        $$"""{"step_number":{{number}},"name":"{{name}}","state":"{{state}}","approval_policy":"{{approval}}"}""";
+
+    private static string FormatRun(string steps, string output = "") => $$"""
+        {"session_id":7,"runbook_id":"rb-a","runbook_version":1,"runbook_digest":"d","environment_profile":"prod-standard",
+         "validation_mode":"per_step","steps":[{{steps}}],"outputs":{"1":{"stdout_tail":"{{output}}"} } }
+        """;
+
+    private static string FormatHost(string name) => $$"""
+        {"name":"{{name}}","address":"192.0.2.1","user":"ops","certificate":true,"environment":"prod","host_keys":["ssh-ed25519 AAAA"],
+         "labels":{"role":"web"} }
+        """;
+
+    private static void AddWaitingRun(StandInApi api, string run) => api.AddResponse("GET /api/v1/executions/7", run)
+        .AddResponse("GET /api/v1/executions?limit=200&steps=false&state=waiting_for_approval", """{"items":[{"session_id":7}]}""");
+
+    /// <param name="preview">The server's preview of the runbook, or null to leave the runbook out of the list.</param>
+    private static async Task<StandInApi> StartAsync(string stored, string? preview, int format = 7, string policy = Shipped) =>
+        (await StandInApi.StartAsync())
+            .AddResponse("GET /api/v1/policy", policy)
+            .AddResponse("GET /api/v1/cluster", $$"""{"format":{{format}},"newest":{{format}} }""")
+            .AddResponse("GET /api/v1/me", """{"subject":"admin","roles":["admin"],"source":"person"}""")
+            .AddResponse("GET /api/v1/hosts", $$"""{"items":[{{FormatHost("web-1")}},{{FormatHost("web-2")}}]}""")
+            .AddResponse("GET /api/v1/kube-clusters", """{"items":[{"name":"main","environment":"prod","server":"https://192.0.2.1"}]}""")
+            .AddResponse("GET /api/v1/schedules", Empty)
+            .AddResponse("GET /api/v1/executions", Empty)
+            .AddResponse("GET /api/v1/policy/proposals", Empty)
+            .AddResponse("GET /api/v1/runbooks", preview is null ? Empty : """{"items":[{"runbook_id":"rb-a"}]}""")
+            .AddResponse("GET /api/v1/runbooks/rb-a", stored)
+            .AddResponse("POST " + Preview, preview ?? "");
+}
