@@ -3,7 +3,7 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Packages;
 
-/// <summary>Installs, upgrades and restores a server under a real systemd, with a real OpenID provider. The scripts are in <c>lifecycle</c>.</summary>
+/// <summary>Installs, upgrades and restores a server with a real systemd and OpenID provider, using the scripts in <c>lifecycle</c>.</summary>
 [Collection(BuiltPackagesFixture.Name)]
 public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
 {

@@ -52,6 +52,7 @@ public sealed class WorkerProcessIdentityTests(ApiFixture fixture) : IAsyncDispo
     ])
     {
         WorkingDirectory = _folder,
+        UseShellExecute = false,
         RedirectStandardError = true,
         Environment = { ["CAVRA_WORKER__IDENTITY"] = identity, ["CAVRA_LOG_STDOUT"] = "off" },
     });

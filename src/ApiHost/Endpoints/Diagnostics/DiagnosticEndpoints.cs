@@ -4,7 +4,6 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Workers;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;

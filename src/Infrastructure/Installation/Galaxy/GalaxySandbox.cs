@@ -164,7 +164,8 @@ internal static class GalaxySandbox
                 started.SetResult(process);
                 watched.WaitForExit();
             }
-            catch (Exception error) when (error is System.ComponentModel.Win32Exception or ArgumentException or IOException or UnauthorizedAccessException)
+            catch (Exception error)
+                when (error is System.ComponentModel.Win32Exception or ArgumentException or IOException or UnauthorizedAccessException)
             {
                 started.SetException(new IOException($"Cannot start {startInfo.FileName}: {error.Message}", error));
             }
