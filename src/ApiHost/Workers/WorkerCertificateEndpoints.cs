@@ -107,7 +107,8 @@ internal sealed class WorkerCertificateEndpoints(
         if (isRunning && !isSameKey && !(replace && worker is not null && worker.IsAvailableToTenant(tenant) && !worker.IsShared()))
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.WorkerMismatch,
-                $"A worker named {grant.WorkerId} is already running. Stop it, or create a token for another name.");
+                $"A worker named {grant.WorkerId} is already running. Create a token for another name. "
+                    + "To replace that worker, stop it and join with a token that has not been used.");
             return;
         }
 

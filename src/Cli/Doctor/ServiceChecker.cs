@@ -28,6 +28,8 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
             "show", "--property=Id,ActiveState,SubState,UnitFileState,MainPID", "--", HostUnit, WorkerUnitPrefix + "*",
             .. ListEntries("etc/cavra/workers", "*").Where(folder => !IsUnfinishedJoin(folder))
                 .Select(folder => $"{WorkerUnitPrefix}{Path.GetFileName(folder)}.service"),
+            // Only root can list those folders, but anyone can see which workers are enabled.
+            .. ListEntries("etc/systemd/system/multi-user.target.wants", WorkerUnitPrefix + "*.service").Select(link => Path.GetFileName(link)),
         ]);
         return await CheckUnitsAsync((await MachineChecker.RunProgramAsync(startInfo, cancellationToken)).Output, cancellationToken);
     }
