@@ -18,7 +18,7 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
 
         output.Split('\n').Count(line => line.StartsWith("$ ", StringComparison.Ordinal)).ShouldBeInRange(1, MaxCommands, output);
         output.ShouldContain("changed by user 4242");
-        output.ShouldContain("run 1: completed in prod-standard");
+        output.ShouldContain("the run: completed in prod-standard");
         output.ShouldContain("runs after the restore: 1\n");
         output.ShouldContain("server done");
         output.ShouldContain("worker done");
