@@ -27,6 +27,7 @@ internal sealed class DiagnosticEndpoints(
 
     private async Task RunChecksAsync(HttpContext context)
     {
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         var all = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
         var workers = all.Where(w => w is { InProcess: false, Registered: true } && w.IsAvailableToTenant(actor.Tenant) && scope.CanRead(actor, w))
