@@ -1,10 +1,10 @@
-using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Operations;
 
-namespace Cavra.Actors.ApiHost.Http.Identity;
+namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
 /// Grants roles to the users in <c>CAVRA_ADMINS</c>. Each name is bound to the issuer and subject that first signs in with it, because

@@ -6,6 +6,7 @@ using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Workers;
 
@@ -129,7 +130,7 @@ internal sealed class WorkerTokenCommand(CliContext context)
             ["token"] = token.Text,
             ["worker_id"] = token.Grant.WorkerId,
             ["worker_url"] = token.WorkerUrl.GetLeftPart(UriPartial.Authority),
-            ["expires_at"] = token.Credential.ExpiresAt.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture),
+            ["expires_at"] = WireTimeFormatter.FormatTimestamp(token.Credential.ExpiresAt),
         }.ToJsonString());
         var exitCode = printer.PrintResponse(result.RootElement, token.Text);
         printer.PrintStatus($"The token enrolls {token.Grant.WorkerId} ({token.Grant.Describe()}) at {token.WorkerUrl.Authority}, once, within an hour.");

@@ -44,7 +44,7 @@ public sealed class DataDirectoryFilesTests : DataDirectoryTestBase
         json.RootElement.EnumerateObject()
             .Select(p => p.Name)
             .ShouldBe(
-                ["api", "agent", "agent_hosts", "console", "agent_ca", "jwks", "data_dir", "database", "logs", "pids", "tokens"],
+                ["api", "agent", "agent_hosts", "tenant", "console", "agent_ca", "jwks", "data_dir", "database", "logs", "pids", "tokens"],
                 ignoreOrder: true
             );
         File.GetUnixFileMode(Data.DevFilePath).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);

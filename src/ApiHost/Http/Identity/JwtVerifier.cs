@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Hosting;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
