@@ -29,6 +29,8 @@ public sealed class LostReminderTests
         await poller.UntilAsync(async () => (await viewer.GetAsync(SchedulePath))["last_run"].ValueKind != JsonValueKind.Null);
 
         (await viewer.GetAsync(SchedulePath))["last_run"].GetProperty("outcome").GetString().ShouldBe("started");
-        (await database.ReadFirstColumnAsync("SELECT grainid FROM orleans.orleansreminderstable")).ShouldContain("schedule/demo/nightly");
+        // The run is visible before the reminder is registered again.
+        await poller.UntilAsync(async () =>
+            (await database.ReadFirstColumnAsync("SELECT grainid FROM orleans.orleansreminderstable")).Contains("schedule/demo/nightly"));
     }
 }
