@@ -25,7 +25,7 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
     }
 
     [ProgramsFact("debootstrap", "python3", "npm", "git")]
-    public async Task LatestRelease_UpgradedUnattendedThenRestored_FinishesWaitingRunBothTimes()
+    public async Task LatestRelease_UpgradedUnattendedThenRestored_RunsWaitingStepOnce()
     {
         var history = await new IsolatedShell(packages.Folder).RunCommandAsync($"git -C '{Scripts}' cat-file -e {LatestRelease}");
         Assert.SkipUnless(history.Code == 0, "needs the Git history of the latest release");
