@@ -35,7 +35,7 @@ internal static class RestoreCommand
         var tools = BackupTools.Uninterruptible;
         var units = manifest.Units.Length > 0 ? manifest.Units : ["cavra-host.service"];
         var command = "systemctl enable --now " + string.Join(' ', units);
-        // A newer server would migrate the database at once, which would undo a downgrade.
+        // A newer server would migrate the database immediately, which would undo a downgrade.
         if (await locations.FindPackageVersionAsync(tools) != manifest.PackageVersion)
             printer.PrintLine($"The backup is from version {manifest.PackageVersion}. Install that version or keep a newer one, then run: {command}");
         else if (!shouldStart || !Directory.Exists("/run/systemd/system")) printer.PrintLine($"To start Cavra, run: {command}");

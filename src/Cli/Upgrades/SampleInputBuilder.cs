@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
-/// <summary>Chooses the inputs with which both releases plan a runbook: those of its last run, its defaults, or a value that fits.</summary>
+/// <summary>Chooses the inputs with which both releases plan a runbook: those of its last run, its defaults, or a valid sample.</summary>
 internal static class SampleInputBuilder
 {
     private static readonly string[] Samples = ["example", "1", "false", "/srv/example", "example.com", "192.0.2.1", "1.0.0", "https://example.com/"];

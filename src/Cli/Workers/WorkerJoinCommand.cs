@@ -26,7 +26,7 @@ internal static class WorkerJoinCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var target = parsed.GetValue(folder) is { } path ? Path.GetFullPath(path, context.CurrentDirectory) : null;
-            // Check before the prompt, so that nobody pastes a token in vain.
+            // Check before the prompt, so that problems are reported before the user pastes a token.
             if (target is null) WorkerMachineValidator.CheckPrerequisites();
             var token = WorkerJoinToken.Parse(await ReadTokenAsync(context, parsed.GetValue(file), cancellationToken))
                 ?? throw CliFailureException.WithCode(

@@ -42,7 +42,7 @@ internal static class WorkerMachineValidator
     /// <summary>Fails if the report shows that the service could not run steps. Without a report, the service itself will tell.</summary>
     internal static void CheckReport(WorkerReport? report)
     {
-        // The service gets its control groups from systemd, so those of this shell say nothing about it.
+        // The service gets its control groups from systemd, so checking those of this shell would not help.
         var failed = (report?.Checks ?? []).Where(check => check is { Status: DiagnosticStatus.Failed, Name: not "cgroups" }).ToList();
         if (failed.Count > 0)
             throw CliFailureException.WithCode(
