@@ -4,7 +4,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 

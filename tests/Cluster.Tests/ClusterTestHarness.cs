@@ -11,7 +11,7 @@ using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 

@@ -8,7 +8,7 @@ using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 

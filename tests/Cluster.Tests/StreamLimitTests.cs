@@ -1,4 +1,5 @@
 using Cavra.Actors.Changes;
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;

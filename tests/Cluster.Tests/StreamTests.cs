@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Streams;
 using Cavra.Actors.Streams;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Cluster;
 

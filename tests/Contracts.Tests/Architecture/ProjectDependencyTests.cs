@@ -41,6 +41,27 @@ public class ProjectDependencyTests
         ["Cli"] = [.. Core, "Credentials", "Evidence", "Installation"],
     };
 
+    /// <summary>Projects that have nothing to test without a running cluster, and the project that starts one for them.</summary>
+    private static readonly Dictionary<string, string> TestedElsewhere = new(StringComparer.Ordinal)
+    {
+        // Connects a worker to the grains of the server that hosts it.
+        ["WorkerGateway"] = "ApiHost.Tests",
+
+        // Connects a worker to a silo's gateway.
+        [GrainClient] = "Cluster.Tests",
+    };
+
+    [Fact]
+    public void EveryProject_HasTestProjectInSolution()
+    {
+        var solution = File.ReadAllText(Path.Combine(SourceTree.Root, "Cavra.Actors.sln"));
+
+        ProjectFiles.Keys
+            .Select(project => TestedElsewhere.GetValueOrDefault(project, project + ".Tests"))
+            .Where(tests => !solution.Contains($@"tests\{tests}\{tests}.csproj", StringComparison.Ordinal))
+            .ShouldBeEmpty();
+    }
+
     [Fact]
     public void EveryProject_ReferencesOnlyAllowedProjects() =>
         ProjectFiles.Keys

@@ -1,10 +1,11 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Approvals;
+using Cavra.Actors.Domain.Tests.Approvals;
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
-using static Cavra.Actors.Grains.Approvals.ApprovalTestData;
+using static Cavra.Actors.Domain.Tests.Approvals.ApprovalTestData;
 
 namespace Cavra.Actors.Grains.Approvals;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Journal;
-using static Cavra.Actors.Grains.BreakGlass.BreakGlassTestData;
+using static Cavra.Actors.Domain.Tests.BreakGlass.BreakGlassTestData;
 
 namespace Cavra.Actors.Grains.BreakGlass;
 

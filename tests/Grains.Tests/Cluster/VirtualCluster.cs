@@ -2,6 +2,7 @@ using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Grains.Approvals;
 using Cavra.Actors.Grains.Dispatch;
@@ -16,7 +17,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Cluster;
 

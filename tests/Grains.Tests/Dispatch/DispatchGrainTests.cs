@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Tests.Workers;
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
+using static Cavra.Actors.Domain.Tests.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
@@ -139,7 +140,7 @@ public class DispatchGrainTests
         await using var host = await GrainTestHost.StartAsync();
         var channel = await host.ConnectWorkerAsync("w1", 1, 0, "shell");
         var other = await host.ConnectWorkerAsync("w2", 1, 0, "shell", "rare");
-        await host.GetWorker("w3").RegisterWorkerAsync(Workers.WorkerTestData.CreateRegistration() with { Tenants = [new("other")] });
+        await host.GetWorker("w3").RegisterWorkerAsync(WorkerTestData.CreateRegistration() with { Tenants = [new("other")] });
         await host.GetWorker("w2").DrainAsync(new Actor { Subject = "ada", Tenant = new("demo") }, "maintenance");
 
         var explanation = await host.GetDispatcher().ExplainWaitAsync(CreateDispatchRequest(1, 1, "rare"));

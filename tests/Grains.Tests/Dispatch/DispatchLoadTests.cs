@@ -1,7 +1,7 @@
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
+using static Cavra.Actors.Domain.Tests.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 

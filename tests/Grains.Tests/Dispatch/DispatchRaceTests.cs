@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Tests.Workers;
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
+using static Cavra.Actors.Domain.Tests.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
@@ -120,7 +121,7 @@ public class DispatchRaceTests
         {
             foreach (var id in new[] { "w1", "w2" })
             {
-                await host.GetWorker(id).RecordHeartbeatAsync(Workers.WorkerTestData.CreateHeartbeat());
+                await host.GetWorker(id).RecordHeartbeatAsync(WorkerTestData.CreateHeartbeat());
                 await host.GetWorker(id).RecordChannelPongAsync("c-" + id, 1);
             }
 

@@ -1,5 +1,5 @@
 using Cavra.Actors.Domain.Dispatch;
-using static Cavra.Actors.Grains.Dispatch.DispatchTestData;
+using static Cavra.Actors.Domain.Tests.Dispatch.DispatchTestData;
 
 namespace Cavra.Actors.Grains.Dispatch;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Grains.Workers;
+using Cavra.Actors.Domain.Tests.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Testing.Postgres;

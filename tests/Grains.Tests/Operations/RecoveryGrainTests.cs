@@ -1,6 +1,6 @@
 using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Operations;
-using static Cavra.Actors.Grains.Approvals.ApprovalTestData;
+using static Cavra.Actors.Domain.Tests.Approvals.ApprovalTestData;
 
 namespace Cavra.Actors.Grains.Operations;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -141,12 +142,12 @@ public class ScheduleGrainTests
             (last.Outcome, last.Code, last.Detail).ShouldBe((ScheduleOutcome.Refused, "policy_denied", "rm is on no list"));
         }
 
-        (await host.Store.LoadScheduleAsync(Sessions.SessionTestData.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(4);
+        (await host.Store.LoadScheduleAsync(SessionTestData.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(4);
         host.Store.Notifications.ShouldHaveSingleItem().PayloadJson.ShouldContain("\"refused_in_a_row\":3");
         host.Plans.Refusal = null;
         host.Time.Advance(TimeSpan.FromMinutes(59));
         await host.WaitForHistoryAsync(5);
-        (await host.Store.LoadScheduleAsync(Sessions.SessionTestData.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(0);
+        (await host.Store.LoadScheduleAsync(SessionTestData.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(0);
     }
 
     [Fact]

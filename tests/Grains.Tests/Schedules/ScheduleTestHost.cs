@@ -18,7 +18,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Schedules;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 

@@ -1,6 +1,6 @@
 using Cavra.Actors.Grains.Cluster;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.SpecTables;
 

@@ -2,7 +2,7 @@ using Cavra.Actors.Grains.Cluster;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.SpecTables;
 

@@ -3,7 +3,7 @@ using Cavra.Actors.Grains.Cluster;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.SpecTables;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.Grains.Cluster;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Grains.Sessions.HostStepTestData;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.HostStepTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Targets;
 

@@ -5,7 +5,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Workers.WorkerTestData;
+using static Cavra.Actors.Domain.Tests.Workers.WorkerTestData;
 
 namespace Cavra.Actors.Grains.Workers;
 

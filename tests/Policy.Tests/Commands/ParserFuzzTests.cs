@@ -1,6 +1,5 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;

@@ -158,7 +158,7 @@ public sealed class PlanCompilerTests
     [InlineData("on_failure: continue", OnFailure.Continue)]
     public void Compile_EarlierStepHasRollbackInDev_DefaultsToRollback(string onFailureField, OnFailure expected)
     {
-        var runbook = Runbooks.RunbookSamples.LoadValid($$$"""
+        var runbook = RunbookSamples.LoadValid($$$"""
             runbook_id: rb-test
             title: Test
             environments: [dev]

@@ -1,6 +1,5 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

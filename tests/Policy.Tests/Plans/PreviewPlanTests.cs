@@ -1,9 +1,9 @@
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Tests.Uses;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;
 

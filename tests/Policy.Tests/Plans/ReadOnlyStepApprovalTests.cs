@@ -1,7 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

@@ -4,7 +4,6 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -1,5 +1,4 @@
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Sessions.OnFailure;

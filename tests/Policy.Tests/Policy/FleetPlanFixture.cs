@@ -5,7 +5,6 @@ using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

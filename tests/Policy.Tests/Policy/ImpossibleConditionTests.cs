@@ -2,6 +2,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Tests.Uses;
 
 namespace Cavra.Actors.Policy;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Telemetry.Tests.Logging;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Tests.Channel;

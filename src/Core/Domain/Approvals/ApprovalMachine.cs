@@ -12,7 +12,7 @@ namespace Cavra.Actors.Domain.Approvals;
 internal readonly record struct ApprovalDecision(ImmutableArray<ApprovalEvent> Events, Refusal? Refusal = null);
 
 /// <summary>
-/// The pure state machine for approvals. Tests explore it to generate the table in tests/Grains.Tests/Snapshots/approval-states.md.
+/// The pure state machine for approvals. Tests explore it to generate the table in tests/Domain.Tests/Snapshots/approval-states.md.
 /// </summary>
 internal static class ApprovalMachine
 {

@@ -43,7 +43,7 @@ internal readonly record struct BreakGlassDecision(BreakGlassItem? UpdatedItem, 
 
 /// <summary>
 /// The pure state machine for break-glass. Its state is the tenant's open items by ID. Tests explore it to generate the table in
-/// tests/Grains.Tests/Snapshots/break-glass-states.md.
+/// tests/Domain.Tests/Snapshots/break-glass-states.md.
 /// </summary>
 internal static class BreakGlassMachine
 {

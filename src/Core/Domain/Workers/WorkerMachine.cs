@@ -5,7 +5,7 @@ namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>
 /// The pure state machine for workers, with no clock or I/O. Tests explore it to generate the table in
-/// tests/Grains.Tests/Snapshots/worker-states.md.
+/// tests/Domain.Tests/Snapshots/worker-states.md.
 /// </summary>
 internal static partial class WorkerMachine
 {

@@ -1,8 +1,9 @@
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 using static Cavra.Actors.Grains.Sessions.SessionTestHost;
 
 namespace Cavra.Actors.Grains.Sessions;

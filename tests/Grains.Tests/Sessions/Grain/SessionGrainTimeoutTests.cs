@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 using static Cavra.Actors.Grains.Sessions.SessionTestHost;
 
 namespace Cavra.Actors.Grains.Sessions;

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Grains.Targets;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.DependencyInjection;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;

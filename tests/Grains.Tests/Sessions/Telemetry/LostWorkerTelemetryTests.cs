@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.Logging;
-using static Cavra.Actors.Grains.Sessions.SessionTestData;
+using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 

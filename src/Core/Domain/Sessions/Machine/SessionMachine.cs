@@ -12,7 +12,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// The session state machine. It is pure: no clock, ID generation or I/O. <see cref="RouteInput"/> handles every combination of state and input,
-/// and a test enumerates them to generate tests/Grains.Tests/Snapshots/session-states.md.
+/// and a test enumerates them to generate tests/Domain.Tests/Snapshots/session-states.md.
 /// </summary>
 internal static partial class SessionMachine
 {

@@ -1,0 +1,42 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Documents;
+using Orleans.CodeGeneration;
+
+namespace Cavra.Actors.Grains.Abstractions.Tests;
+
+/// <summary>
+/// During a rolling upgrade, old silos must not receive calls to methods that they lack. Orleans routes calls by interface version, so an
+/// interface whose methods changed since the last release needs a new version.
+/// </summary>
+public sealed class GrainInterfaceVersionTests
+{
+    private const string BaselinePath = "tests/Stored/grain-interfaces.txt";
+
+    [Fact]
+    public void GrainInterface_MethodsChanged_HasNewVersion()
+    {
+        var current = typeof(IExecutionSession).Assembly.GetTypes()
+            .Where(t => t.IsInterface && typeof(IGrain).IsAssignableFrom(t))
+            .OrderBy(t => t.Name, StringComparer.Ordinal)
+            .ToDictionary(t => $"{t.Name} {GetInterfaceVersion(t)}", FormatMethodSignatures);
+        var baseline = File.ReadAllLines(Path.Combine(GeneratedDocument.Root, BaselinePath)).Select(l => l.Split(": "))
+            .ToDictionary(l => l[0], l => l[1]);
+
+        foreach (var (name, methods) in current.Where(n => baseline.ContainsKey(n.Key)))
+            methods.ShouldBe(
+                baseline[name],
+                $"{name} changed: increment its [Version], and see RunbookCatalogUpgradeExtensions for silos that lack the new methods"
+            );
+
+        var text = new StringBuilder();
+        foreach (var (name, methods) in current) text.Append(name).Append(": ").Append(methods).Append('\n');
+        GeneratedDocument.CompareOrWrite(BaselinePath, text.ToString()).ShouldBeNull();
+    }
+
+    private static ushort GetInterfaceVersion(Type type) =>
+        type.GetCustomAttributes(typeof(VersionAttribute), inherit: false).Cast<VersionAttribute>().SingleOrDefault()?.Version ?? 0;
+
+    private static string FormatMethodSignatures(Type type) => string.Join(", ", type.GetMethods()
+        .Select(m => $"{m.GetWireName()}({string.Join(", ", m.GetParameters().Select(p => p.ParameterType.Name))})")
+        .Order(StringComparer.Ordinal));
+}

@@ -1,0 +1,158 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Tests.Hosts;
+
+public sealed class HostSelectorTests
+{
+    private static readonly Dictionary<string, InventoryHost> Inventory = new[]
+    {
+        CreateHost("web-10", "role=web", "site=fra"), CreateHost("web-2", "role=web", "site=ams"), CreateHost("web-1", "role=web", "site=fra", "group=edge blue"),
+        CreateHost("db-1", "role=db", "site=fra", "group=blue"), CreateHost("plain"),
+        CreateHost("web-9", "role=web") with { Environment = TargetEnvironment.Prod },
+        CreateHost("web-3", "role=web", "site=fra") with { Source = "cmdb", MissingSince = DateTimeOffset.UnixEpoch },
+    }.ToDictionary(h => h.Name, StringComparer.Ordinal);
+
+    [Theory]
+    [InlineData("web-10, web-2", "web-2 web-10")]
+    [InlineData("web-2,", "web-2")]
+    [InlineData("web-*", "web-1 web-2 web-10")]
+    [InlineData("web-*, db-1", "db-1 web-1 web-2 web-10")]
+    [InlineData("web-1, web-*", "web-1 web-2 web-10")]
+    [InlineData("all", "db-1 plain web-1 web-2 web-10")]
+    [InlineData("*", "db-1 plain web-1 web-2 web-10")]
+    [InlineData("role=web", "web-1 web-2 web-10")]
+    [InlineData("role=web, site=fra", "web-1 web-10")]
+    [InlineData("role = web , site = fra", "web-1 web-10")]
+    [InlineData("role==web, site!=fra", "web-2")]
+    [InlineData("site!=fra", "plain web-2")]
+    [InlineData("site=fra|ams, role!=db", "web-1 web-2 web-10")]
+    [InlineData("site!=fra|ams", "plain")]
+    [InlineData("site=f*", "db-1 web-1 web-10")]
+    [InlineData("group=blue", "db-1 web-1")]
+    [InlineData("group=edge", "web-1")]
+    [InlineData("group!=edge, role=web", "web-2 web-10")]
+    [InlineData("all, name!=web-2|plain", "db-1 web-1 web-10")]
+    [InlineData("web-*, site=fra", "web-1 web-10")]
+    public void SelectHosts_MatchingSelector_ReturnsHostsInNaturalOrder(string selector, string names)
+    {
+        var selection = SelectDevHosts(selector);
+
+        selection.Problem.ShouldBeNull();
+        string.Join(' ', selection.Hosts.Select(h => h.Name)).ShouldBe(names);
+    }
+
+    /// <summary>A runbook may refer to a host by any of its aliases. The host is selected only once.</summary>
+    [Theory]
+    [InlineData("w1", "web-1")]
+    [InlineData("w1, web-1, front", "web-1")]
+    [InlineData("all, name!=w1", "web-2")]
+    [InlineData("name=w1|web-2", "web-1 web-2")]
+    public void SelectHosts_Alias_SelectsHostOnce(string selector, string names)
+    {
+        var missingHost = CreateHost("front") with { Source = "ssh", MissingSince = DateTimeOffset.UnixEpoch };
+        var hosts = new[] { CreateHost("web-1", "alias=w1 front"), CreateHost("web-2"), missingHost };
+
+        var selection = HostSelector.SelectHosts(selector, hosts.ToDictionary(h => h.Name, StringComparer.Ordinal), TargetEnvironment.Dev);
+
+        string.Join(' ', selection.Hosts.Select(h => h.Name)).ShouldBe(names, selection.Problem);
+    }
+
+    [Theory]
+    [InlineData("", "The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.")]
+    [InlineData(" , ", "The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.")]
+    [InlineData("web-1, wbe-2", "Host wbe-2 is not in the inventory. Did you mean web-2?")]
+    [InlineData("somethingelse", "Host somethingelse is not in the inventory.")]
+    [InlineData("web 1", "'web 1' is neither a host name nor a label such as role=web.")]
+    [InlineData("web-9", "Host web-9 belongs to prod, but this run is in dev.")]
+    [InlineData("web-3", "Host web-3 is no longer listed by its inventory source cmdb.")]
+    [InlineData("web-1, db-1, web-1", "Host web-1 is listed twice.")]
+    [InlineData("web-1, site=fra", "'web-1, site=fra' mixes names and labels. Use either names or labels.")]
+    [InlineData("wbe*", "No dev host has a name that starts with 'wbe'.")]
+    [InlineData("role=", "'role=' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
+    [InlineData("=web", "'=web' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
+    [InlineData("site=fra||ams", "'site=fra||ams' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
+    [InlineData("roel=web", "No dev hosts have the label 'roel'. Did you mean role?")]
+    [InlineData("role=wbe", "No dev hosts match 'role=wbe'. Did you mean role=web?")]
+    [InlineData("site=singapore", "No dev hosts match 'site=singapore'. Known values: ams, fra.")]
+    [InlineData("role=db, site=ams", "No dev hosts match all the labels in 'role=db, site=ams', although each label matches at least one host.")]
+    public void SelectHosts_NoMatch_ReturnsReasonAndSuggestion(string selector, string problem)
+    {
+        var selection = SelectDevHosts(selector);
+
+        selection.Problem.ShouldBe(problem);
+        selection.Hosts.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void SelectHosts_EmptyEnvironment_ListsEnvironmentsWithHosts() =>
+        HostSelector.SelectHosts("all", Inventory, TargetEnvironment.Staging).Problem
+            .ShouldBe("The inventory has no staging hosts (it has 5 in dev and 1 in prod).");
+
+    [Fact]
+    public void SelectHosts_MoreThan1000Matches_ReportsCount()
+    {
+        var inventory = Enumerable.Range(0, 1234).Select(n => CreateHost($"n{n}")).ToDictionary(h => h.Name, StringComparer.Ordinal);
+
+        HostSelector.SelectHosts("all", inventory, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
+        HostSelector.SelectHosts("n1*, n99*", inventory, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
+    }
+
+    [Theory]
+    [InlineData("a>b b>c c", null)]
+    [InlineData("a>a", "The jump hosts of a form a cycle: a -> a.")]
+    [InlineData("a>b b>c c>b", "The jump hosts of a form a cycle: a -> b -> c -> b.")]
+    [InlineData("a>b b>c", "The jump host c of b is not in the inventory.")]
+    [InlineData("a>gone gone", "The jump host gone of a is no longer listed by its inventory source cmdb.")]
+    [InlineData("a>prod prod", "The jump host prod of a belongs to prod, but a belongs to dev.")]
+    [InlineData("a>b b>c c>d d>e e>f f>g g>h h>i i>j j", "Host a is behind more than 8 jump hosts.")]
+    public void SelectHosts_UnusableJumpHostChain_ReturnsProblem(string hosts, string? problem)
+    {
+        var inventory = hosts.Split(' ').Select(text => text.Split('>')).Select(hop => CreateHost(hop[0]) with
+        {
+            JumpHost = hop.ElementAtOrDefault(1),
+            Environment = hop[0] == "prod" ? TargetEnvironment.Prod : TargetEnvironment.Dev,
+            Source = "cmdb",
+            MissingSince = hop[0] == "gone" ? DateTimeOffset.UnixEpoch : null,
+        }).ToDictionary(h => h.Name, StringComparer.Ordinal);
+
+        HostSelector.SelectHosts("a", inventory, TargetEnvironment.Dev).Problem.ShouldBe(problem);
+    }
+
+    [Fact]
+    public void SelectHosts_HostileSelector_TruncatesAndSanitizesMessage()
+    {
+        var problem = SelectDevHosts("x\n\u001b[31m" + new string('y', 5000)).Problem!;
+
+        problem.Length.ShouldBeLessThan(200);
+        problem.ShouldNotContain("\n");
+        problem.ShouldNotContain("\u001b");
+        SelectDevHosts(new string('y', HostSelector.MaxLength + 1)).Problem!.Length.ShouldBeLessThan(200);
+    }
+
+    [Theory]
+    [InlineData("a2", "a10")]
+    [InlineData("a", "a1")]
+    [InlineData("a01", "a1")]
+    [InlineData("a1", "a1b")]
+    [InlineData("a99999999999999999999998", "a99999999999999999999999")]
+    [InlineData("1", "a")]
+    public void NaturalStringComparer_EmbeddedNumbers_ComparesNumerically(string first, string second)
+    {
+        NaturalStringComparer.Instance.Compare(first, second).ShouldBeLessThan(0);
+        NaturalStringComparer.Instance.Compare(second, first).ShouldBeGreaterThan(0);
+        NaturalStringComparer.Instance.Compare(first, first).ShouldBe(0);
+    }
+
+    private static HostSelection SelectDevHosts(string selector) => HostSelector.SelectHosts(selector, Inventory, TargetEnvironment.Dev);
+
+    private static InventoryHost CreateHost(string name, params string[] labels) => new()
+    {
+        Name = name,
+        Address = "192.0.2.1",
+        User = "deploy",
+        Environment = TargetEnvironment.Dev,
+        Labels = labels.Select(l => l.Split('=')).ToImmutableSortedDictionary(l => l[0], l => l[1], StringComparer.Ordinal),
+    };
+}
