@@ -4,7 +4,6 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -20,58 +19,60 @@ namespace Cavra.Actors.Grains.Workers;
 /// </summary>
 [GrainType("agentworker")]
 [Reentrant]
-internal sealed partial class AgentWorkerGrain(
+internal sealed class AgentWorkerGrain(
     IWorkerStore store, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
     LocalWorkerChannelRegistry? localChannels = null, PolicyDataProvider? policy = null, SharedLoginAuthorizer? sharedLogins = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
-    private WorkerStatus _status = WorkerStatus.None;
-    private WorkerId _id;
-    private IAgentChannel? _channel;
+    // Created on activation, when the worker's ID is known.
+    private WorkerGrainServices _services = null!;
+    private WorkerConnection _connection = null!;
+    private WorkerReservationVerifier _verifier = null!;
+    private WaitingDispatcherNotifier _dispatchers = null!;
+    private WorkerSlotReclaimer _reclaimer = null!;
+    private WorkerDirectoryReporter _directory = null!;
+    private WorkerReminder _reminder = null!;
+    private WorkerStatusTracker _tracker = null!;
 
     /// <summary>The number of the last reservation. It increases monotonically, even across activations.</summary>
     private long _lastReservationNumber;
 
-    private DateTimeOffset _lastViewAt;
+    private WorkerStatus Status => _tracker.Status;
 
-    /// <summary>Whether the last channel closed while the worker still answered pings, as it does when the worker's process dies.</summary>
-    private bool _hasDisconnected;
-
-    /// <summary>The assignments that the worker reported in its last heartbeat, and which of them are queued.</summary>
-    private (DateTimeOffset At, ImmutableHashSet<AssignmentId> Held, ImmutableHashSet<AssignmentId> Waiting) _lastHeartbeat = (
-        DateTimeOffset.MinValue,
-        [],
-        []
-    );
+    private WorkerStateWriter Writer => _tracker.Writer;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _id = new WorkerId(this.GetPrimaryKeyString());
-        _timer = this.RegisterGrainTimer(
-            static (self, _) => self.OnTimerTickAsync(),
-            this,
-            new GrainTimerCreationOptions(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan) { Interleave = true }
-        );
-        if (await store.LoadWorkerAsync(_id) is not { } record)
-            return;
-        var openAssignments = await store.ListOpenAssignmentsAsync(_id);
-        _version = record.Version;
-        _status = WorkerProjection.RestoreStatus(record, openAssignments, timing, time.GetUtcNow());
-        ScheduleNextDeadline();
-        ReportToDirectory();
+        _services = new WorkerGrainServices(new WorkerId(this.GetPrimaryKeyString()), GrainFactory, time, timing, log);
+        _connection = new WorkerConnection(_services, localChannels, policy);
+        _verifier = new WorkerReservationVerifier(_services);
+        _dispatchers = new WaitingDispatcherNotifier(_services);
+        _reclaimer = new WorkerSlotReclaimer(_services);
+        _directory = new WorkerDirectoryReporter(_services);
+        _reminder = new WorkerReminder(this, _services);
+        var effects = new WorkerEventEffects(_services, _connection, _verifier, _dispatchers, _reclaimer);
+        _tracker = new WorkerStatusTracker(this, _services, store, effects, _directory, YieldToNextActivation);
+        if (await Writer.LoadStatusAsync() is { } stored) _tracker.Restore(stored);
+    }
+
+    public Task ReceiveReminder(string reminderName, TickStatus status)
+    {
+        _reminder.RecordTick();
+        AdvanceToCurrentTime();
+        _verifier.Verify(Status);
+        _reminder.UpdateInBackground(Status);
+        return Task.CompletedTask;
     }
 
     public async Task<WorkerReply> RegisterWorkerAsync(AgentRegistration registration)
     {
-        var previous = _status;
-        var refusal = await ExecuteCommandAsync(
-            now => new WorkerCommand.Register(registration, now),
-            Actor.ForWorker(_id, GetAuditTenant(registration)),
-            "worker.register"
-        );
+        var previous = Status;
+        var refusal = await Writer.ExecuteCommandAsync(
+            now => new WorkerCommand.Register(registration, now), Writer.CreateWorkerActor(registration), "worker.register");
         if (refusal is not null && refusal.Code == ApiError.WorkerMismatch)
-            LogCertificateMismatch(_id);
-        if (refusal is null && previous.Registration?.CertificateKey != registration.CertificateKey) RequestSlotRelease(previous.Slots.Values);
+            log.LogCertificateMismatch(_services.Id);
+        if (refusal is null && previous.Registration?.CertificateKey != registration.CertificateKey)
+            _reclaimer.RequestSlotRelease(previous.Slots.Values);
         return CreateReply(refusal);
     }
 
@@ -80,44 +81,39 @@ internal sealed partial class AgentWorkerGrain(
         var decision = ApplyObservation(new WorkerCommand.Heartbeat(heartbeat, AdvanceToCurrentTime()));
         if (!decision.IsAccepted)
             return Task.FromResult(new HeartbeatReply(null, []));
-        _lastHeartbeat = (
-            AdvanceToCurrentTime(),
-            [.. heartbeat.Sessions.Select(s => s.AssignmentId)],
-            [.. heartbeat.Sessions.Where(s => s.Waits).Select(s => s.AssignmentId)]
-        );
-        RequestSlotRelease(WorkerMachine.FindSlotsUnknownToWorker(_status, heartbeat, AdvanceToCurrentTime() - timing.ReservationTimeout));
+        _verifier.RecordHeartbeat(heartbeat, AdvanceToCurrentTime());
+        _reclaimer.RequestSlotRelease(WorkerMachine.FindSlotsUnknownToWorker(Status, heartbeat, AdvanceToCurrentTime() - timing.ReservationTimeout));
         // The first heartbeat after a silence has already verified the reservations.
-        if (!decision.Events.Any(e => e is WorkerEvent.ReconnectAnnounced)) VerifyReservations();
-        if (++_heartbeats % HeartbeatsPerReport == 0) ReportToDirectory();
-        UpdateReminderInBackground();
-        if (_versionUnknown || _hasUnsavedChanges) _ = ReconcileWithStoreAsync();
+        if (!decision.Events.Any(e => e is WorkerEvent.ReconnectAnnounced)) _verifier.Verify(Status);
+        _directory.CountHeartbeat(Status);
+        _reminder.UpdateInBackground(Status);
+        Writer.ReconcileInBackground();
         var revoked = ImmutableArray<AssignmentId>.Empty;
         foreach (var held in heartbeat.Sessions)
         {
-            if (!_status.Slots.ContainsKey(held.AssignmentId)) revoked = revoked.Add(held.AssignmentId);
+            if (!Status.Slots.ContainsKey(held.AssignmentId)) revoked = revoked.Add(held.AssignmentId);
         }
 
-        var reply = new HeartbeatReply(_status.State, revoked, WorkerMachine.CanStartCommands(_status, heartbeat.Sessions));
+        var reply = new HeartbeatReply(Status.State, revoked, WorkerMachine.CanStartCommands(Status, heartbeat.Sessions));
         return heartbeat.SharedLogins.IsDefaultOrEmpty ? Task.FromResult(reply) : ConfirmSharedLoginsAsync(heartbeat, reply);
     }
 
     private async Task<HeartbeatReply> ConfirmSharedLoginsAsync(AgentHeartbeat heartbeat, HeartbeatReply reply) =>
-        sharedLogins is null || _status.Registration is not { } registration
+        sharedLogins is null || Status.Registration is not { } registration
             ? reply
             : reply with { ConfirmedLogins = await sharedLogins.ConfirmLoginsAsync(heartbeat.SharedLogins, registration.Tenants) };
 
     public Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport)
     {
         var command = new WorkerCommand.OpenChannel(channelId, transport, AdvanceToCurrentTime());
-        var previousChannel = _channel;
-        _channel = channel;
+        var previousChannel = _connection.Channel;
+        _connection.Channel = channel;
         var decision = ApplyObservation(command);
-        if (!decision.IsAccepted) _channel = previousChannel;
+        if (!decision.IsAccepted) _connection.Channel = previousChannel;
         else if (decision.Events.Length > 0)
         {
-            _hasDisconnected = false;
-            LogChannelOpened(_id, transport, _status.Slots.Count);
-            if (previousChannel is not null) _ = AwaitAndLogFailureAsync(previousChannel.Close(ChannelCloseReasons.Replaced));
+            log.LogChannelOpened(_services.Id, transport, Status.Slots.Count);
+            _connection.RecordOpened(previousChannel);
         }
 
         return Task.FromResult(CreateReply(decision.Refusal));
@@ -125,21 +121,19 @@ internal sealed partial class AgentWorkerGrain(
 
     public Task<bool> RecordChannelPongAsync(string channelId, int roundTripMs)
     {
-        var before = _status.Channel?.RoundTripMs;
+        var before = Status.Channel?.RoundTripMs;
         ApplyObservation(new WorkerCommand.ChannelAlive(channelId, roundTripMs, AdvanceToCurrentTime()));
-        if (_status.Channel?.RoundTripMs is { } after && (before is not { } known || Math.Abs(after - known) >= Math.Max(50, known / 2)))
-            ReportToDirectory();
-        return Task.FromResult(_status.Channel?.ChannelId == channelId);
+        if (Status.Channel?.RoundTripMs is { } after && (before is not { } known || Math.Abs(after - known) >= Math.Max(50, known / 2)))
+            _directory.Report(Status);
+        return Task.FromResult(Status.Channel?.ChannelId == channelId);
     }
 
     public Task CloseChannelAsync(string channelId, string reason)
     {
-        if (_status.Channel?.ChannelId == channelId)
+        if (Status.Channel?.ChannelId == channelId)
         {
-            _hasDisconnected = AdvanceToCurrentTime() - _status.Channel.LastPongAt < timing.PingInterval * 2;
-            LogChannelClosed(_id, reason, _status.Slots.Count);
-            // The server that reports the close has already closed the connection.
-            _channel = null;
+            _connection.RecordClosed(AdvanceToCurrentTime() - Status.Channel.LastPongAt);
+            log.LogChannelClosed(_services.Id, reason, Status.Slots.Count);
         }
 
         ApplyObservation(new WorkerCommand.CloseChannel(channelId, AdvanceToCurrentTime()));
@@ -149,21 +143,21 @@ internal sealed partial class AgentWorkerGrain(
     public Task<ReserveReply> ReserveSlotAsync(Reservation reservation)
     {
         var now = AdvanceToCurrentTime();
-        var decision = GetPendingUnavailability() is { } pending
+        var decision = Writer.GetPendingUnavailability() is { } pending
             ? WorkerDecision.RefuseReservation(pending.Rule, pending.Reason)
             : ApplyObservation(
                 new WorkerCommand.ReserveSlot(reservation, now, _lastReservationNumber = Math.Max(_lastReservationNumber + 1, now.UtcTicks)));
         if (decision.Refusal is { } refusal)
         {
-            AddWaitingDispatcher(reservation.DispatchKey);
-            ReclaimIdleSlot();
-            return Task.FromResult(new ReserveReply(false, default, _status.Load, refusal.Code));
+            _dispatchers.AddWaiting(reservation.DispatchKey);
+            _reclaimer.ReclaimIdleSlot(Status);
+            return Task.FromResult(new ReserveReply(false, default, Status.Load, refusal.Code));
         }
 
-        SetTimerIfEarlier(now + timing.ReservationTimeout);
+        _tracker.AddDeadline(now + timing.ReservationTimeout);
         return Task.FromResult(
-            new ReserveReply(true, _status.Channel?.Transport ?? default, _status.Load, null, _status.Slots[reservation.Assignment].ReservationNumber,
-                _status.Registration?.Capabilities.Contains(Rollout.StopCapability) == true, _status.Registration?.Version)
+            new ReserveReply(true, Status.Channel?.Transport ?? default, Status.Load, null, Status.Slots[reservation.Assignment].ReservationNumber,
+                Status.Registration?.Capabilities.Contains(Rollout.StopCapability) == true, Status.Registration?.Version)
         );
     }
 
@@ -216,72 +210,84 @@ internal sealed partial class AgentWorkerGrain(
     {
         var isCancel = frame is CancelFrame;
         var decision = ApplyObservation(new WorkerCommand.UseSlot(frame.SessionId, frame.AssignmentId, isCancel, AdvanceToCurrentTime()));
-        if (_channel is not null && decision.IsAccepted)
+        if (_connection.Channel is not null && decision.IsAccepted)
         {
-            SendFrame(localChannels?.ResolveChannel(_channel) ?? _channel, AttachPolicy(frame));
+            var sending = _connection.SendAsync(frame, Status);
+            if (!sending.IsCompletedSuccessfully) _ = CloseChannelIfSendFailsAsync(sending, Status.Channel?.ChannelId);
             return Task.FromResult(true);
         }
 
         // The other sessions already know that this worker is lost; tell this one now.
-        if (!isCancel && (!decision.IsAccepted || _status.IsSilent || _status.IsLossAnnounced))
-            NotifySession(frame.SessionId, frame.AssignmentId, lost: true);
+        if (!isCancel && (!decision.IsAccepted || Status.IsSilent || Status.IsLossAnnounced))
+            _connection.NotifySession(Status, frame.SessionId, frame.AssignmentId, lost: true);
         return Task.FromResult(false);
     }
 
-    /// <summary>Adds the tenant's active policy to an assignment if the worker follows it and it is not the default policy.</summary>
-    private SessionFrame AttachPolicy(SessionFrame frame)
-    {
-        if (frame is not AssignFrame assignment || _status.Registration is not { } registration
-            || policy?.GetForTenant(assignment.TenantId) is not { } active || active.Revision == PolicyData.Default.Revision)
-            return frame;
-        var label = registration.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);
-        return label == WorkerPolicyLabel.Accepted || WorkerPresetRules.FollowsPreset(label, registration.Capabilities, active)
-            ? assignment with { Policy = active.Text }
-            : frame;
-    }
-
     public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) =>
-        Task.FromResult(_lastHeartbeat.At > since && !_lastHeartbeat.Held.Contains(assignment));
+        Task.FromResult(_verifier.HasReleased(assignment, since));
 
     public Task<bool?> IsCommandQueuedAsync(AssignmentId assignment, DateTimeOffset since) =>
-        Task.FromResult<bool?>(_lastHeartbeat.Waiting.Contains(assignment) ? true : _lastHeartbeat.At > since ? false : null);
+        Task.FromResult(_verifier.IsCommandQueued(assignment, since));
 
     public Task EnsureActivatedAsync() => Task.CompletedTask;
 
     public Task<WorkerView?> GetWorkerViewAsync()
     {
         AdvanceToCurrentTime();
-        return Task.FromResult(CreateCurrentView());
+        return Task.FromResult(_directory.CreateView(Status));
     }
 
     public async Task<WorkerReply> DrainAsync(Actor actor, string reason)
     {
-        var isSelfDrain = actor.Subject == Actor.ForWorker(_id, actor.Tenant).Subject;
-        return CreateReply(await ExecuteCommandAsync(
+        var isSelfDrain = actor.Subject == Actor.ForWorker(_services.Id, actor.Tenant).Subject;
+        return CreateReply(await Writer.ExecuteCommandAsync(
             now => new WorkerCommand.Drain(isSelfDrain ? WorkerMachine.SelfDrainReason : reason, now), actor, "worker.drain", reason));
     }
 
     public async Task<WorkerReply> StopDrainingAsync(Actor actor, string reason) =>
-        CreateReply(await ExecuteCommandAsync(now => new WorkerCommand.Undrain(now), actor, "worker.undrain", reason));
+        CreateReply(await Writer.ExecuteCommandAsync(now => new WorkerCommand.Undrain(now), actor, "worker.undrain", reason));
 
     public async Task<WorkerReply> UnregisterAsync()
     {
         if (WorkerRemovalExtensions.CurrentRequest is var (remover, reason))
             return CreateReply(
-                await ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, IsRemoval: true), remover, "worker.unregister", reason));
-        var released = await ReleaseSessionsForShutdownAsync();
-        var actor = Actor.ForWorker(_id, GetAuditTenant(_status.Registration));
-        return CreateReply(await ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, released), actor, "worker.unregister"));
+                await Writer.ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, IsRemoval: true), remover, "worker.unregister", reason));
+        var released = await _reclaimer.ReleaseSessionsForShutdownAsync(Status);
+        var actor = Writer.CreateWorkerActor(Status.Registration);
+        return CreateReply(await Writer.ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, released), actor, "worker.unregister"));
     }
 
-    public void Dispose() => _writeLock.Dispose();
+    public void Dispose() => _tracker?.Dispose();
 
-    private WorkerReply CreateReply(Refusal? refusal) => new(CreateCurrentView(), refusal);
+    private DateTimeOffset AdvanceToCurrentTime() => _tracker.AdvanceToCurrentTime();
 
-    private WorkerView? CreateCurrentView()
+    private WorkerDecision ApplyObservation(WorkerCommand command) => _tracker.ApplyObservation(command);
+
+    private WorkerReply CreateReply(Refusal? refusal) => new(_directory.CreateView(Status), refusal);
+
+    /// <summary>Treats the channel as closed if the send fails. The session resends its frames when the worker reconnects.</summary>
+    private async Task CloseChannelIfSendFailsAsync(Task sending, string? channelId)
     {
-        var now = time.GetUtcNow();
-        _lastViewAt = now > _lastViewAt ? now : _lastViewAt.AddTicks(1);
-        return WorkerProjection.ToView(_id, _status, timing) is { } view ? view with { AsOf = _lastViewAt } : null;
+        try
+        {
+            await sending;
+        }
+        catch (Exception e)
+        {
+            log.LogChannelFailed(e, _services.Id);
+            if (channelId is not null) ApplyObservation(new WorkerCommand.CloseChannel(channelId, AdvanceToCurrentTime()));
+        }
+    }
+
+    /// <summary>
+    /// Deactivates this activation. If the worker holds sessions, triggers the next activation immediately and sets a reminder as a
+    /// fallback, so that missed heartbeats are still detected.
+    /// </summary>
+    private void YieldToNextActivation()
+    {
+        DeactivateOnIdle();
+        if (Status.Slots.Count == 0) return;
+        _reminder.UpdateInBackground(Status);
+        _services.ObserveInBackground(GrainFactory.GetGrain<IAgentWorker>(_services.Id.Value).EnsureActivatedAsync());
     }
 }

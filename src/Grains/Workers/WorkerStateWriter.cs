@@ -9,10 +9,11 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
-/// Persistence. Decisions are stored before they are applied; observations are stored afterward. Writes are serialized and fenced by the
-/// row version.
+/// Stores the worker's state. Decisions are stored before they are applied; observations are stored afterward. Writes are serialized and
+/// fenced by the row version, and <c>onConflict</c> is called if another activation wrote first.
 /// </summary>
-internal sealed partial class AgentWorkerGrain
+internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerStore store, WorkerStatusTracker tracker, Action onConflict)
+    : IDisposable
 {
     private readonly SemaphoreSlim _writeLock = new(1, 1);
     private long _version;
@@ -26,33 +27,42 @@ internal sealed partial class AgentWorkerGrain
     /// <summary>The last decision, retained while the outcome of its write is unknown.</summary>
     private (ImmutableArray<WorkerEvent> Events, WorkerRecord Row)? _unconfirmed;
 
+    /// <summary>Returns the stored status, or null if the worker has never registered.</summary>
+    public async Task<WorkerStatus?> LoadStatusAsync()
+    {
+        if (await store.LoadWorkerAsync(services.Id) is not { } record) return null;
+        var openAssignments = await store.ListOpenAssignmentsAsync(services.Id);
+        _version = record.Version;
+        return WorkerProjection.RestoreStatus(record, openAssignments, services.Timing, services.Now);
+    }
+
     /// <summary>Decides a command, stores the result and applies it. Returns the refusal, or null on success.</summary>
-    private async Task<Refusal?> ExecuteCommandAsync(
+    public async Task<Refusal?> ExecuteCommandAsync(
         Func<DateTimeOffset, WorkerCommand> createCommand, Actor actor, string action, string? detail = null)
     {
         await _writeLock.WaitAsync();
         try
         {
             await ResolveUnconfirmedWriteAsync();
-            var now = AdvanceToCurrentTime();
-            var decision = WorkerMachine.HandleCommand(_status, createCommand(now), timing);
+            var now = tracker.AdvanceToCurrentTime();
+            var decision = WorkerMachine.HandleCommand(tracker.Status, createCommand(now), services.Timing);
             if (!decision.IsAccepted || !decision.Events.Any(e => e.RequiresSaveBeforeApply))
             {
-                ApplyEvents(decision.Events);
+                tracker.ApplyEvents(decision.Events);
                 return decision.Refusal;
             }
 
             // Refuse new reservations while the unregistration is being stored.
             _isUnregistering = decision.Events.Any(e => e is WorkerEvent.Unregistered);
-            var next = WorkerMachine.ApplyEvents(_status, decision.Events);
-            var audit = new AuditEntry(now, actor.Subject, actor.Tenant, action, _id.Value, "ok", actor.Ip, null, detail);
+            var next = WorkerMachine.ApplyEvents(tracker.Status, decision.Events);
+            var audit = new AuditEntry(now, actor.Subject, actor.Tenant, action, services.Id.Value, "ok", actor.Ip, null, detail);
             if (await SaveStatusAsync(next, now, audit) is { } refusal)
             {
-                if (_versionUnknown) _unconfirmed = (decision.Events, WorkerProjection.ToRecord(_id, next, _version + 1, now));
+                if (_versionUnknown) _unconfirmed = (decision.Events, WorkerProjection.ToRecord(services.Id, next, _version + 1, now));
                 return refusal;
             }
 
-            ApplyEvents(decision.Events);
+            tracker.ApplyEvents(decision.Events);
             return null;
         }
         finally
@@ -65,7 +75,7 @@ internal sealed partial class AgentWorkerGrain
     /// <summary>
     /// Returns the reason to refuse reservations while an unregistration or drain is being stored or is unconfirmed; otherwise null.
     /// </summary>
-    private (string Rule, string Reason)? GetPendingUnavailability() =>
+    public (string Rule, string Reason)? GetPendingUnavailability() =>
         _isUnregistering ? ("offline", "the worker is unregistering") : _unconfirmed?.Row switch
         {
             { Registered: false } => ("offline", "the worker may have unregistered; waiting for the database to confirm its state"),
@@ -74,40 +84,41 @@ internal sealed partial class AgentWorkerGrain
         };
 
     /// <summary>Unregisters a worker that asked to leave, once its last session has ended.</summary>
-    private async Task CompleteUnregistrationAsync()
+    public async Task CompleteUnregistrationAsync()
     {
         try
         {
-            await ExecuteCommandAsync(
-                now => new WorkerCommand.Unregister(now), Actor.ForWorker(_id, GetAuditTenant(_status.Registration)), "worker.unregister");
+            var actor = CreateWorkerActor(tracker.Status.Registration);
+            await ExecuteCommandAsync(now => new WorkerCommand.Unregister(now), actor, "worker.unregister");
         }
         catch (Exception e)
         {
-            LogStateNotSaved(e, _id);
+            services.Logger.LogStateNotSaved(e, services.Id);
         }
     }
 
-    private async Task SaveObservedStateAsync()
+    public async Task SaveObservedStateAsync()
     {
         if (_isSaveQueued) return;
         _isSaveQueued = true;
         await _writeLock.WaitAsync();
         try
         {
-            (_isSaveQueued, _hasUnsavedChanges) = (false, true);
+            _isSaveQueued = false;
+            _hasUnsavedChanges = true;
             await ResolveUnconfirmedWriteAsync();
-            if (_status.Registration is null) return;
-            var now = time.GetUtcNow();
-            var view = WorkerProjection.ToView(_id, _status, timing)!;
+            if (tracker.Status.Registration is null) return;
+            var now = services.Now;
+            var view = WorkerProjection.ToView(services.Id, tracker.Status, services.Timing)!;
             var state = view.State.ToWireName();
-            var tenant = GetAuditTenant(_status.Registration);
-            var audit = new AuditEntry(now, Actor.ForSystem(tenant).Subject, tenant, "worker.observe", _id.Value, "ok", null, null, state);
-            _hasUnsavedChanges = await SaveStatusAsync(_status, now, audit) is not null;
+            var tenant = GetAuditTenant(tracker.Status.Registration);
+            var audit = new AuditEntry(now, Actor.ForSystem(tenant).Subject, tenant, "worker.observe", services.Id.Value, "ok", null, null, state);
+            _hasUnsavedChanges = await SaveStatusAsync(tracker.Status, now, audit) is not null;
         }
         catch (Exception e)
         {
             // The write is retried on the next heartbeat.
-            LogStateNotSaved(e, _id);
+            services.Logger.LogStateNotSaved(e, services.Id);
         }
         finally
         {
@@ -115,11 +126,22 @@ internal sealed partial class AgentWorkerGrain
         }
     }
 
+    /// <summary>Retries a failed write or resolves an unconfirmed one, if there is any.</summary>
+    public void ReconcileInBackground()
+    {
+        if (_versionUnknown || _hasUnsavedChanges) _ = ReconcileWithStoreAsync();
+    }
+
+    /// <summary>Returns the actor that the audit log shows for the worker's own requests.</summary>
+    public Actor CreateWorkerActor(AgentRegistration? registration) => Actor.ForWorker(services.Id, GetAuditTenant(registration));
+
+    public void Dispose() => _writeLock.Dispose();
+
     /// <summary>Resolves a write whose outcome is unknown: reads the row and applies the decision if it was stored.</summary>
     private async ValueTask ResolveUnconfirmedWriteAsync()
     {
         if (!_versionUnknown) return;
-        var stored = await store.LoadWorkerAsync(_id);
+        var stored = await store.LoadWorkerAsync(services.Id);
         var written =
             _unconfirmed is { } u
             && stored is { } row
@@ -129,11 +151,12 @@ internal sealed partial class AgentWorkerGrain
             && row.Registered == u.Row.Registered
                 ? u.Events
                 : [];
-        (_version, _versionUnknown, _unconfirmed) = (stored?.Version ?? 0, false, null);
-        ApplyEvents(written);
+        _version = stored?.Version ?? 0;
+        _versionUnknown = false;
+        _unconfirmed = null;
+        tracker.ApplyEvents(written);
     }
 
-    /// <summary>Retries a failed write or resolves an unconfirmed one. Runs in the background.</summary>
     private async Task ReconcileWithStoreAsync()
     {
         if (_hasUnsavedChanges)
@@ -149,7 +172,7 @@ internal sealed partial class AgentWorkerGrain
         }
         catch (Exception e)
         {
-            LogStateNotSaved(e, _id);
+            services.Logger.LogStateNotSaved(e, services.Id);
         }
         finally
         {
@@ -159,7 +182,7 @@ internal sealed partial class AgentWorkerGrain
 
     private async ValueTask<Refusal?> SaveStatusAsync(WorkerStatus status, DateTimeOffset now, AuditEntry audit)
     {
-        var outcome = await store.SaveWorkerAsync(WorkerProjection.ToRecord(_id, status, _version + 1, now), [audit]);
+        var outcome = await store.SaveWorkerAsync(WorkerProjection.ToRecord(services.Id, status, _version + 1, now), [audit]);
         if (outcome == AppendOutcome.Committed)
         {
             _version++;
@@ -167,25 +190,13 @@ internal sealed partial class AgentWorkerGrain
             return null;
         }
 
-        LogSaveFailed(_id, outcome);
+        services.Logger.LogSaveFailed(services.Id, outcome);
 
         // On a conflict another activation wrote first, so this one deactivates. Otherwise keep the channel and reservations; only the
         // outcome of the write is unknown.
         _versionUnknown = true;
-        if (outcome == AppendOutcome.Conflict) YieldToNextActivation();
+        if (outcome == AppendOutcome.Conflict) onConflict();
         return Refusal.Create(ApiError.Unavailable, "Could not save the worker's state. Try again.");
-    }
-
-    /// <summary>
-    /// Deactivates this activation. If the worker holds sessions, triggers the next activation immediately and sets a reminder as a
-    /// fallback, so that missed heartbeats are still detected.
-    /// </summary>
-    private void YieldToNextActivation()
-    {
-        DeactivateOnIdle();
-        if (_status.Slots.Count == 0) return;
-        UpdateReminderInBackground();
-        _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IAgentWorker>(_id.Value).EnsureActivatedAsync());
     }
 
     private static TenantId GetAuditTenant(AgentRegistration? registration) =>
