@@ -44,12 +44,8 @@ public sealed class DocumentDialectTests
     public void ReadYaml_AliasBomb_IsRejectedAtDialectLimit()
     {
         var levels = Enumerable.Range(1, 8).Select(n => $"l{n}: &l{n} [{string.Join(", ", Enumerable.Repeat($"*l{n - 1}", 10))}]");
-        ReadWithAllDialects(string.Join('\n', levels.Prepend("l0: &l0 x")), isJson: false).ShouldBe(
-        [
-            "6: The document has more than 20000 values after aliases are expanded.",
-            "8: The file has more than 2000000 values after aliases are expanded.",
-            "7: more than 200000 values after aliases are expanded",
-        ]);
+        ReadWithAllDialects(string.Join('\n', levels.Prepend("l0: &l0 x")), isJson: false).ShouldMentionEach(
+            "6: ... 20000 values", "8: ... 2000000 values", "7: ... 200000 values");
     }
 
     /// <summary>

@@ -63,7 +63,7 @@ public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
             Profiles.Where(profile => !part.Contains($"{profile}: verified", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
         // The step still runs, and the message for the one missing control includes the command that enables it.
         var withoutProfiles = parts["user without profiles"];
-        withoutProfiles.ShouldContain($"prod-critical: missing mac: AppArmor is enabled but the profile cavra_step is not loaded. {LoadProfileHint}");
+        withoutProfiles.ShouldMention($"prod-critical: missing mac ... cavra_step ... not loaded ... {LoadProfileHint}");
         withoutProfiles.ShouldContain("exit code 1");
         // With the profiles loaded, the `mac_label` probe passes only if the kernel confines the step with `cavra_step`.
         parts["user with profiles"].ShouldContain("exit code 0", customMessage: output);

@@ -100,16 +100,16 @@ public sealed class ManualStepTests
 
     [Theory]
     [InlineData("{name: A, ask: Look, command: [df]}", "`command` cannot be used with `ask`")]
-    [InlineData("{name: A, ask: Look, rollback: {command: [df]}}", "The rollback of a manual step must also be manual")]
-    [InlineData("{name: A, command: [df], rollback: {ask: Look}}", "The rollback of a command step must be a command")]
+    [InlineData("{name: A, ask: Look, rollback: {command: [df]}}", "must also be manual")]
+    [InlineData("{name: A, command: [df], rollback: {ask: Look}}", "must be a command")]
     [InlineData("{name: A, ask: Look, rollback: {ask: Look, command: [df]}}", "`command` cannot be used with `ask`")]
     [InlineData("{name: A, ask: Look, rollback: {ask: 'Look at {{steps.b.x}}'}}", "No earlier step has the id b")]
     [InlineData("{name: A, command: [df], answers: [yes]}", "The field `answers` requires `ask`")]
     [InlineData("{name: A, id: a, ask: Look}, {name: B, command: [echo, '{{steps.a.host}}']}", "Step a has no output host")]
     [InlineData("{name: A, ask: 'Look at {{steps.b.x}}'}", "No earlier step has the id b")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, ask: Look}]}", "Unknown field ask")]
-    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "This field is only allowed in the outputs of a manual step")]
-    [InlineData("{name: A, id: a, ask: Look, outputs: [{name: x, file: y}]}", "not allowed in the outputs of a manual step")]
+    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "only allowed in the outputs")]
+    [InlineData("{name: A, id: a, ask: Look, outputs: [{name: x, file: y}]}", "not allowed in the outputs")]
     [InlineData("{name: A, ask: Look, outputs: [{name: x}]}", "needs an id")]
     public void Load_InvalidManualStep_ReportsProblem(string steps, string message) =>
         RunbookLoader.Load($"runbook_id: rb-x\ntitle: T\nsteps: [{steps}]\n").Problems

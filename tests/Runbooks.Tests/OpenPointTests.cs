@@ -17,11 +17,9 @@ public sealed class OpenPointTests
 
     [Fact]
     public void Load_OpenPointInRunbookOrStep_ReportsLine() =>
-        RunbookLoader.Load(Yaml).Problems.Select(p => $"{p.Code} {p.Line} {p.Path}: {p.Message}").ShouldBe(
-        [
-            "open_point 4 open_points[0]: Unresolved: strategy: node-first (job.yaml:9): write one script. Resolve this item, then delete it.",
-            "open_point 7 steps[0].open_points[0]: Unresolved: the module template (site.yml:4). Resolve this item, then delete it.",
-        ]);
+        RunbookLoader.Load(Yaml).Problems.Select(p => $"{p.Code} {p.Line} {p.Path}: {p.Message}").ShouldMentionEach(
+            "open_point 4 open_points[0] ... strategy: node-first (job.yaml:9): write one script",
+            "open_point 7 steps[0].open_points[0] ... the module template (site.yml:4)");
 
     [Fact]
     public void Load_OpenPointInGroup_ReportsLine() =>

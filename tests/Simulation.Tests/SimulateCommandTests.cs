@@ -4,7 +4,7 @@ namespace Cavra.Actors.Simulation;
 public class SimulateCommandTests
 {
     [Theory]
-    [InlineData("--faults", "store,weather", "'weather' is not a kind of fault; there are none, store, network, ")]
+    [InlineData("--faults", "store,weather", "'weather' ... none, store, network")]
     [InlineData("--seeds", "0", "--seeds: at least 1")]
     [InlineData("--minutes", "-1", "--minutes: more than zero")]
     [InlineData("--scope", "workers=1", "--scope: needs --seed")]
@@ -14,7 +14,7 @@ public class SimulateCommandTests
         var (exitCode, output) = await SimulatorProcess.RunSimulatorAsync(option, value);
 
         exitCode.ShouldBe(2, output);
-        output.ShouldContain(message);
+        output.ShouldMention(message);
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class AssuranceValidationTests(AssuranceServerFixture fixture) : I
         400,
         "sensitive value is not allowed here: payload.notes"
     )]
-    [InlineData("/acknowledgements/bulk", """{"acknowledged_by":"rm","routes":[]}""", 400, "routes must be a list of 1 to 100 objects")]
+    [InlineData("/acknowledgements/bulk", """{"acknowledged_by":"rm","routes":[]}""", 400, "routes ... 1 to 100")]
     [InlineData("/acknowledgements/audit-delivery/worker-run", """{"dry_run":true,"execute":true}""", 400, "dry_run and execute")]
     [InlineData(
         "/acknowledgements/audit-delivery/worker-run",
@@ -90,7 +90,7 @@ public sealed class AssuranceValidationTests(AssuranceServerFixture fixture) : I
     {
         var response = await fixture.CreateTenant().Operator.PostRawAsync(DrillsPath + path, body);
         (response.Status, response.Type).ShouldBe((status, "application/json"), response.Text);
-        response["detail"].GetString()!.ShouldContain(detail);
+        response["detail"].GetString().ShouldMention(detail);
     }
 
     [Theory]

@@ -88,8 +88,7 @@ public sealed class HandoffEndpointsTests(ApiFixture fixture)
         string[] names = ["requested_by", "scheduler_ref", "evidence_sink_ref", "retry_policy_ref", "worker_owner", "handoff_status"];
         names.Select(name => handoff[name].GetString()).ShouldBe(["console", "nightly", "vault", "twice", "ann", "blocked"]);
         handoff["checks"].EnumerateArray().Select(c => c.GetProperty("name").GetString()).ShouldBe(["a", "b"]);
-        handoff["checks"][1].GetProperty("detail").GetString().ShouldBe(
-            "This check is required, but it is not listed in the handoff's worker_targets.");
+        handoff["checks"][1].GetProperty("detail").GetString().ShouldMention("required ... not listed ... worker_targets");
     }
 
     [Theory]

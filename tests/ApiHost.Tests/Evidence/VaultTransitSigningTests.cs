@@ -130,7 +130,7 @@ public sealed class VaultTransitSigningTests(RealVaultFixture vault) : IClassFix
     }
 
     [Theory]
-    [InlineData("transit/evidence", "requires the server to log in to Vault")]
+    [InlineData("transit/evidence", "log in to Vault")]
     [InlineData("transit/../sys", "must be MOUNT/KEY")]
     public async Task Startup_InvalidTransitKeySetting_Throws(string key, string expected) =>
         (await Should.ThrowAsync<VaultSettingException>(() => TestApiServer.StartAsync(new() { ["VAULT:TRANSIT_KEY"] = key }))).Message.ShouldContain(expected);

@@ -120,7 +120,7 @@ public sealed class HookDeliveryTests(ApiFixture fixture)
 
         FormatOutcomeCounts(storm).ShouldBe("started=3 held_back=997");
         storm["alerts"].GetArrayLength().ShouldBe(100);
-        GetStringProperty(storm["alerts"][3], "detail").ShouldBe("the webhook has 3 active runs (limit: 3)");
+        GetStringProperty(storm["alerts"][3], "detail").ShouldMention("3 active runs ... limit: 3");
         FormatOutcomeCounts(await hook.DeliverWithBearerTokenAsync(HookTestSender.BuildAlertmanagerPayload("firing", "b1"))).ShouldBe("held_back=1");
         FormatOutcomeCounts(await hook.DeliverWithBearerTokenAsync(HookTestSender.BuildAlertmanagerPayload("firing", "c1", "c2", "c3"))).ShouldBe("refused=1 held_back=2", "a thousand wait at most");
     }

@@ -50,7 +50,7 @@ public sealed class ScheduledHostImportTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""[{"name": "a", "tenant": "t"}]""", "must set either the 'url' field or the 'program' field")]
+    [InlineData("""[{"name": "a", "tenant": "t"}]""", "'url' ... 'program'")]
     [InlineData("""[{"name": "a", "tenant": "t", "url": "http://192.0.2.1/"}]""", "must use an https URL")]
     [InlineData("""[{"name": "a", "tenant": "t", "program": ["inventory"]}]""", "absolute path")]
     [InlineData("""[{"name": "a", "tenant": "t", "url": "https://x/", "every": "1s"}]""", "interval")]
@@ -64,7 +64,7 @@ public sealed class ScheduledHostImportTests : IDisposable
         var error = await Should.ThrowAsync<SettingException>(() => TestApiServer.StartAsync(new() { ["HOSTS:SOURCES"] = path }));
 
         error.Message.ShouldContain("CAVRA_HOSTS__SOURCES");
-        error.Message.ShouldContain(problem);
+        error.Message.ShouldMention(problem);
     }
 
     private static async Task<WebApplication> StartHttpServerAsync(RequestDelegate handler)

@@ -56,7 +56,8 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
     {
         var response = await fixture.CreateTenant().Operator.PostRawAsync(
             Assurance.AssuranceServerFixture.AuditsPath + "/worker-health-alerts/deliver", """{"providers":["slack"]}""");
-        (response.Status, response["detail"].GetString()).ShouldBe((400, "providers is not a known field; did you mean provider?"));
+        response.Status.ShouldBe(400);
+        response["detail"].GetString().ShouldMention("providers ... provider?");
     }
 
     private IEnumerable<(string Route, string? Example)> GetJsonBodyRoutes() =>

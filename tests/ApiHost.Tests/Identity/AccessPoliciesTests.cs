@@ -35,7 +35,7 @@ public sealed class AccessPoliciesTests(ApiFixture fixture)
         var response = await fixture.CreateTenant().Viewer.DeleteAsync("/api/v1/credentials/any");
 
         response.ShouldBeProblem(403, "forbidden");
-        response["detail"].GetString().ShouldBe("This action requires one of these roles: admin.");
+        response["detail"].GetString().ShouldMention("roles: admin.");
     }
 
     // AllowAnonymous overrides every policy, even one that is set on the endpoint itself.

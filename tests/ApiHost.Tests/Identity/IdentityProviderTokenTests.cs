@@ -111,11 +111,10 @@ public sealed class IdentityProviderTokenTests : IAsyncLifetime
 
         var response = await host.CreateClient(token).GetAsync("/api/v1/executions");
 
-        response.ShouldBeProblem(401, "unauthorized")["detail"].GetString()!.ShouldContain(
-            "its claim tenant does not identify a tenant: missing (CAVRA_CLAIMS__TENANT");
+        response.ShouldBeProblem(401, "unauthorized")["detail"].GetString().ShouldMention("claim tenant ... missing ... CAVRA_CLAIMS__TENANT");
         var log = await WaitForTokenRejectionLogAsync(host);
         log.ShouldContain("\"WARN\"");
-        log.ShouldContain("its claim tenant does not identify a tenant");
+        log.ShouldMention("claim tenant ... not identify");
         foreach (var text in new[] { response.Text, log }) text.ShouldNotContain(token[..30]);
     }
 

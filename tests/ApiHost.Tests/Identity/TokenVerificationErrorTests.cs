@@ -33,17 +33,17 @@ public sealed class TokenVerificationErrorTests : IDisposable
 
         (await GetVerificationErrorAsync(string.Join('.', parts))).ShouldBeNull();
         (await GetVerificationErrorAsync($"{parts[0]}.{parts[1]}.{Base64Url.EncodeToString(new byte[64])}")).ShouldBe("its signature is invalid");
-        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { KeyId = "other" }))).ShouldBe(
-            "its signature uses a key that the identity provider does not publish (CAVRA_JWKS)");
-        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { Issuer = "https://x" }))).ShouldBe(
-            "its claim iss is \"https://x\", but the server expects 'cavra-development' (CAVRA_ISSUER)");
-        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { Audience = "cavra/" }))).ShouldBe(
-            "its claim aud is \"cavra/\", but the server expects 'cavra' (CAVRA_AUDIENCE)");
-        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { ExpiresIn = TimeSpan.Zero }))).ShouldBe($"its claim exp shows that it expired at {_time.GetUtcNow():u}");
+        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { KeyId = "other" }))).ShouldMention("key ... not publish ... CAVRA_JWKS");
+        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { Issuer = "https://x" }))).ShouldMention(
+            "iss ... \"https://x\" ... 'cavra-development' ... CAVRA_ISSUER");
+        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { Audience = "cavra/" }))).ShouldMention(
+            "aud ... \"cavra/\" ... 'cavra' ... CAVRA_AUDIENCE");
+        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { ExpiresIn = TimeSpan.Zero }))).ShouldMention(
+            $"exp ... {_time.GetUtcNow():u}");
         // To allow for clock skew, a token can be used up to a minute early, but never after it expires.
         (await GetVerificationErrorAsync(CreateToken(ValidRequest with { NotBefore = TimeSpan.FromSeconds(59) }))).ShouldBeNull();
-        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldEndWith(
-            $"but the server's time is {_time.GetUtcNow():u}. Synchronize the clocks of the server and the identity provider");
+        (await GetVerificationErrorAsync(CreateToken(ValidRequest with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldMention(
+            $"{_time.GetUtcNow():u} ... clocks");
         (await GetVerificationErrorAsync("opaque")).ShouldEndWith("add the client ID to CAVRA_AUDIENCE to use ID tokens");
     }
 

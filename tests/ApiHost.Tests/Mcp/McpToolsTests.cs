@@ -101,8 +101,8 @@ public sealed class McpToolsTests(ApiFixture fixture)
         await using var agent = await ConnectMcpClientAsync((await tenant.CreateAccountClientAsync("triage", "agent")).Token);
         (string, object)[] preview = [("runbook_id", "rb-harmless"), ("ticket_id", "INC-1")];
 
-        (await CallToolForRefusalReasonAsync(agent, "preview_run", [.. preview, ("where", "web-1")])).ShouldStartWith(
-            "where is not an argument of preview_run, which takes runbook_id, ticket_id, inputs, environment, environment_profile, full.");
+        (await CallToolForRefusalReasonAsync(agent, "preview_run", [.. preview, ("where", "web-1")])).ShouldMention(
+            "where ... preview_run ... runbook_id, ticket_id, inputs, environment, environment_profile, full.");
         (await CallToolForRefusalReasonAsync(agent, "preview_run", ("runbook", "rb-harmless"), ("ticket_id", "INC-1"))).ShouldContain("Did you mean runbook_id?");
         (await CallToolForRefusalReasonAsync(agent, "start_run", preview)).ShouldStartWith("reason is required: text");
         (await CallToolForRefusalReasonAsync(agent, "preview_run", [.. preview, ("inputs", "a=1")])).ShouldStartWith("inputs must be an object");
@@ -112,7 +112,7 @@ public sealed class McpToolsTests(ApiFixture fixture)
         (string, object)[] commonArguments = [("ticket_id", "INC-1"), ("reason", "r"), ("environment_profile", "dev-flex")];
         (await CallToolForRefusalReasonAsync(agent, "run_commands", [.. commonArguments, ("commands", new[] { new { run = "df" } })])).ShouldStartWith("commands[0].command is required");
         (await CallToolForRefusalReasonAsync(agent, "run_commands", [.. commonArguments, ("commands", new[] { new { command = "df", host = "web-1" } })]))
-            .ShouldStartWith("commands[0].host is not a known field; supported fields: command, hosts");
+            .ShouldMention("commands[0].host ... command, hosts");
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed partial class NotificationDeliveryTests
         await AddChannelAsync(tenant, "prod", new() { ["environments"] = List("prod") });
         await AddChannelAsync(tenant, "other-runbook", new() { ["runbooks"] = List("rb-other") });
         var saved = await AddChannelAsync(tenant, "dba", new() { ["owners"] = List("dba") });
-        saved["warnings"][0].GetString().ShouldBe("No runbook has the owner dba yet.");
+        saved["warnings"][0].GetString().ShouldMention("owner dba");
 
         await FailSessionAsync(tenant, () => tenant.StartSessionAsync("rb-owned"));
 

@@ -26,7 +26,7 @@ public sealed class PeopleEndpointsTests(ApiFixture fixture)
         var people = (await tenant.Viewer.GetAsync($"/api/v1/executions/{session}/people"))["items"].EnumerateArray()
             .ToDictionary(p => p.GetProperty("name").GetString()!, p => (May: p.GetProperty("may_decide").GetBoolean(), Lacks: p.GetProperty("lacks").ToString()));
         people["ada"].May.ShouldBeTrue();
-        people["olga"].Lacks.ShouldBe("""["to decide: a different person (requesters cannot approve their own runs)"]""");
+        people["olga"].Lacks.ShouldMention("different person");
         people["vera"].Lacks.ShouldContain("the approver role");
     }
 

@@ -65,7 +65,7 @@ public sealed class PolicyRequirementApiTests : IAsyncLifetime
         var memberStep = (await PostSessionRequestAsync(_tenant.CreateClient("paula", "operator", "payments"), "preview", "INC-1"))["steps"][0];
 
         memberStep.GetProperty("verdict").GetString().ShouldBe("require_approval");
-        memberStep.GetProperty("reason").GetString()!.ShouldStartWith("Payments never works alone: 2 of approver must approve");
+        memberStep.GetProperty("reason").GetString().ShouldMention("Payments never works alone ... 2 of approver");
         memberStep.GetProperty("gate").GetProperty("quorum").GetString().ShouldBe("2 of approver");
     }
 

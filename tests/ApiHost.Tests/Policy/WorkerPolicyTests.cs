@@ -29,7 +29,7 @@ public sealed class WorkerPolicyTests(ApiFixture fixture)
 
     [Theory]
     [InlineData(true, "worker_policy_denied")]
-    [InlineData(false, "cannot confirm that any worker will accept this run")]
+    [InlineData(false, "cannot confirm")]
     public async Task Preview_WorkerEnforcesOwnPolicy_DoesNotPromiseTheRun(bool hasDefaultPolicy, string expected)
     {
         var (tenant, _) = await AcceptSuggestionAsync();

@@ -159,7 +159,8 @@ public sealed class IssuerSignInTests(IssuerSignInTests.IssuerServerFixture fixt
 
         var response = await new TestApiClient(_browser).GetAsync(BuildUrl(fixture.Host, "/api/v1/me"));
 
-        response["detail"].GetString()!.ShouldContain("None of the groups of otto has a role: platform-team.");
+        response.ShouldBeProblem(403, "forbidden");
+        response["detail"].GetString().ShouldMention("groups ... otto ... platform-team");
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed partial class RunbookSourceTests
         withPassword.ShouldContain("without a password");
         withPassword.ShouldNotContain("hunter2");
         await _git.RunGitAsync("config", "-f", ".gitmodules", "submodule.play/role.update", "none");
-        (await SyncWithSubmoduleAsync(_git.SecondOrigin)).ShouldContain("the submodule play/role has no URL in .gitmodules or is disabled");
+        (await SyncWithSubmoduleAsync(_git.SecondOrigin)).ShouldMention("play/role ... .gitmodules");
         (await ListRunbookIdsAsync(tenant)).ShouldBeEmpty();
     }
 

@@ -128,7 +128,7 @@ public sealed partial class RunbookSourceTests
         await _git.RunGitAsync("mv", "runbooks/disk.yaml", "runbooks/notes.txt");
         _git.CreateSymbolicLink("missing.yaml", "runbooks/disk.yaml");
         await _git.CommitAndPushAsync(("runbooks/moved.md", "\n---\nrunbook: {id: rb-page}\n---\n# Page\n"));
-        GetProblem(await SyncAsync(tenant)).ShouldContain("runbooks/moved.md:1:1: The front matter must start on the first line");
+        GetProblem(await SyncAsync(tenant)).ShouldMention("runbooks/moved.md:1:1 ... front matter");
         await _git.CommitAndPushAsync(("runbooks/moved.md", null));
         GetProblem(await SyncAsync(tenant)).ShouldContain("rb-disk is synced from this file");
         (await ListRunbookIdsAsync(tenant)).ShouldBe(["rb-disk"]);

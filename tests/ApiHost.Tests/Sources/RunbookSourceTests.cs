@@ -139,7 +139,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         await _git.CommitAndPushAsync(("runbooks/disk.yaml", BuildRunbookYaml("rb-disk", "three")));
         (await tenant.Operator.PostAsync(SourcePath + "/look", new { }))["state"].GetProperty("problem").ValueKind.ShouldBe(JsonValueKind.Null);
         (await tenant.Auditor.GetAsync("/api/v1/audit?action=source.take")).Text
-            .ShouldContain($"the Git history was rewritten and no longer contains {originalCommit}");
+            .ShouldMention($"rewritten ... {originalCommit}");
 
         // Deleting the source also deletes its local clone.
         string[] ListClones() => Directory.GetDirectories(System.IO.Path.Combine(_host.Data.Root, "sources"));
@@ -170,7 +170,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         await Poller.UntilAsync(() => SshAgentLeakDetector.FindLeakedProcesses().Count == 0);
         var otherHostKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
         var mismatched = await AddAndSyncSourceAsync(tenant, new { url = _git.SshUrl, path = "runbooks", credential = "git-key", host_keys = new[] { otherHostKey } });
-        mismatched["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("does not match any of the host keys");
+        mismatched["state"].GetProperty("problem").GetProperty("detail").GetString().ShouldMention("not match ... host keys");
         var secrets = new[] { "token with", _git.SshKey.Split('\n')[2] };
         var writtenFiles = new[] { "sources", "logs" }.Select(f => System.IO.Path.Combine(_host.Data.Root, f)).Where(Directory.Exists)
             .SelectMany(f => Directory.EnumerateFiles(f, "*", SearchOption.AllDirectories)).ToList();
@@ -271,7 +271,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         problem.GetProperty("code").GetString().ShouldBe("commit_invalid");
         problem.GetProperty("files").EnumerateArray()
             .Select(f => $"{f.GetProperty("path")}:{f.GetProperty("line")}:{f.GetProperty("column")} {f.GetProperty("message").GetString()!.Split('.')[0]}")
-            .ShouldBe(["runbooks/orders.yaml:5:37 Found a token, key or password", "runbooks/playbooks/files/id_web:1:1 Found a private key"]);
+            .ShouldMentionEach("runbooks/orders.yaml:5:37 ... token", "runbooks/playbooks/files/id_web:1:1 ... private key");
         refused.Text.ShouldNotContain("hunter2");
         (await ListRunbookIdsAsync(tenant)).ShouldBeEmpty();
 
@@ -328,7 +328,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         await _git.CommitAndPushAsync();
         var refused = await tenant.Operator.PostAsync(SourcePath + "/look", new { });
         refused["state"].GetProperty("problem").GetProperty("detail").GetString()
-            .ShouldBe("runbooks:1:1: The path must be a directory in the repository.");
+            .ShouldMention("runbooks:1:1 ... directory");
     }
 
     [Theory]

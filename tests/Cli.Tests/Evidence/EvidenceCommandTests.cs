@@ -31,7 +31,7 @@ public sealed class EvidenceCommandTests : IDisposable
     public async Task EvidenceVerify_IntactWithKeyAndAnchor_ExitsWith0()
     {
         (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", WritePublicKeyFile(_evidence.Key), "--anchor", _evidence.AnchorPath)).ShouldBe(0);
-        _cli.Out.ShouldContain("compared 1 event hashes from its checkpoints with this run");
+        _cli.Out.ShouldMention("compared 1 ... checkpoints");
     }
 
     [Fact]

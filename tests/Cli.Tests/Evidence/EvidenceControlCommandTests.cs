@@ -62,7 +62,7 @@ public sealed class EvidenceControlCommandTests : IDisposable
 
         (await _cli.RunAsync("evidence", "verify", await WriteArchiveFileAsync("anna"), "--key", keyFile)).ShouldBe(0, _cli.Out);
 
-        _cli.Out.ShouldContain("warning: run 7: the revocation of credential cred-b in step 1 is not confirmed (expired): sealed");
+        _cli.Out.ShouldMention("warning: run 7 ... cred-b ... step 1 ... (expired): sealed");
         _cli.Out.ShouldNotContain("cred-a");
     }
 

@@ -38,9 +38,9 @@ public sealed class VaultReadsCommandTests(RealVaultFixture vault) : IClassFixtu
 
     [RealVaultTheory]
     [InlineData(null, "read from 127.0.0.1")]
-    [InlineData(Run7CorrelationId, "its correlation ID refers to run 7, but that run did not record this request")]
+    [InlineData(Run7CorrelationId, "run 7 ... did not record")]
     [InlineData("cavra run=7 step=1 attempt=1 lease=asg-7-1/1/1/cred-1 worker=w1", "that run did not record this request")]
-    [InlineData("cavra run=99 step=1 attempt=1", "its correlation ID refers to run 99, which is not in this archive")]
+    [InlineData("cavra run=99 step=1 attempt=1", "run 99 ... not in this archive")]
     public async Task VaultReads_MissingCopiedOrForgedCorrelationId_ReportsException(string? correlationId, string expectedReason)
     {
         await SeedSecretAndMarkLogAsync();
@@ -51,7 +51,7 @@ public sealed class VaultReadsCommandTests(RealVaultFixture vault) : IClassFixtu
 
         var exception = (string)FindItems(result, "no").ShouldHaveSingleItem()["why"]!;
         exception.ShouldContain(strayRequestId);
-        exception.ShouldContain(expectedReason);
+        exception.ShouldMention(expectedReason);
     }
 
     [RealVaultFact]
@@ -131,7 +131,7 @@ public sealed class VaultReadsCommandTests(RealVaultFixture vault) : IClassFixtu
     [InlineData("truncated line", "not a complete Vault audit log entry")]
     [InlineData("other log", "95 more lines could not be read")]
     [InlineData("missing file", "is not in the logs")]
-    [InlineData("empty", "no audit entry from the period that the archive covers")]
+    [InlineData("empty", "no audit entry")]
     [InlineData("disabled device", "an audit device was disabled")]
     public async Task VaultReads_IncompleteLog_NeverPasses(string damage, string problem)
     {

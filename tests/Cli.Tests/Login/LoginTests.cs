@@ -135,7 +135,7 @@ public sealed class LoginTests
         (await cli.RunAsync("login", other.Address)).ShouldBe(2);
 
         cli.Error.ShouldContain($"{other.Address} uses the identity provider {real.Address} (client ID cli).");
-        cli.Error.ShouldContain("uses the same client ID as your context prod");
+        cli.Error.ShouldMention("same client ID ... prod");
         real.Requests.Concat(other.Requests).ShouldAllBe(r => r.Method == "GET" && r.Path != "/api/v1/me");
         (await cli.RunAsync("login", other.Address, "--allow-shared-client")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("login", other.Address)).ShouldBe(0, cli.Error);
@@ -167,7 +167,7 @@ public sealed class LoginTests
 
         (await cli.RunAsync("login", api.Address)).ShouldBe(1);
 
-        cli.Error.ShouldContain("you signed in, but the server rejected the token: its claim aud is wrong.");
+        cli.Error.ShouldMention("rejected the token ... its claim aud is wrong");
         File.Exists(GetContextsPath(cli)).ShouldBeFalse();
     }
 

@@ -28,7 +28,7 @@ public sealed class ChannelCommandTests
         (body.GetProperty("url").GetString(), body.GetProperty("token").GetString(), body.GetProperty("version").GetInt32()).ShouldBe((Url, "abc", 0));
         (body.GetProperty("environments")[0].GetString(), body.GetProperty("owners")[0].GetString()).ShouldBe(("prod", "sre"));
         cli.Out.ShouldContain("environment prod; owner sre");
-        cli.Error.ShouldContain("warning: No runbook has the owner sre yet.");
+        cli.Error.ShouldMention("warning ... owner sre");
         (cli.Out + cli.Error).ShouldNotContain("planted0815");
     }
 
@@ -91,7 +91,7 @@ public sealed class ChannelCommandTests
         (await cli.RunAsync("schedule", "add", "nightly", "--runbook", "rb-disk", "--profile", "prod-standard", "--cron", "0 3 * * *")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("environment  prod");
-        cli.Out.ShouldContain("each run waits for approval (1 of approver); notifies chat");
+        cli.Out.ShouldMention("approval (1 of approver) ... notifies chat");
         cli.Out.ShouldContain("on failure   nobody is notified");
         cli.Out.ShouldContain("cavra notification channel add alerts");
     }

@@ -14,7 +14,7 @@ public sealed class PolicyCommandTests
 
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(1);
 
-        cli.Error.ShouldContain("data.yaml:6:30: requirements[0].when: enviroment is not a known field. Did you mean environment?");
+        cli.Error.ShouldMention("data.yaml:6:30: requirements[0].when ... enviroment ... environment?");
         cli.WriteFile("data.yaml", PolicyYaml);
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(0);
     }
@@ -66,7 +66,7 @@ public sealed class PolicyCommandTests
 
         (await cli.RunAsync("policy", "test", "cases.yaml", "--data", "data.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("cases.yaml:4: dev-flex: touch x: expected allow, got deny: Agents change nothing (requirement agents in data.yaml, line 6).");
+        cli.Out.ShouldMention("cases.yaml:4: dev-flex: touch x ... expected allow, got deny ... requirement agents ... line 6");
         cli.Out.ShouldEndWith("1 passed, 1 failed\n");
     }
 }

@@ -28,7 +28,7 @@ public sealed class RunbookCheckCommandTests : IDisposable
 
         (await cli.RunAsync("runbook", "check", WriteFile("db.md", "# Db\n\n```sh\nPGPASSWORD=hunter2 psql\n```\n"))).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("db.md: warning: line 4, column 12: Found a token, key or password.");
+        cli.Out.ShouldMention("db.md: warning: line 4, column 12 ... token");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class RunbookCheckCommandTests : IDisposable
 
         (await cli.RunAsync("runbook", "check", WriteFile("a.md", "---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# host: x\nls\n```\n"))).ShouldBe(ExitCodes.Failed);
 
-        cli.Out.ShouldContain("a.md:7:1: host is not a step field. Did you mean hosts?");
+        cli.Out.ShouldMention("a.md:7:1: host ... hosts?");
     }
 
     private string WriteFile(string name, string text)

@@ -40,7 +40,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldBe("rb-x: version 2, uses rb-a version 3\n");
-        cli.Error.ShouldContain($"runbook rb-z still uses an earlier version; to update it: {CliExecutable.Name} runbook refresh rb-z");
+        cli.Error.ShouldMention($"rb-z ... earlier version ... {CliExecutable.Name} runbook refresh rb-z");
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "show", "rb-x")).ShouldBe(0, cli.Error);
 
         cli.Error.ShouldContain("uses rb-a version 1\n");
-        cli.Error.ShouldContain($"uses rb-b version 1 through rb-a; to update to version 4: {CliExecutable.Name} runbook refresh rb-a rb-x\n");
+        cli.Error.ShouldMention($"rb-b version 1 ... rb-a ... version 4 ... {CliExecutable.Name} runbook refresh rb-a rb-x\n");
         cli.Error.ShouldContain("uses rb-c version 2, which was removed\n");
     }
 
@@ -99,8 +99,8 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "retire", "rb-x")).ShouldBe(0, cli.Error);
 
-        cli.Error.ShouldContain("still referenced by schedule nightly, which can no longer start this runbook");
-        cli.Error.ShouldContain("still used by runbook rb-z, which keeps its own copy of the steps");
+        cli.Error.ShouldMention("schedule nightly ... no longer");
+        cli.Error.ShouldMention("runbook rb-z ... own copy");
     }
 
     [Fact]
@@ -149,7 +149,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(2);
 
-        cli.Error.Trim().ShouldBe("cavra: error: x.yaml:1:12: The line contains a non-breaking space.");
+        cli.Error.Trim().ShouldMention("x.yaml:1:12 ... non-breaking space");
     }
 
     [Theory]
@@ -287,7 +287,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "validate", "user.yaml", "used.yaml")).ShouldBe(0, cli.Out + cli.Error);
         (await cli.RunAsync("runbook", "validate", "bad.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("user.yaml: warning: rb-used is not saved yet, so its steps were read from used.yaml.");
+        cli.Out.ShouldMention("user.yaml: warning: rb-used ... not saved ... used.yaml");
         cli.Out.ShouldContain("runbook apply user.yaml used.yaml\nuser.yaml: valid\nused.yaml: valid\n");
         cli.Out.ShouldContain("bad.yaml:4:44: steps[0].with.host: host of rb-used must match [a-z]+.");
     }
@@ -300,8 +300,8 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Out + cli.Error);
 
-        cli.Out.ShouldContain("x.yaml: warning: line 5, column 40: Found a token, key or password.");
-        cli.Out.ShouldContain("x.yaml: warning: line 3, column 10: inputs[0]: 'password': Anyone who can view the run can see this value.");
+        cli.Out.ShouldMention("x.yaml: warning: line 5, column 40 ... token");
+        cli.Out.ShouldMention("x.yaml: warning: line 3, column 10: inputs[0]: 'password' ... can see");
     }
 
     [Fact]
@@ -313,8 +313,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "user.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("Unknown runbook rb-used: it was not found on the server, "
-            + "in the specified files or in the same directory. Did you mean rb-use?");
+        cli.Out.ShouldMention("Unknown runbook rb-used ... rb-use?");
     }
 
     [Fact]

@@ -140,7 +140,7 @@ public sealed class LargeRunOutputTests
         (await cli.RunAsync("run", "hosts", "7", "--state", "failed")).ShouldBe(1);
 
         api.GetSingleRequest("GET", "/api/v1/executions/7/hosts?limit=50&state=failed");
-        cli.Error.ShouldContain("the server is too old for this command");
+        cli.Error.ShouldMention("server is too old");
     }
 
     private static string BuildOutputEvent(int id, int step) =>

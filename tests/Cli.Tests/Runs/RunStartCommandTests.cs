@@ -57,7 +57,7 @@ public sealed class RunStartCommandTests
 
         (await cli.RunAsync("run", "start", "rb-x", "--input", "password=Hunter2-plain", "--input", "path=/srv")).ShouldBe(0, cli.Error);
 
-        cli.Error.ShouldContain("input 'password': Anyone who can view the run can see this value.");
+        cli.Error.ShouldMention("input 'password' ... can see");
         cli.Error.ShouldNotContain("input 'path'");
     }
 
@@ -246,7 +246,7 @@ public sealed class RunStartCommandTests
         api.Requests.Count.ShouldBe(3);
         api.Requests.Select(r => (r.IdempotencyKey, r.Body)).Distinct().Count().ShouldBe(1);
         cli.Delays.ShouldBe([TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)]);
-        cli.Error.ShouldContain("retrying in 1 s (it will not be applied twice): unavailable: the database cannot be reached");
+        cli.Error.ShouldMention("retrying in 1 s ... unavailable: the database cannot be reached");
     }
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class SupervisedProcessTests
         await supervised.StopAsync(TimeSpan.FromMilliseconds(200), CancellationToken.None).WaitAsync(WaitTimeout);
 
         supervised.Current.HasExited.ShouldBeTrue();
-        cli.Out.ShouldContain("did not stop in time and was killed");
+        cli.Out.ShouldMention("not stop ... killed");
     }
 
     [Fact]

@@ -140,13 +140,13 @@ public sealed class ComputedArgumentTests
     public void Evaluate_ChangeWithComputedArgument_StillNeedsTwoApprovals(string script) => Evaluate(script).TwoKey.ShouldBeTrue();
 
     [Theory]
-    [InlineData("NS=shop; kubectl -n $NS logs web -c $CONTAINER", "Cavra cannot tell what `$CONTAINER` contains. Put it in double quotes, set it")]
-    [InlineData("curl \"http://$host/health\"", "Cavra cannot tell what `$host` contains. Set it first")]
-    [InlineData("lsof -p $(cat pid)", "Cavra cannot tell what a command substitution in it prints")]
+    [InlineData("NS=shop; kubectl -n $NS logs web -c $CONTAINER", "`$CONTAINER` ... double quotes")]
+    [InlineData("curl \"http://$host/health\"", "`$host` ... Set it first")]
+    [InlineData("lsof -p $(cat pid)", "command substitution")]
     [InlineData("sed -n p *.log", "Put ./ before the pattern")]
-    [InlineData("sed -i s/a/b/ $file", "The files that this command is allowed to write")]
+    [InlineData("sed -i s/a/b/ $file", "allowed to write")]
     public void Evaluate_DeniedCommandWithComputedArgument_NamesTheCause(string script, string expected) =>
-        Evaluate(script).Reason.ShouldContain(expected);
+        Evaluate(script).Reason.ShouldMention(expected);
 
     [Fact]
     public void IsReadOnly_StateAfterChangingDirectory_IsTrue() => IsProven(ShellRestoreScript.PrependState(

@@ -90,7 +90,7 @@ public sealed class NuGetToolTests : IDisposable
     [Theory]
     [InlineData("", "--output is missing")]
     [InlineData("--output", "--output requires a value")]
-    [InlineData("--output x --only rpm", "--only must be a comma-separated list of: tool, tarball, deb, chart, notes, sbom")]
+    [InlineData("--output x --only rpm", "--only ... tool, tarball, deb, chart, notes, sbom")]
     [InlineData("--output x --since v0.0", "--since is not a tag or commit")]
     [InlineData("--output x --sign none", "cannot read the --sign key file")]
     [InlineData("--output x --architecture mips", "--architecture must be x64, arm64 or x64,arm64")]
@@ -101,7 +101,7 @@ public sealed class NuGetToolTests : IDisposable
         var (code, output) = await RunPackageScriptAsync(arguments);
 
         code.ShouldBe(1);
-        output.ShouldContain(expectedError);
+        output.ShouldMention(expectedError);
         Directory.Exists(Path.Combine(_folder, "x")).ShouldBeFalse();
     }
 

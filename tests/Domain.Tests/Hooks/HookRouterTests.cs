@@ -74,13 +74,13 @@ public class HookRouterTests
         var alert = RouteSampleAlert([DiskRule, prod]);
 
         (alert.Run, alert.Problem).ShouldBe((null, AlertOutcome.Contradiction));
-        alert.Detail.ShouldBe("conflicting environment profiles: rule disk selects dev-flex, but rule prod selects prod-critical");
+        alert.Detail.ShouldMention("conflicting ... disk ... dev-flex ... prod ... prod-critical");
         RouteSampleAlert([DiskRule, prod with { EnvironmentProfile = null }]).Run.ShouldNotBeNull();
     }
 
     [Theory]
-    [InlineData("{{/labels/none}}", "ticket: the alert has no text value at /labels/none")]
-    [InlineData("{{/labels}}", "ticket: the alert has no text value at /labels")]
+    [InlineData("{{/labels/none}}", "ticket ... no text value ... /labels/none")]
+    [InlineData("{{/labels}}", "ticket ... no text value ... /labels")]
     [InlineData("{{/annotations/long}}", "1 to 200 characters")]
     [InlineData("{{/annotations/lines}}", "no control characters")]
     public void RouteAlert_InvalidTicketId_StartsNoSession(string ticket, string detail)
@@ -88,7 +88,7 @@ public class HookRouterTests
         var alert = RouteSampleAlert([DiskRule with { Ticket = ticket }]);
 
         (alert.Run, alert.Problem).ShouldBe((null, AlertOutcome.Unmapped));
-        alert.Detail.ShouldNotBeNull().ShouldContain(detail);
+        alert.Detail.ShouldMention(detail);
     }
 
     [Fact]

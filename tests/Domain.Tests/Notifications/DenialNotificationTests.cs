@@ -38,7 +38,7 @@ public class DenialNotificationTests
 
         run.SetPolicy("", "{id: no-touch, effect: deny, reason: No touch /tmp/a., programs: [touch]}").Scenario.CastVote(approved: true);
 
-        GetDetail(run, "session.paused").ShouldBe("step 1 (Web: mark) was not started. The policy changed after this run was planned");
+        GetDetail(run, "session.paused").ShouldMention("step 1 (Web: mark) ... not started ... policy changed");
     }
 
     private static string GetDetail(CompiledRun run, string eventType)

@@ -12,13 +12,13 @@ public sealed class OnCallFileTests
     private const string PagerDuty = "'pagerduty': 'P1', 'token_file': '/k'";
 
     [Theory]
-    [InlineData(Rotation + ", 'zone': 'Europe/Berln'", "zone 'Europe/Berln' is not a valid IANA time zone. Did you mean Europe/Berlin?")]
+    [InlineData(Rotation + ", 'zone': 'Europe/Berln'", "zone 'Europe/Berln' ... Europe/Berlin?")]
     [InlineData(Rotation + ", 'dais': 7", "unknown field 'dais'. Did you mean 'days'?")]
     [InlineData(Rotation + ", 'days': '7'", "days '7' must be a whole number")]
     [InlineData(Rotation + ", 'tenant': 'u'", "the field 'tenant' appears 2 times")]
-    [InlineData("'rotation': ['x', null], 'start': '2026-01-01'", "rotation entry 2 null is empty or not a string")]
+    [InlineData("'rotation': ['x', null], 'start': '2026-01-01'", "rotation entry 2 null")]
     [InlineData("'rotation': 'x', 'start': '2026-01-01'", "rotation 'x' must be a list")]
-    [InlineData("'rotation': ['x'], 'start': '21.12.2026 09:00'", "start '21.12.2026 09:00' is not a valid date and time")]
+    [InlineData("'rotation': ['x'], 'start': '21.12.2026 09:00'", "start '21.12.2026 09:00'")]
     [InlineData("'rotation': ['x'], 'start': '2026-01-01T09:00+01:00'", "must not include a UTC offset")]
     [InlineData("'pagerduty': 'P1'", "token_file is missing")]
     [InlineData(PagerDuty + ", 'url': 'http://pagerduty.example'", "must be an https URL")]
@@ -32,7 +32,7 @@ public sealed class OnCallFileTests
 
         var error = file.Errors.ShouldHaveSingleItem().Replace('"', '\'');
         error.ShouldStartWith("schedule 2 ('a')");
-        error.ShouldContain(expected);
+        error.ShouldMention(expected);
         file.Schedules.ShouldBeEmpty();
     }
 

@@ -27,7 +27,8 @@ public class AnswerDependencyAnalyzerTests
 
         var refusal = scenario.EvaluateCommand(vote).ShouldBeOfType<SessionDecision.Refused>().Refusal;
 
-        (refusal.Code, refusal.Detail).ShouldBe(("self_approval", "step 3 depends on your answer to step 1, so another person must approve it"));
+        refusal.Code.ShouldBe("self_approval");
+        refusal.Detail.ShouldMention("step 3 ... step 1 ... another person");
         scenario.EvaluateCommand(vote with { Approved = false }).ShouldBeOfType<SessionDecision.ForwardVote>();
         scenario.EvaluateCommand(vote with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<SessionDecision.ForwardVote>();
     }

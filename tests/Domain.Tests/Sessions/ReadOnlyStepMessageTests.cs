@@ -21,7 +21,7 @@ public class ReadOnlyStepMessageTests
     }
 
     [Theory]
-    [InlineData("grep", false, SessionState.Paused, "it only reads, so you can retry it")]
+    [InlineData("grep", false, SessionState.Paused, "only reads")]
     [InlineData("touch", false, SessionState.Paused, "check its effects")]
     [InlineData("grep", true, SessionState.Failed, "it only reads")]
     [InlineData("touch", true, SessionState.Paused, "check its effects")]

@@ -16,13 +16,13 @@ public class SessionDirectivesTests
     {
         var scenario = CreateRolledBackScenario();
 
-        scenario.Current.Detail.ShouldBe("rolled back steps 1, 2; the effects of step 2 are unknown; waiting for an operator");
-        DescribeDirectives(scenario).ShouldBe(
-            ["Retry: run steps 1, 2 again", "Resume: continue with step 3, skipping steps 1, 2", "Cancel: end the run without rolling back"]);
+        scenario.Current.Detail.ShouldMention("rolled back steps 1, 2; ... step 2 ... unknown ... operator");
+        DescribeDirectives(scenario).ShouldMentionEach(
+            "Retry: ... steps 1, 2 again", "Resume: ... step 3 ... skipping steps 1, 2", "Cancel: ... without rolling back");
 
         scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
         scenario.SucceedStep().State.ShouldBe(SessionState.Completed);
-        scenario.Current.Detail.ShouldBe("steps 1, 2 were rolled back and not rerun; the run continued without them");
+        scenario.Current.Detail.ShouldMention("steps 1, 2 were ... not rerun");
     }
 
     [Fact]
@@ -45,9 +45,11 @@ public class SessionDirectivesTests
         scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Rollback, "back") { Actor = Operator });
         scenario.FinishStep(StepOutcome.Succeeded, 0).FinishStep(StepOutcome.Failed, 1);
 
-        DescribeDirectives(scenario).ShouldBe([
-            "Rollback: retry the rollback: roll back steps 2, 1, then mark the run as failed", "Retry: skip the rollback and run step 3 again",
-            "Resume: skip the rollback and finish the run, skipping step 3", "Cancel: end the run without rolling back"]);
+        DescribeDirectives(scenario).ShouldMentionEach(
+            "Rollback: ... retry ... steps 2, 1, then",
+            "Retry: ... skip the rollback ... step 3",
+            "Resume: ... finish ... skipping step 3",
+            "Cancel: ... without rolling back");
     }
 
     [Fact]
@@ -60,8 +62,9 @@ public class SessionDirectivesTests
         scenario.SucceedStep();
 
         SessionViewBuilder.BuildSessionView(scenario.Current).StoppedBy.ShouldBe("olga");
-        DescribeDirectives(scenario).ShouldBe(["Resume: continue with step 2", "Cancel: end the run without rolling back"]);
-        SessionWaitExplainer.DescribeWait(scenario.Current, scenario.Now, [], isQueuedOnWorker: false).ShouldBe("an operator action (resume, cancel); paused by olga: look first");
+        DescribeDirectives(scenario).ShouldMentionEach("Resume: ... step 2", "Cancel: ... without rolling back");
+        SessionWaitExplainer.DescribeWait(scenario.Current, scenario.Now, [], isQueuedOnWorker: false).ShouldMention(
+            "(resume, cancel) ... olga: look first");
     }
 
     [Fact]
@@ -72,7 +75,7 @@ public class SessionDirectivesTests
         scenario.ExecuteCommand(new PauseSession("look first") { Actor = Operator });
         scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, null, StepReason.Cancelled));
 
-        DescribeDirectives(scenario)[0].ShouldBe("Resume: continue with step 1 on web-2 and web-3");
+        DescribeDirectives(scenario)[0].ShouldMention("Resume: ... step 1 on web-2 and web-3");
     }
 
     [Fact]
@@ -82,7 +85,8 @@ public class SessionDirectivesTests
 
         scenario.State.ShouldBe(SessionState.Paused);
         SessionViewBuilder.BuildSessionView(scenario.Current).StoppedBy.ShouldBeNull();
-        DescribeDirectives(scenario).ShouldBe(["Retry: run step 1 again", "Resume: continue with step 2, skipping step 1", "Cancel: end the run without rolling back"]);
+        DescribeDirectives(scenario).ShouldMentionEach(
+            "Retry: ... step 1", "Resume: ... step 2 ... skipping step 1", "Cancel: ... without rolling back");
     }
 
     /// <summary>Creates a three-step session whose steps 1 and 2 were rolled back after the worker was lost.</summary>

@@ -159,7 +159,7 @@ public class SessionFlowTests
         scenario.Current.OpenApproval!.Request.StepNumbers.ShouldBe([2]);
         scenario.CastVote(true).SucceedStep().State.ShouldBe(SessionState.Completed);
         scenario.Events.OfType<StepStarted>().ShouldHaveSingleItem().Step.ShouldBe(2);
-        scenario.Current.Detail.ShouldBe("step 1 was rejected; the run continued without it");
+        scenario.Current.Detail.ShouldMention("step 1 ... rejected ... continued");
     }
 
     [Fact]

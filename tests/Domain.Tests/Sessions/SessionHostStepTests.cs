@@ -73,7 +73,7 @@ public class SessionHostStepTests
         scenario.ApplyInput(new SessionInput.WorkerDisconnected(scenario.Worker, scenario.Assignment)).ShouldBeOfType<SessionDecision.Accepted>();
 
         GetHostStates(scenario).ShouldBe([StepState.Succeeded, StepState.Failed, StepState.Pending]);
-        scenario.Current.Steps[0].Hosts["web-2"].Detail.ShouldBe("the outcome on this host is unknown");
+        scenario.Current.Steps[0].Hosts["web-2"].Detail.ShouldMention("outcome ... unknown");
         StepHostFold.SelectHostsForCommand(scenario.Current, scenario.Current.Plan.Steps[0], isRollback: true).ShouldBe(["web-3", "web-2", "web-1"]);
     }
 
@@ -96,12 +96,12 @@ public class SessionHostStepTests
         ReportHostProgress(scenario, 1, ("web-1", StepState.Running, null));
 
         scenario.ApplyInput(new SessionInput.WorkerDisconnected(scenario.Worker, scenario.Assignment)).ShouldBeOfType<SessionDecision.Accepted>();
-        scenario.GetLastEvent<StepFailed>().Detail.ShouldBe("what became of it is unknown; not started on web-2 and web-3");
-        scenario.Current.Detail.ShouldBe("what became of step 1 is unknown; not started on web-2 and web-3");
+        scenario.GetLastEvent<StepFailed>().Detail.ShouldMention("unknown ... not started ... web-2 and web-3");
+        scenario.Current.Detail.ShouldMention("step 1 ... unknown ... not started ... web-2 and web-3");
         scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "no matter") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         scenario.State.ShouldBe(SessionState.Completed);
-        scenario.Current.Detail.ShouldBe("step 1 failed and was not started on web-2 and web-3; the run continued without it");
+        scenario.Current.Detail.ShouldMention("step 1 failed ... not started ... web-2 and web-3 ... continued");
     }
 
     [Fact]

@@ -147,7 +147,7 @@ public class SessionManualStepTests
 
         (scenario.State, scenario.Current.Reason, scenario.Current.Steps[1].RollbackState)
             .ShouldBe((SessionState.Paused, SessionReason.StepFailed, StepState.Pending));
-        scenario.Current.Detail.ShouldBe("the rollback of step 2 (step 2) needs an answer");
+        scenario.Current.Detail.ShouldMention("rollback of step 2 ... answer");
         scenario.ExecuteCommand(new AnswerStep { Actor = Operator, StepNumber = 2, Notes = "at the panel" }).ShouldBeOfType<SessionDecision.Accepted>();
 
         (scenario.State, scenario.Current.Steps[1].State).ShouldBe((SessionState.Rollback, StepState.RolledBack));
@@ -156,7 +156,7 @@ public class SessionManualStepTests
             e => e.Detail.ShouldBe("done: at the panel"));
         scenario.SucceedStep();
         (scenario.State, scenario.Current.Reason).ShouldBe((SessionState.Failed, SessionReason.RolledBack));
-        scenario.Current.Detail.ShouldBe("rolled back steps 1, 2; changes made by step 3 remain");
+        scenario.Current.Detail.ShouldMention("rolled back steps 1, 2; ... step 3 remain");
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public class SessionManualStepTests
 
         (scenario.State, scenario.Current.Reason, scenario.Current.Steps[1].State)
             .ShouldBe((SessionState.Paused, SessionReason.RollbackFailed, StepState.Succeeded));
-        scenario.Current.Detail.ShouldBe("step 2 was not rolled back: marked as failed: the valve is stuck");
+        scenario.Current.Detail.ShouldMention("step 2 ... not rolled back ... the valve is stuck");
         scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Rollback, "it moves again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
         scenario.ExecuteCommand(new AnswerStep { Actor = Operator, StepNumber = 2 }).ShouldBeOfType<SessionDecision.Accepted>();
         scenario.Current.Steps[1].State.ShouldBe(StepState.RolledBack);

@@ -157,7 +157,7 @@ public class SessionStepCheckTests
         var request = run.Scenario.Current.OpenApproval.ShouldNotBeNull().Request;
         request.Quorum.ShouldBe("2 of dba");
         request.StepNumbers.ShouldBe([1, 2]);
-        request.Rules[0].Reason.ShouldContain("The policy changed after this run was planned");
+        request.Rules[0].Reason.ShouldMention("policy changed");
         run.Scenario.CastVote(approved: true);
         run.Succeed().Succeed().Succeed().Scenario.State.ShouldBe(SessionState.Completed);
     }

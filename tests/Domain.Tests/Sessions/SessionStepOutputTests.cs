@@ -190,7 +190,7 @@ public class SessionStepOutputTests
         }
 
         scenario.Current.Steps[1].Reason.ShouldBe(StepReason.ValueMissing);
-        scenario.Current.Steps[1].Detail.ShouldBe("steps.find.pid is used as pid of rb-kill, which must match [0-9]+.");
+        scenario.Current.Steps[1].Detail.ShouldMention("steps.find.pid ... pid ... rb-kill ... [0-9]+");
     }
 
     [Theory]

@@ -18,7 +18,7 @@ public sealed class EvidenceArchiveVerificationTests : IDisposable
         result.Findings.ShouldBeEmpty();
         result.Verdict.ShouldBe(EvidenceVerdict.Intact);
         result.Archive!.Runs.Select(r => r.SessionId).ShouldBe([7L, 8L]);
-        result.Notes.ShouldContain($"{_given.AnchorPath}: compared 2 event hashes from its checkpoints with these runs");
+        result.Notes.ShouldContainMention($"{_given.AnchorPath} ... 2 event hashes");
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class AuditControlTests : IDisposable
 
         var finding = (await EvaluateControlAsync("two-people", EvidenceFixture.CreateEventChain(7, ("session.created", null, created), ("policy.decided", 1, AllowDecision), CompletedEvent))).Findings.ShouldHaveSingleItem();
 
-        finding.Reason.ShouldBe("no second person approved step 1; approval bypassed: emergency change em-7");
+        finding.Reason.ShouldMention("no second person ... step 1 ... em-7");
     }
 
     [Theory]

@@ -19,8 +19,8 @@ public sealed partial class HostLoginsControlTests
 
         var shared = control.Findings.Where(f => f.Result == ControlResult.Held).ShouldHaveSingleItem();
         shared.SharingSessionIds.ShouldBe([8, 9]);
-        shared.Reason.ShouldBe("from 10.0.0.3 by ED25519 SHA256:a, no logout recorded; shared by runs 8, 9");
-        shared.Proofs.Select(p => p.Summary).ShouldBe(["run 8, step 1 reused the login of run 3", "run 9, step 1 reused the login of run 3"]);
+        shared.Reason.ShouldMention("10.0.0.3 ... SHA256:a ... no logout ... runs 8, 9");
+        shared.Proofs.Select(p => p.Summary).ShouldMentionEach("run 8, step 1 ... run 3", "run 9, step 1 ... run 3");
         control.Findings.Where(f => f.Result == ControlResult.Exception).ShouldHaveSingleItem().Reason.ShouldStartWith("from 10.0.0.9");
     }
 

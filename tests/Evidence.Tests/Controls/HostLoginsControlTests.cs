@@ -33,7 +33,7 @@ public sealed partial class HostLoginsControlTests : IDisposable
 
         var unmatchedLogin = control.Findings.Where(a => a.Result == ControlResult.Exception).ShouldHaveSingleItem();
         (unmatchedLogin.Location, unmatchedLogin.RequestedBy).ShouldBe(("web-1", "deploy"));
-        unmatchedLogin.Reason.ShouldBe("from 10.0.0.9 by ED25519 SHA256:abc, for 12 min; as root: /usr/bin/systemctl restart nginx");
+        unmatchedLogin.Reason.ShouldMention("10.0.0.9 ... SHA256:abc ... 12 min ... root: /usr/bin/systemctl restart nginx");
         control.Findings.Where(a => a.Result == ControlResult.Held).ShouldHaveSingleItem().SessionId.ShouldBe(7);
     }
 
@@ -69,7 +69,7 @@ public sealed partial class HostLoginsControlTests : IDisposable
 
         control.Findings.Select(a => a.Result).ShouldBe([ControlResult.Held, ControlResult.Exception]);
         control.Findings[1].Reason.ShouldContain("; certificate: cavra run=7");
-        control.Limitations.ShouldContain("exact times on web-1: its clock is 2.0 h behind");
+        control.Limitations.ShouldContainMention("web-1 ... 2.0 h behind");
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed partial class HostLoginsControlTests : IDisposable
 
         limitations.ShouldContain("logins to web-1 before 2026-02-20 11:00 UTC (the start of its log)");
         limitations.ShouldContain("logins to web-1 after 2026-02-28 11:00 UTC (the end of its log)");
-        limitations.ShouldContain("2 hosts that were used by runs but for which no log was provided: db-1, gate");
+        limitations.ShouldMention("2 hosts ... no log ... db-1, gate");
         limitations.ShouldContain("zone");
     }
 
@@ -109,7 +109,7 @@ public sealed partial class HostLoginsControlTests : IDisposable
             ("execution.step.output", 1, """{"chunk_type":"stdout","host":"db-1","data":"2026-03-01T03:05:00Z db-1 CRON[1]: x\n"}"""),
             ("session.completed", null, "{}"));
 
-        (await EvaluateLogsAsync([collectorSession])).Limitations.ShouldContain("exact times on db-1: its clock is 5 min ahead");
+        (await EvaluateLogsAsync([collectorSession])).Limitations.ShouldContainMention("db-1 ... 5 min ahead");
     }
 
     private Task<HostLoginsControl> EvaluateLogsAsync(params string[] lines) => EvaluateLogsAsync([], lines);

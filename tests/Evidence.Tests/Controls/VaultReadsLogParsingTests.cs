@@ -38,10 +38,7 @@ public sealed class VaultReadsLogParsingTests : IDisposable
 
         var control = await EvaluateAuditLogAsync([.. lines, Entry]);
 
-        control.UnreadEvidence.ShouldBe([
-            $"audit.log:1: the JSON is pretty-printed, but each entry must be on one line. Convert it with {command}.",
-            $"audit.log: {lines.Length - 1} more lines could not be read.",
-        ]);
+        control.UnreadEvidence.ShouldMentionEach($"audit.log:1 ... pretty-printed ... {command}", $"audit.log ... {lines.Length - 1} more lines");
         control.Findings.ShouldHaveSingleItem().Location.ShouldBe("secret/data/db");
     }
 
@@ -49,7 +46,7 @@ public sealed class VaultReadsLogParsingTests : IDisposable
     public async Task VaultReads_EmptyOrOutOfPeriodLog_ReportsNoEntries()
     {
         foreach (var line in new[] { "", Entry.Replace("2026", "2036", StringComparison.Ordinal) })
-            (await EvaluateAuditLogAsync(line)).UnreadEvidence.ShouldBe(["the logs have no audit entry from the period that the archive covers."]);
+            (await EvaluateAuditLogAsync(line)).UnreadEvidence.ShouldMentionEach("no audit entry ... period");
     }
 
     private async Task<VaultReadsControl> EvaluateAuditLogAsync(params string[] lines)

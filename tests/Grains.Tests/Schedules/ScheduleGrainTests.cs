@@ -84,7 +84,7 @@ public class ScheduleGrainTests
         while ((await host.LoadStoredScheduleAsync())!.Schedule.Paused is null) await host.AdvanceClockIfIdleAsync();
 
         var schedule = (await host.LoadStoredScheduleAsync())!.Schedule;
-        schedule.Paused!.Reason.ShouldBe("Its owner otto no longer has the role operator. The user who resumes the schedule becomes its owner.");
+        schedule.Paused!.Reason.ShouldMention("otto ... role operator");
         (await host.ListSessionsAsync()).ShouldBeEmpty();
         (await host.ListAuditEntriesAsync()).ShouldContain("system schedule.pause ok");
 

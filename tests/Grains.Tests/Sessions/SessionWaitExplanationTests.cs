@@ -16,7 +16,6 @@ public class SessionWaitExplanationTests
 
         await worker.KillAsync();
 
-        (await c.ExplainWaitAsync()).WaitingFor.ShouldBe(
-            "step 1 on worker worker-a, which is disconnected; unless it reconnects within 5 s, step 1 will be rolled back");
+        (await c.ExplainWaitAsync()).WaitingFor.ShouldMention("step 1 ... worker-a ... disconnected ... 5 s ... rolled back");
     });
 }

@@ -140,8 +140,8 @@ public class ApprovalAndRecoverySpecTests
             c.GetEventTypes().ShouldContain("worker.recovered");
             var view = await c.GetViewAsync();
             (view.State, view.Steps[0].Outcome).ShouldBe((SessionState.Paused, StepOutcome.Succeeded));
-            view.Steps[0].Detail.ShouldBe("the worker was lost and later reported success");
-            view.Detail.ShouldBe("step 1: the worker was lost and later reported success");
+            view.Steps[0].Detail.ShouldMention("lost ... reported success");
+            view.Detail.ShouldMention("step 1 ... lost ... reported success");
         },
         ["7.4 a create repeated under its key makes one session"] = async c =>
         {

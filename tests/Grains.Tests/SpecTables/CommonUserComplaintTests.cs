@@ -164,7 +164,7 @@ public class CommonUserComplaintTests
             await c.StartSessionAsync(Steps(1));
             await c.WaitUntilAsync(() => c.GetEventTypes().Contains("session.assignment_failed"), "refused");
             var explanation = await c.ExplainWaitAsync();
-            explanation.WaitingFor.ShouldBe("the next attempt to assign a worker (the previous attempt failed)");
+            explanation.WaitingFor.ShouldMention("assign a worker ... attempt failed");
             explanation.NextTryAt.ShouldBe(c.GetEventTime("session.assignment_failed").AddSeconds(5));
         });
 

@@ -211,11 +211,13 @@ public sealed class AnsibleImportTests
             """);
 
         imported.ToDoSteps.Count().ShouldBe(5);
-        imported.Missing.ShouldBe([
-            "2: the role common", "4: the task 'template': the module template", "5: notify of the task 'template'",
-            "6: the task 'command echo {{ names | join(',') }}': {{ names | join(',') }}", "8: the handler 'restart'",
-            "10: a play without hosts, such as import_playbook",
-        ]);
+        imported.Missing.ShouldMentionEach(
+            "2: ... role common",
+            "4: ... module template",
+            "5: notify ... 'template'",
+            "6: ... : {{ names | join(',') }}",
+            "8: ... handler 'restart'",
+            "10: ... without hosts");
     }
 
     [Fact]

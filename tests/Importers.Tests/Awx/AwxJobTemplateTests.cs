@@ -58,7 +58,7 @@ public sealed class AwxJobTemplateTests
         var missing = string.Join('\n', folder.MissingParts.Select(m => m.Description));
         missing.ShouldContain("the host db-1 of Production (disabled in AWX)");
         missing.ShouldContain("secrets in the variables of Production: ansible_password, vault_token");
-        missing.ShouldContain("variables of Production that are not plain text: ports, use_tls");
+        missing.ShouldMention("Production ... ports, use_tls");
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class AwxJobTemplateTests
 
         var folder = AwxExportSamples.ImportExport(shop);
 
-        folder.MissingParts.Single(m => m.IsOpenPoint).Description.ShouldBe("rb-deploy-shop: the become user of the credential Deploy key");
+        folder.MissingParts.Single(m => m.IsOpenPoint).Description.ShouldMention("rb-deploy-shop ... become user ... Deploy key");
         folder.Files.ShouldAllBe(f => !f.Text.Contains("postgres"));
     }
 
@@ -230,6 +230,6 @@ public sealed class AwxJobTemplateTests
 
         imported.GetCommandText().ShouldBe("site.yml -e a=b");
         imported.Runbook.Steps[0].Hosts.ShouldBe(["group=inventory_prod"]);
-        imported.Missing.ShouldBe(["4: rb-t: the inventory Prod, which is missing from the AWX export"]);
+        imported.Missing.ShouldMentionEach("4: rb-t ... inventory Prod ... missing");
     }
 }

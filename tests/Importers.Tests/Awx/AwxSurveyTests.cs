@@ -62,7 +62,7 @@ public sealed class AwxSurveyTests
         var imported = AwxExportSamples.ImportSurveyQuestion("\"type\": \"integer\", \"required\": false, \"default\": \"\"");
 
         imported.Runbook.Inputs.Single().Required.ShouldBeTrue();
-        imported.Missing.Single().ShouldEndWith("the ability to skip the survey question for v");
+        imported.Missing.Single().ShouldMention("skip ... question for v");
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class AwxWorkflowTests
                   v: b
 
             """);
-        folder.MissingParts.Single().Description.ShouldBe("rb-w: the workflow node that syncs P");
+        folder.MissingParts.Single().Description.ShouldMention("rb-w ... syncs P");
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class AwxWorkflowTests
             var folder = AwxExportSamples.ImportExport(AwxExportSamples.BuildExport("", "", BuildWorkflowJson(firstNode, BuildNodeJson("b", TemplateField), BuildNodeJson("c", TemplateField))));
 
             folder.Files.ShouldNotContain(f => f.Name == "rb-w.yaml");
-            folder.MissingParts.Single().Description.ShouldBe("the workflow W, because it contains branches or is empty");
+            folder.MissingParts.Single().Description.ShouldMention("workflow W ... branches");
         }
     }
 

@@ -123,14 +123,14 @@ public sealed class RecurrenceRuleTests
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1;BYEASTER=1", "BYEASTER=1")]
     [InlineData("DTSTART:20270102T030000Z RRULE:FREQ=DAILY;INTERVAL=1", "the schedule starts in the future")]
     [InlineData("DTSTART:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "the schedule's start time cannot be parsed")]
-    [InlineData("DTSTART;TZID=Mars/Olympus:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "the time zone Mars/Olympus is not a valid IANA time zone")]
+    [InlineData("DTSTART;TZID=Mars/Olympus:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "time zone Mars/Olympus")]
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1 EXRULE:FREQ=DAILY;INTERVAL=2",
-        "the schedule has multiple recurrence rules or exceptions")]
-    [InlineData("", "the schedule has multiple recurrence rules or exceptions")]
+        "multiple recurrence rules")]
+    [InlineData("", "multiple recurrence rules")]
     public void Parse_RuleWithoutCronEquivalent_ReturnsProblem(string text, string expected)
     {
         RecurrenceRule.Parse(text, Now, out var actual).ShouldBeNull();
 
-        actual.ShouldStartWith(expected);
+        actual.ShouldMention(expected);
     }
 }

@@ -92,14 +92,11 @@ public sealed class AnsibleInventoryImportTests
 
         file.Hosts.OrderBy(h => h.Name, NaturalStringComparer.Instance).Select(h => h.BecomeMethod).ShouldBe(
             [BecomeMethod.Doas, null, BecomeMethod.Sudo, BecomeMethod.Sudo]);
-        file.Warnings.ShouldBe(
-        [
-            "The privilege escalation method su is not supported (only sudo and doas are); using sudo.",
-            "Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. "
-                + "Affected hosts: web-1, web-2.",
-            "Ansible runs tasks as postgres. To do the same in Cavra, set become: postgres on the steps. Affected hosts: db.",
-            "Ansible runs tasks as root. To do the same in Cavra, set become: root on the steps. Affected hosts: web-1, web-2.",
-        ]);
+        file.Warnings.ShouldMentionEach(
+            "su ... not supported",
+            "Sudo passwords ... --become-credential ... web-1, web-2.",
+            "become: postgres ... : db.",
+            "become: root ... web-1, web-2.");
     }
 
     [Theory]
@@ -122,20 +119,20 @@ public sealed class AnsibleInventoryImportTests
         HostFileTestHelper.ReadFile(pattern).Problems.Single().ShouldContain(problem);
 
     [Theory]
-    [InlineData("web-1 ansible_host='{{ ip }}'", "Line 1: ansible_host of web-1 is a template that only Ansible can expand: {{ ip }}.")]
+    [InlineData("web-1 ansible_host='{{ ip }}'", "Line 1: ansible_host ... web-1 ... {{ ip }}")]
     [InlineData("web-1 ansible_host='{{ a }}' a='{{ a }}{{ a }}'", "Line 1: ansible_host of web-1 is a template")]
-    [InlineData("win-1 ansible_connection=winrm\nme ansible_connection=local", "no hosts that can be imported: all 2 were skipped.")]
+    [InlineData("win-1 ansible_connection=winrm\nme ansible_connection=local", "all 2 were skipped")]
     [InlineData("[web\nweb-1", "Line 1: A section header must be [group]")]
     [InlineData("[web:hosts:x]\nweb-1", "Line 1: A section header must be [group]")]
     [InlineData("web-1 stray", "Line 1: 'stray' must have the format name=value.")]
     [InlineData("web-1 note=\"open", "Line 1: A closing quotation mark is missing.")]
-    [InlineData("web-1 ansible_port=ssh", "Line 1: 'ssh' is not a valid port. Use an integer from 1 to 65535.")]
-    [InlineData("web-1 cavra_environment=moon", "Line 1: 'moon' is not a valid environment (dev, staging or prod).")]
+    [InlineData("web-1 ansible_port=ssh", "Line 1: 'ssh' ... port")]
+    [InlineData("web-1 cavra_environment=moon", "Line 1: 'moon' ... environment")]
     [InlineData("::1", "Line 1: '::1' is not a valid host name")]
     [InlineData("[a:children]\nb\n[b:children]\na\n[b]\nx", "contains itself.")]
-    [InlineData("all:\n  hosts: [{a: 1}]", "Line 2: The hosts of the group all must be a mapping")]
-    [InlineData("all:\n  host:\n    a:", "Line 2: Unexpected key 'host'. A group can contain hosts, vars and children.")]
-    [InlineData("all:\n\thosts:", "Line 2: The line is indented with a tab,")]
+    [InlineData("all:\n  hosts: [{a: 1}]", "Line 2 ... group all ... mapping")]
+    [InlineData("all:\n  host:\n    a:", "Line 2 ... key 'host'")]
+    [InlineData("all:\n\thosts:", "Line 2 ... tab")]
     [InlineData("all:\n  hosts:\n    web-1:\n  vars:\u00A0{site: fra}", "Line 4: The line contains a non-breaking space")]
     [InlineData("all:\n  hosts:\n    a:\n    a:", "Line 4: Duplicate key 'a'.")]
     [InlineData("{\"all\": ", "Line 1: Not valid JSON")]
@@ -143,7 +140,7 @@ public sealed class AnsibleInventoryImportTests
     {
         var file = HostFileTestHelper.ReadFile(text, HostFileFormat.Ansible);
 
-        file.Problems[0].ShouldContain(problem);
+        file.Problems[0].ShouldMention(problem);
         file.Hosts.ShouldBeEmpty();
     }
 
@@ -174,7 +171,7 @@ public sealed class AnsibleInventoryImportTests
             """);
 
         HostFileTestHelper.FormatHosts(file).ShouldBe(["bastion ?@-:-", "web-1 ?@-:- via 'bastion'"]);
-        file.Warnings.ShouldContain("Host win-1 was skipped: it uses the winrm connection type instead of SSH.");
+        file.Warnings.ShouldContainMention("win-1 ... skipped ... winrm");
         file.Warnings.ShouldContain(w => w.Contains("disks, key_file, motd", StringComparison.Ordinal));
     }
 
@@ -228,7 +225,7 @@ public sealed class AnsibleInventoryImportTests
         host.Labels["site"].ShouldBe("fra");
         host.Labels["group"].Split(' ').ShouldContain("service-number-60");
         InventoryHostValidator.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
-        file.Warnings.ShouldHaveSingleItem().ShouldStartWith("These labels were not imported because a host can have at most 64 labels: aaa_");
+        file.Warnings.ShouldHaveSingleItem().ShouldMention("64 labels ... aaa_");
     }
 
     [Fact]

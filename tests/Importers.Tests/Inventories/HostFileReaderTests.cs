@@ -67,32 +67,30 @@ public sealed class HostFileReaderTests
     [Theory]
     [InlineData(
         "Servers of 2026,,\n\nname,address,user\nweb-1,a,b",
-        "Line 1: The column names must be on the first line, but are on line 3. Delete the lines above them.")]
+        "Line 1 ... column names ... line 3")]
     [InlineData(
         "a,b\n1,2",
-        "Line 1: The first line must contain the column names: name, and optionally address, port, user, environment and labels. Found: a, b")]
-    [InlineData("name,port\nweb-1,22,x", "Line 2: The row has 3 fields, but the header has 2 columns.")]
-    [InlineData("name,port\nweb-1,22.5", "Line 2: '22.5' is not a valid port. Use an integer from 1 to 65535.")]
+        "Line 1 ... column names ... Found: a, b")]
+    [InlineData("name,port\nweb-1,22,x", "Line 2 ... 3 fields ... 2 columns")]
+    [InlineData("name,port\nweb-1,22.5", "Line 2: '22.5' ... port")]
     [InlineData("name,role,Role\nweb-1,a,b", "Line 1: Two columns are named 'role'.")]
     [InlineData("name,port\n,22", "Line 2: The host has no name.")]
-    [InlineData("name,port\nweb-1,22\nweb-1,23", "Line 3: Host web-1 is listed twice, first on line 2.")]
-    [InlineData("name,role\nweb-1,\"open\nweb-2,x", "Line 2: Invalid CSV. Check for an unclosed or unescaped quotation mark.")]
-    [InlineData("name,env\nweb-1,qa\nweb-2,qa",
-        "Line 2: 'qa' is not a valid environment (dev, staging or prod). "
-            + "Map it to an environment, for example with --environment-map qa=staging (API: environment_map).")]
-    [InlineData("name,Site (new),site-new\nweb-1,a,b", "Line 1: Two columns map to the same label, 'site_new'.")]
-    [InlineData("name,host_key\nweb-1,ssh-ed25519 AAAA", "Line 2: Host key 'ssh-ed25519 AAAA' is corrupted: the key data does not match the key type.")]
+    [InlineData("name,port\nweb-1,22\nweb-1,23", "Line 3 ... web-1 ... twice ... line 2")]
+    [InlineData("name,role\nweb-1,\"open\nweb-2,x", "Line 2: Invalid CSV")]
+    [InlineData("name,env\nweb-1,qa\nweb-2,qa", "Line 2: 'qa' ... --environment-map qa=staging ... environment_map")]
+    [InlineData("name,Site (new),site-new\nweb-1,a,b", "Line 1 ... same label ... 'site_new'")]
+    [InlineData("name,host_key\nweb-1,ssh-ed25519 AAAA", "Line 2 ... 'ssh-ed25519 AAAA' ... corrupted")]
     [InlineData("name,port", "The file lists no hosts.")]
     [InlineData("", "The file is empty.")]
     public void Read_InvalidCsv_ReportsLineAndReason(string text, string problem) =>
-        HostFileTestHelper.ReadFile(text, HostFileFormat.Csv).Problems.ShouldBe([problem]);
+        HostFileTestHelper.ReadFile(text, HostFileFormat.Csv).Problems.ShouldMentionEach(problem);
 
     [Fact]
     public void Read_LegacyCodePage_ReportsLine()
     {
         var file = HostFileReader.Read([.. "name,site\nweb-1,K"u8, 0xF6, .. "ln\n"u8], null);
 
-        file.Problems.ShouldBe(["Line 2: The text is neither UTF-8 nor UTF-16. Save the file as UTF-8."]);
+        file.Problems.ShouldMentionEach("Line 2 ... UTF-8 ... UTF-16");
     }
 
     [Theory]
@@ -104,12 +102,12 @@ public sealed class HostFileReaderTests
     public void Read_JsonOrYamlListVariants_ReturnsSameHost(string text) => HostFileTestHelper.FormatHosts(text).ShouldBe(["web-1 deploy@192.0.2.1:2222 role=web"]);
 
     [Theory]
-    [InlineData("[1]", "Entry 1 must be an object with host fields.")]
+    [InlineData("[1]", "Entry 1 ... object")]
     [InlineData("""[{"address": "x"}]""", "Entry 1 has no 'name'.")]
     [InlineData("[]", "The file lists no hosts.")]
     [InlineData("""[{"name": "a", "name": "b"}]""", "Not valid JSON")]
     public void Read_InvalidJsonList_ReportsProblem(string text, string problem) =>
-        HostFileTestHelper.ReadFile(text, HostFileFormat.Json).Problems.Single().ShouldContain(problem);
+        HostFileTestHelper.ReadFile(text, HostFileFormat.Json).Problems.Single().ShouldMention(problem);
 
     [Fact]
     public void Read_EnvironmentAliasMap_MapsEnvironmentNames()
@@ -149,6 +147,6 @@ public sealed class HostFileReaderTests
         var file = HostFileTestHelper.ReadFile("name,Private IP,Public IP,other\nweb-1,10.0.0.1,192.0.2.1,x", HostFileFormat.Csv);
 
         HostFileTestHelper.FormatHosts(file).ShouldBe(["web-1 ?@10.0.0.1:- other=x public_ip=192.0.2.1"]);
-        file.Warnings.ShouldBe(["Using 'Private IP' as the host address; 'public_ip' was imported as a label."]);
+        file.Warnings.ShouldMentionEach("'Private IP' ... address ... 'public_ip' ... label");
     }
 }

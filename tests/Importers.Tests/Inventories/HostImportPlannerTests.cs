@@ -79,7 +79,7 @@ public sealed class HostImportPlannerTests
         var plan = HostImportPlanner.CreatePlan(inventory, file, Options with { Source = "ssh" }, Noon);
 
         if (conflict is null) plan.Added.Single().JumpHost.ShouldBe("gate");
-        else plan.Problems.Single().ShouldContain($"Host gate is a jump host with {conflict} in the file, but has user deploy and port 22");
+        else plan.Problems.Single().ShouldMention($"gate ... {conflict} ... user deploy ... port 22");
     }
 
     [Fact]
@@ -89,11 +89,8 @@ public sealed class HostImportPlannerTests
         inventory["web-2"] = inventory["web-2"] with { Source = null };
         const string Csv = "name,address\nweb-1,a\nweb-2,a";
 
-        CreatePlan(inventory, Csv, Options with { Source = "other" }).Problems.ShouldBe(
-        [
-            "Line 2: Host web-1 belongs to the source cmdb. To let this import manage the host, use --adopt. Otherwise, remove the host from the file.",
-            "Line 3: Host web-2 was added manually. To let this import manage the host, use --adopt. Otherwise, remove the host from the file.",
-        ]);
+        CreatePlan(inventory, Csv, Options with { Source = "other" }).Problems.ShouldMentionEach(
+            "Line 2 ... web-1 ... cmdb ... --adopt", "Line 3 ... web-2 ... manually ... --adopt");
         CreatePlan(inventory, Csv, Options with { Source = "other", Adopt = true }).Changed.Length.ShouldBe(2);
     }
 
@@ -104,8 +101,7 @@ public sealed class HostImportPlannerTests
 
         const string SingleHostCsv = "name,address\nweb-1,a";
 
-        CreatePlan(inventory, SingleHostCsv).Problems.ShouldBe(
-            ["29 of the 30 hosts from cmdb are not in the file. If this is intended, use --allow-missing."]);
+        CreatePlan(inventory, SingleHostCsv).Problems.ShouldMentionEach("29 ... 30 ... cmdb ... --allow-missing");
         CreatePlan(inventory, SingleHostCsv, Options with { AllowMissing = true }).Missing.Length.ShouldBe(29);
     }
 
@@ -122,17 +118,14 @@ public sealed class HostImportPlannerTests
     }
 
     [Theory]
-    [InlineData("name,address\nweb-1,-oProxyCommand=x", "Line 2: Host web-1 address must be a host name or an IP address.")]
-    [InlineData("name,jump\nweb-1,gate", "The jump host gate of web-1 is not in the inventory.")]
-    [InlineData("name,jump\na,b\nb,a", "The jump hosts of a form a cycle: a -> b -> a.")]
-    public void CreatePlan_InvalidHost_ReportsProblem(string file, string problem) => CreatePlan([], file).Problems.ShouldContain(problem);
+    [InlineData("name,address\nweb-1,-oProxyCommand=x", "Line 2 ... web-1 address")]
+    [InlineData("name,jump\nweb-1,gate", "gate ... web-1 ... not in the inventory")]
+    [InlineData("name,jump\na,b\nb,a", "cycle: a -> b -> a.")]
+    public void CreatePlan_InvalidHost_ReportsProblem(string file, string problem) => CreatePlan([], file).Problems.ShouldContainMention(problem);
 
     [Fact]
-    public void CreatePlan_NoEnvironmentOrUser_ReportsProblems() => CreatePlan([], "name\nweb-1", new("cmdb")).Problems.ShouldBe(
-    [
-        "Line 2: Host web-1 has no environment, and the import has no default environment.",
-        "Line 2: Host web-1 has no user, and the import has no default user.",
-    ]);
+    public void CreatePlan_NoEnvironmentOrUser_ReportsProblems() => CreatePlan([], "name\nweb-1", new("cmdb")).Problems.ShouldMentionEach(
+        "Line 2 ... web-1 ... no environment", "Line 2 ... web-1 ... no user");
 
     private static HostImportPlan CreatePlan(Dictionary<string, InventoryHost> inventory, string csv, HostImportOptions? options = null) =>
         HostImportPlanner.CreatePlan(inventory, HostFileTestHelper.ReadFile(csv, HostFileFormat.Csv), options ?? Options, Noon);

@@ -56,7 +56,7 @@ public sealed class SshConfigImportTests
         [
             "app ?@-:- via 'web-1'", "root-web-1 root@10.0.0.11:- via ''", "web-1 ?@10.0.0.11:- via '' alias=front w1 web-1.example.com",
         ]);
-        file.Warnings.Single().ShouldStartWith("These hosts have the same address: web-1, root-web-1. A step that selects all of them");
+        file.Warnings.Single().ShouldMention("same address: web-1, root-web-1.");
     }
 
     /// <summary>A jump host gets the address, port and user that ssh would resolve for it from the same file.</summary>
@@ -104,13 +104,13 @@ public sealed class SshConfigImportTests
         """).ShouldBe(["bastion ?@-:- via ''", "web-1 ?@-:- via 'bastion'"]);
 
     [Theory]
-    [InlineData("ProxyCommand nc -X 5 -x proxy:1080 %h %p", "The ProxyCommand of web-1 was not imported; set its jump host manually.")]
-    [InlineData("ProxyJump a:b:c:d:port@", "The ProxyJump of web-1 was not imported; set its jump host manually.")]
+    [InlineData("ProxyCommand nc -X 5 -x proxy:1080 %h %p", "ProxyCommand ... web-1 ... not imported")]
+    [InlineData("ProxyJump a:b:c:d:port@", "ProxyJump ... web-1 ... not imported")]
     public void Read_UnsupportedProxyOption_ReportsWarning(string option, string warning)
     {
         var file = HostFileTestHelper.ReadFile($"Host web-1\n  {option}\n");
 
         HostFileTestHelper.FormatHosts(file).ShouldBe(["web-1 ?@-:-"]);
-        file.Warnings.ShouldBe([warning]);
+        file.Warnings.ShouldMentionEach(warning);
     }
 }

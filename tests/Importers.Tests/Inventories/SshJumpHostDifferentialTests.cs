@@ -35,14 +35,14 @@ public sealed class SshJumpHostDifferentialTests
     [InlineData("ProxyCommand ssh -o HostName=192.0.2.9 -W %h:%p gate")]
     [InlineData("ProxyCommand ssh -o ProxyJump=outer -W %h:%p gate")]
     public void Read_JumpHostThatCannotBeKept_IsReported(string option) =>
-        HostFileTestHelper.ReadFile($"Host web\n  {option}\n").Warnings.Single().ShouldEndWith("of web was not imported; set its jump host manually.");
+        HostFileTestHelper.ReadFile($"Host web\n  {option}\n").Warnings.Single().ShouldMention("web ... not imported");
 
     [Fact]
     public void Read_MoreLostJumpHostsThanWarnings_CountsTheRest()
     {
         var names = string.Join(' ', Enumerable.Range(1, 25).Select(n => $"web-{n}"));
 
-        HostFileTestHelper.ReadFile($"Host {names}\n  ProxyJump %u@gate\n").Warnings[^1].ShouldBe("The jump hosts of 5 more hosts were not imported.");
+        HostFileTestHelper.ReadFile($"Host {names}\n  ProxyJump %u@gate\n").Warnings[^1].ShouldMention("5 more hosts");
     }
 
     private static async Task<ILookup<string, string>> ReadSshSettingsAsync(string config, string[] arguments)

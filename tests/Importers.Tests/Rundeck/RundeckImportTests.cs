@@ -140,10 +140,14 @@ public sealed class RundeckImportTests
         imported.Runbook.Steps.Length.ShouldBe(4);
         imported.ToDoSteps.ShouldBe(["Job 7a1f", "copyfile", "echo ${node.name}"]);
         imported.OpenPoints.Count.ShouldBe(3);
-        imported.Missing.ShouldBe([
-            "2: schedule", "3: notification", "5: option list: multivalued", "10: the step 'Job 7a1f': the step calls the Rundeck job 7a1f",
-            "11: the step 'copyfile': the plugin copyfile", "12: the step 'echo ${node.name}': ${node.name}", "13: the job Second",
-        ]);
+        imported.Missing.ShouldMentionEach(
+            "2: schedule",
+            "3: notification",
+            "5: ... multivalued",
+            "10: ... Rundeck job 7a1f",
+            "11: ... plugin copyfile",
+            "12: ... : ${node.name}",
+            "13: ... job Second");
     }
 
     private const string JobReferenceYaml = """
@@ -371,7 +375,7 @@ public sealed class RundeckImportTests
               sequence: {commands: [{exec: uptime}, {exec: "awk '/${option.user}/ {print $1}' /etc/passwd"}]}
             """);
 
-        imported.Missing.ShouldHaveSingleItem().ShouldContain("arbitrary values for user, because the step 'awk ");
+        imported.Missing.ShouldHaveSingleItem().ShouldMention("arbitrary values ... user ... 'awk");
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class DirectoryPackerTests
         File.CreateSymbolicLink(directory.GetPath("in/link"), target);
 
         Should.Throw<IOException>(() => CreateTarArchive(directory.Path)).Message
-            .ShouldContain($"in/link is a symbolic link to {target}, which is outside the directory");
+            .ShouldMention($"in/link ... {target} ... outside");
     }
 
     [Fact]

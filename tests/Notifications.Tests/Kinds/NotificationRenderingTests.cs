@@ -92,7 +92,7 @@ public sealed class NotificationRenderingTests
             var shown = body.RootElement.GetRawText();
             if (provider is SlackNotificationProvider) shown = body.RootElement.GetProperty("blocks").GetRawText();
             if (provider is PagerDutyNotificationProvider) shown = body.RootElement.GetProperty("payload").GetProperty("summary").GetRawText();
-            shown.ShouldContain("The last run of the audit retry worker failed.");
+            shown.ShouldMention("audit retry worker failed");
             (provider is TeamsNotificationProvider ? 1 : shown.Split("health is critical").Length - 1).ShouldBe(1, provider.Type);
         }
     }

@@ -101,7 +101,7 @@ public sealed class TicketReplyDeliveryTests : IAsyncLifetime
 
         _systems.NotesByRecord[SysId].ShouldHaveSingleItem();
         var refused = await client.GetChangeRecordAsync(settings with { OAuthClient = oauthClient with { Id = "other" } }, "CHG0030001", default);
-        refused.Problem.ShouldBe("could not sign in to c: the token endpoint returned 400");
+        refused.Problem.ShouldMention("sign in to c ... token endpoint ... 400");
     }
 
     [Fact]

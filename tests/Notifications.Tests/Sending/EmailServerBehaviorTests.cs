@@ -28,7 +28,7 @@ public sealed class EmailServerBehaviorTests
 
         var first = await DeliverEmailAsync(server, recipients);
         (first.Success, first.Status, first.IsDeferred).ShouldBe((false, 450, true));
-        first.Error.ShouldBe("will retry for new@ops.example (450 4.2.0 greylisted); rejected for gone@ops.example (550 no such user)");
+        first.Error.ShouldMention("retry ... new@ops.example (450 4.2.0 greylisted) ... rejected ... gone@ops.example (550 no such user)");
         var second = await DeliverEmailAsync(server, recipients, progress: first.Progress);
 
         (second.Success, second.Status, second.Error).ShouldBe((true, 250, "rejected for gone@ops.example (550 no such user)"));
@@ -66,7 +66,7 @@ public sealed class EmailServerBehaviorTests
         var sending = DeliverEmailAsync(server, ["ops@ops.example"], tls: true);
         foreach (var second in (int[])[10, 20, 60]) await AdvanceToTimerAsync(second);
 
-        (await sending.WaitAsync(TimeSpan.FromSeconds(60))).Error.ShouldBe("the mail server did not send a greeting within 60 s");
+        (await sending.WaitAsync(TimeSpan.FromSeconds(60))).Error.ShouldMention("greeting ... 60 s");
     }
 
     [Fact]

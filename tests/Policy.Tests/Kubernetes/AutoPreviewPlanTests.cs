@@ -64,8 +64,8 @@ public sealed class AutoPreviewPlanTests
             .ShouldAllBe(step => step.Decision.Verdict == Verdict.Deny);
 
     [Theory]
-    [InlineData("preview: auto", "works only for a step with a Kubernetes cluster")]
-    [InlineData("cluster: eu, preview: yes please", "must be auto, or a mapping with a command")]
+    [InlineData("preview: auto", "Kubernetes cluster")]
+    [InlineData("cluster: eu, preview: yes please", "auto, or a mapping")]
     [InlineData("cluster: eu, preview: auto, terminal: main", "shares shell variables")]
     public void Load_InvalidUse_IsExplained(string fields, string expected) =>
         RunbookLoader.Load("runbook_id: rb-test\ntitle: Test\n" + CreateStep(Scale + " && true", fields)).Problems

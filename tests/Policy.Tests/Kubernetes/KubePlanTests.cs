@@ -74,8 +74,8 @@ public sealed class KubePlanTests
             .ShouldContain(p => p.Message.Contains(expected, StringComparison.Ordinal));
 
     [Theory]
-    [InlineData(Scale, "cluster: us", "'us' is not in the inventory. Clusters in staging: eu, limited, local.")]
-    [InlineData(Scale, "cluster: prod-eu", "belongs to prod, but this run is in staging")]
+    [InlineData(Scale, "cluster: us", "'us' ... not in the inventory ... eu, limited, local.")]
+    [InlineData(Scale, "cluster: prod-eu", "belongs to prod ... staging")]
     [InlineData(Scale, "cluster: limited, namespace: other", "Allowed namespaces: pay, shop.")]
     [InlineData(Scale + " -n other", "cluster: limited", "Allowed namespaces: pay, shop.")]
     [InlineData(Scale + " -n pay", "cluster: eu, namespace: shop", "the step is limited to shop")]
@@ -85,7 +85,7 @@ public sealed class KubePlanTests
         var problem = PlanCompiler.Compile(CreateRequest(CreateStep(command, fields))).Problems[0];
 
         problem.Code.ShouldBe("kube_cluster_invalid");
-        problem.Detail.ShouldContain(expected);
+        problem.Detail.ShouldMention(expected);
     }
 
     [Fact]

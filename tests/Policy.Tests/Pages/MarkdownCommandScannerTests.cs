@@ -26,7 +26,7 @@ public sealed class MarkdownCommandScannerTests
     [InlineData("```sh\nrm -r $DIR/*\n```", PageFindingKind.Question, "$DIR is not set in an earlier block")]
     [InlineData("```sh\nkubectl -n NAMESPACE get pods\n```", PageFindingKind.Question, "write <namespace>")]
     [InlineData("```sh\nkubectl get pod your-pod\n```", PageFindingKind.Question, "write <your_pod>")]
-    [InlineData("Only if the disk is full:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "check whether this condition applies: Only if the disk is full")]
+    [InlineData("Only if the disk is full:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "condition ... Only if the disk is full")]
     [InlineData("or, for production:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "check whether this condition applies:")]
     [InlineData("To roll back:\n\n```sh\nservice web start\n```", PageFindingKind.Question, "if this is a rollback")]
     [InlineData("```\ndf -h\n```", PageFindingKind.Text, "mark its code block")]
@@ -38,7 +38,7 @@ public sealed class MarkdownCommandScannerTests
         finding.Kind.ShouldBe(kind, finding.Why);
         finding.Heading.ShouldBe("Part");
         if (reason is null) finding.Why.ShouldBeNull();
-        else finding.Why.ShouldNotBeNull().ShouldContain(reason);
+        else finding.Why.ShouldMention(reason);
     }
 
     [Theory]

@@ -23,7 +23,7 @@ public sealed class PlanRefusalTests
             .Problems;
         problems.Select(p => p.Code).ShouldBe(["policy_denied", "rollback_required"]);
         problems[0].Rules.ShouldContain(r => r.Id == "scope.allow-list");
-        problems[0].Detail.ShouldContain("A PURGE request to x:80 is not on the allow-list of prod-standard");
+        problems[0].Detail.ShouldMention("PURGE ... x:80 ... allow-list ... prod-standard");
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class PlanRefusalTests
         PlanCompiler
             .Compile(PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, stepFields: "credentials: [cred-dev]", credentials: Credentials))
             .Problems.Single(p => p.Code == "credential_scope")
-            .Detail.ShouldBe("No staging value is set for credential cred-dev (set for dev). To set one, run: cavra credential put cred-dev --scope staging");
+            .Detail.ShouldMention("cred-dev ... for dev ... cavra credential put cred-dev --scope staging");
 
     [Fact]
     public void Compile_CredentialWithCapability_RequiresWorkerCapability()

@@ -17,15 +17,16 @@ public sealed class PlaybookLoginTests
         var plan = PlaybookPlanFixture.CompilePlaybook("timeout: 20m", CreateInventory(usesCertificate: true)).Plan!;
 
         PlannedStepFields.GetDisplayValues(plan.Steps[0]).Single(f => f.Name == "login").Value
-            .ShouldStartWith("with certificates that allow any command as deploy on these hosts for the duration of the step (at most 20m)");
+            .ShouldMention("certificates ... any command as deploy ... 20m");
         plan.Requirements.Capabilities.ShouldContain("ansible-certificates");
     }
 
     [Fact]
     public void Compile_LongPlaybookOnCertificateHost_ReturnsRefusalWithFix()
     {
-        PlaybookPlanFixture.CompilePlaybook("timeout: 2h", CreateInventory(usesCertificate: true)).Problems.Single().Detail
-            .ShouldContain("Set the step's timeout to at most 1h, or use a stored key for web-1");
+        var refusal = PlaybookPlanFixture.CompilePlaybook("timeout: 2h", CreateInventory(usesCertificate: true)).Problems.Single();
+        refusal.Code.ShouldBe("hosts_invalid");
+        refusal.Detail.ShouldMention("timeout ... 1h ... stored key ... web-1");
         PlaybookPlanFixture.CompilePlaybook("timeout: 2h", CreateInventory(usesCertificate: false)).Problems.ShouldBeEmpty();
     }
 

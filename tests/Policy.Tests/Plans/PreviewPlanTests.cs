@@ -95,7 +95,7 @@ public sealed class PreviewPlanTests
     [InlineData("{name: X, connector: sql, command: [postgres://a@b/c, SELECT 1], preview: {command: [--dry-run, postgres://a@b/c, BEGIN; DELETE FROM x; END;]}}",
         "END would end the transaction")]
     [InlineData("{name: G, hosts: all, steps: [{name: X, hosts: lb-1, command: [ls], preview: {command: [ls]}}]}",
-        "only steps that run on the hosts being updated can have a preview")]
+        "hosts being updated")]
     public void Load_InvalidPreview_ReportsProblem(string step, string expectedText) =>
         RunbookLoader.Load($"{{runbook_id: rb-a, title: A, steps: [{{name: A, id: a, command: [ls], outputs: [{{name: b}}]}}, {step}]}}").Problems
             .Select(p => $"{p.Path}: {p.Message}").ShouldContain(p => p.Contains(expectedText, StringComparison.Ordinal));

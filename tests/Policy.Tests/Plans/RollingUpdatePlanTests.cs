@@ -79,8 +79,9 @@ public sealed class RollingUpdatePlanTests
     public void Compile_HostConditionOutsideGroup_ReportsProblem()
     {
         var runbook = RunbookSamples.LoadValid("{runbook_id: rb-a, title: T, steps: [{name: A, hosts: role=web, command: [ls], when: \"host.site == 'fra'\"}]}");
-        PlanCompiler.Compile(CreateRequest(runbook, EnvironmentProfile.DevFlex)).Problems.ShouldHaveSingleItem().Detail
-            .ShouldContain("host.site refers to the current host of a rolling update");
+        var refusal = PlanCompiler.Compile(CreateRequest(runbook, EnvironmentProfile.DevFlex)).Problems.ShouldHaveSingleItem();
+        refusal.Code.ShouldBe("condition_invalid");
+        refusal.Detail.ShouldMention("host.site ... rolling update");
     }
 
     [Theory]
@@ -166,8 +167,7 @@ public sealed class RollingUpdatePlanTests
 
         var merged = RepeatedStepMerger.MergeRepeatedSteps(plan.Steps).ToList();
         merged.Select(s => s.Step.Name).ShouldBe(["Out of the balancer", "Where", "Restart", "Done"]);
-        merged[0].Fields.ShouldHaveSingleItem().Value.ShouldBe(
-            "for each of 1000 hosts (the values shown are for web-1): web-1 to web-1000");
+        merged[0].Fields.ShouldHaveSingleItem().Value.ShouldMention("1000 hosts ... web-1 ... web-1 to web-1000");
         merged[2].Step.Hosts.Length.ShouldBe(1000);
         merged[2].Step.Rollout.ShouldBe(new Rollout(maxAtOnce, 1, atOnce.Contains("canary", StringComparison.Ordinal) ? 1 : 0));
         merged[2].Fields.IsDefaultOrEmpty.ShouldBeTrue();

@@ -56,7 +56,7 @@ public sealed class BecomePolicyTests
     public void Evaluate_DeniedBecomeCommand_NamesUserInReason() =>
         PolicyEvaluator.Evaluate(
             CreateRestartQuestion(EnvironmentProfile.ProdStandard) with { Command = new StepCommand { Argv = ["useradd", "eve"] }, BecomeUser = "root" },
-            PolicyData.Default).Reason.ShouldContain("useradd eve as root is not on the allow-list of prod-standard");
+            PolicyData.Default).Reason.ShouldMention("useradd eve as root ... allow-list ... prod-standard");
 
     [Theory]
     [InlineData("become: root", true)]

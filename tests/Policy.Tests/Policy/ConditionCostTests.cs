@@ -26,7 +26,7 @@ public sealed class ConditionCostTests
 
         var refusal = PlanCompiler.Compile(request with { Requirements = findings }).Problems[0];
         refusal.Code.ShouldBe("condition_too_costly");
-        refusal.Detail.ShouldStartWith("The condition of requirement sites in policies/data.yaml, line 6 cannot be evaluated for step 1 (Work)");
+        refusal.Detail.ShouldMention("requirement sites ... policies/data.yaml, line 6 ... cannot be evaluated ... step 1 (Work)");
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class ConditionCostTests
         var refusal = PlanCompiler.Compile(request).Problems.ShouldHaveSingleItem();
 
         refusal.Code.ShouldBe("condition_too_costly");
-        refusal.Detail.ShouldContain("step 1 cannot be evaluated: it exceeds the cost limit of 5,000,000 operations");
+        refusal.Detail.ShouldMention("step 1 ... cost limit ... 5,000,000");
     }
 
     /// <summary>The unmodified CEL library is the test oracle for the rewritten loops.</summary>

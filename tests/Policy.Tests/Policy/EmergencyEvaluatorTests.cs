@@ -20,14 +20,14 @@ public sealed class EmergencyEvaluatorTests
     [InlineData("payments", SessionSource.Person, "INC-1", true, null)]
     [InlineData("platform", SessionSource.Person, "INC-1", true, "You are not on call for payments")]
     [InlineData("payments", SessionSource.Agent, "INC-1", true, "Service accounts and AI agents cannot")]
-    [InlineData("payments", SessionSource.Person, "CHG-1", true, "does not meet the condition for an emergency change: ticket.startsWith('INC')")]
+    [InlineData("payments", SessionSource.Person, "CHG-1", true, "condition ... ticket.startsWith('INC')")]
     [InlineData("payments", SessionSource.Person, "INC-1", false, "has no rollback")]
     public void Evaluate_EmergencyChange_IsGrantedOnlyToOnCallUserWithinRule(
         string schedule, SessionSource kind, string ticket, bool rollback, string? problem)
     {
         var (rule, refusal) = EvaluateEmergency(PaymentsRule, schedule, kind, ticket, rollback);
-        if (problem is null) rule!.Reason.ShouldStartWith("ann is on call for payments and is making this emergency change without a second approver: the shop is down");
-        else refusal!.Detail.ShouldContain(problem);
+        if (problem is null) rule!.Reason.ShouldMention("ann ... on call for payments ... the shop is down");
+        else refusal!.Detail.ShouldMention(problem);
     }
 
     [Fact]

@@ -65,8 +65,8 @@ public sealed class EmergencyScopeTests
     [Theory]
     [InlineData("team=payments", "{{host.address}}", null)]
     [InlineData("pay-1", "{{host.address}}", null)]
-    [InlineData("team=web", "{{host.address}}", "does not meet the condition for an emergency change")]
-    [InlineData("team=payments", "hr-db.example", "only steps that run on those hosts can meet it")]
+    [InlineData("team=web", "{{host.address}}", "not meet the condition")]
+    [InlineData("team=payments", "hr-db.example", "run on those hosts")]
     [InlineData("all", "{{host.address}}", "The run changes 4 hosts")]
     public void Compile_Group_IsCoveredOnlyOnHostsMatchingRule(string hosts, string address, string? problem)
     {

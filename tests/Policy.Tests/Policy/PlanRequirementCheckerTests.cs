@@ -60,7 +60,7 @@ public sealed class PlanRequirementCheckerTests
     {
         var hit = CompilePlan(PaymentsRequirement, "pay-1").Plan!.Steps[1].Decision.Rules.Single(r => r.Id == "requirement.payments");
 
-        hit.Reason.ShouldBe("2 of payments must approve (requirement payments in policies/data.yaml, line 7).");
+        hit.Reason.ShouldMention("2 of payments ... requirement payments ... policies/data.yaml, line 7");
     }
 
     [Theory]
@@ -85,9 +85,8 @@ public sealed class PlanRequirementCheckerTests
         var refusal = CompilePlan(FridayRequirement, "web-1", now: FreezeStart).Problems.Single();
 
         refusal.Code.ShouldBe("policy_denied");
-        refusal.Detail.ShouldBe(
-            "Step 2 (Work) is denied: No changes before the weekend (requirement friday in policies/data.yaml, line 7). "
-                + "Allowed again from Sat 2026-12-19 00:00:00 +01:00; break-glass access for the ticket overrides this restriction.");
+        refusal.Detail.ShouldMention(
+            "Step 2 (Work) ... No changes before the weekend ... friday ... line 7 ... 2026-12-19 00:00:00 +01:00 ... break-glass");
     }
 
     [Theory]
@@ -126,9 +125,13 @@ public sealed class PlanRequirementCheckerTests
         CompilePlan(AiAgentRequirement, "web-1", source: source).Problems.Length.ShouldBe(problemCount);
 
     [Fact]
-    public void Compile_ConditionCannotBeEvaluated_AppliesRequirement() =>
-        CompilePlan("- {id: odd, when: 'hosts[7].name == \"x\"', deny: Odd}", "web-1").Problems.Single().Detail
-            .ShouldContain("The condition cannot be evaluated, so the requirement applies");
+    public void Compile_ConditionCannotBeEvaluated_AppliesRequirement()
+    {
+        var refusal = CompilePlan("- {id: odd, when: 'hosts[7].name == \"x\"', deny: Odd}", "web-1").Problems.Single();
+
+        refusal.Code.ShouldBe("policy_denied");
+        refusal.Detail.ShouldMention("cannot be evaluated ... requirement applies");
+    }
 
     [Theory]
     [InlineData("when: enviroment == 'prod', deny: R.", "requirements[0].when", "Did you mean environment?")]

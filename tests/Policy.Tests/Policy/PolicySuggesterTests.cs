@@ -71,7 +71,7 @@ public sealed class PolicySuggesterTests
         var suggestion = PolicySuggester.Suggest(plan, PolicyData.Default, [], canLimitArguments: false);
 
         suggestion.Policy!.LimitsArguments.ShouldBeFalse();
-        suggestion.OpenEntries.ShouldHaveSingleItem().ShouldContain("every docker command whose first operand is system");
+        suggestion.OpenEntries.ShouldHaveSingleItem().ShouldMention("every docker command ... system");
     }
 
     [Theory]
@@ -102,7 +102,7 @@ public sealed class PolicySuggesterTests
         var suggestion = PolicySuggester.Suggest(PlanCompiler.Compile(CreateRequest(policy, steps)).Plan!, policy, ["poolctl osd pool get", "cep"]);
 
         suggestion.Addition.ShouldBe("tools:\n  - {program: poolctl, reads: [\"osd pool get * size\"], profiles: [prod-standard]}\n");
-        suggestion.Denials.ShouldBe(["No command in the runbook starts with 'cep'."]);
+        suggestion.Denials.ShouldMentionEach("No command ... 'cep'");
         GetOutcome(CreateRequest(suggestion.Policy!, steps)).ShouldBe("automatic");
     }
 

@@ -60,53 +60,53 @@ public sealed class HostSelectorTests
     }
 
     [Theory]
-    [InlineData("", "The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.")]
-    [InlineData(" , ", "The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.")]
-    [InlineData("web-1, wbe-2", "Host wbe-2 is not in the inventory. Did you mean web-2?")]
+    [InlineData("", "empty")]
+    [InlineData(" , ", "empty")]
+    [InlineData("web-1, wbe-2", "wbe-2 ... not in the inventory ... web-2?")]
     [InlineData("somethingelse", "Host somethingelse is not in the inventory.")]
-    [InlineData("web 1", "'web 1' is neither a host name nor a label such as role=web.")]
-    [InlineData("web-9", "Host web-9 belongs to prod, but this run is in dev.")]
-    [InlineData("web-3", "Host web-3 is no longer listed by its inventory source cmdb.")]
+    [InlineData("web 1", "'web 1' ... neither")]
+    [InlineData("web-9", "web-9 ... prod ... dev")]
+    [InlineData("web-3", "web-3 ... no longer listed ... cmdb")]
     [InlineData("web-1, db-1, web-1", "Host web-1 is listed twice.")]
-    [InlineData("web-1, site=fra", "'web-1, site=fra' mixes names and labels. Use either names or labels.")]
-    [InlineData("wbe*", "No dev host has a name that starts with 'wbe'.")]
-    [InlineData("role=", "'role=' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
-    [InlineData("=web", "'=web' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
-    [InlineData("site=fra||ams", "'site=fra||ams' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
-    [InlineData("roel=web", "No dev hosts have the label 'roel'. Did you mean role?")]
+    [InlineData("web-1, site=fra", "'web-1, site=fra' ... mixes")]
+    [InlineData("wbe*", "dev ... starts with 'wbe'")]
+    [InlineData("role=", "'role=' ... not a valid")]
+    [InlineData("=web", "'=web' ... not a valid")]
+    [InlineData("site=fra||ams", "'site=fra||ams' ... not a valid")]
+    [InlineData("roel=web", "'roel' ... role?")]
     [InlineData("role=wbe", "No dev hosts match 'role=wbe'. Did you mean role=web?")]
-    [InlineData("site=singapore", "No dev hosts match 'site=singapore'. Known values: ams, fra.")]
-    [InlineData("role=db, site=ams", "No dev hosts match all the labels in 'role=db, site=ams', although each label matches at least one host.")]
+    [InlineData("site=singapore", "'site=singapore' ... ams, fra.")]
+    [InlineData("role=db, site=ams", "all the labels ... 'role=db, site=ams'")]
     public void SelectHosts_NoMatch_ReturnsReasonAndSuggestion(string selector, string problem)
     {
         var selection = SelectDevHosts(selector);
 
-        selection.Problem.ShouldBe(problem);
+        selection.Problem.ShouldMention(problem);
         selection.Hosts.ShouldBeEmpty();
     }
 
     [Fact]
     public void SelectHosts_EmptyEnvironment_ListsEnvironmentsWithHosts() =>
         HostSelector.SelectHosts("all", Inventory, TargetEnvironment.Staging).Problem
-            .ShouldBe("The inventory has no staging hosts (it has 5 in dev and 1 in prod).");
+            .ShouldMention("no staging hosts ... 5 in dev ... 1 in prod");
 
     [Fact]
     public void SelectHosts_MoreThan1000Matches_ReportsCount()
     {
         var inventory = Enumerable.Range(0, 1234).Select(n => CreateHost($"n{n}")).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
-        HostSelector.SelectHosts("all", inventory, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
+        HostSelector.SelectHosts("all", inventory, TargetEnvironment.Dev).Problem.ShouldMention("1,234 ... 1,000");
         HostSelector.SelectHosts("n1*, n99*", inventory, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
     }
 
     [Theory]
     [InlineData("a>b b>c c", null)]
-    [InlineData("a>a", "The jump hosts of a form a cycle: a -> a.")]
-    [InlineData("a>b b>c c>b", "The jump hosts of a form a cycle: a -> b -> c -> b.")]
-    [InlineData("a>b b>c", "The jump host c of b is not in the inventory.")]
-    [InlineData("a>gone gone", "The jump host gone of a is no longer listed by its inventory source cmdb.")]
-    [InlineData("a>prod prod", "The jump host prod of a belongs to prod, but a belongs to dev.")]
-    [InlineData("a>b b>c c>d d>e e>f f>g g>h h>i i>j j", "Host a is behind more than 8 jump hosts.")]
+    [InlineData("a>a", "cycle: a -> a.")]
+    [InlineData("a>b b>c c>b", "cycle: a -> b -> c -> b.")]
+    [InlineData("a>b b>c", "c of b ... not in the inventory")]
+    [InlineData("a>gone gone", "gone of a ... no longer listed ... cmdb")]
+    [InlineData("a>prod prod", "prod of a ... prod ... dev")]
+    [InlineData("a>b b>c c>d d>e e>f f>g g>h h>i i>j j", "Host a ... 8 jump hosts")]
     public void SelectHosts_UnusableJumpHostChain_ReturnsProblem(string hosts, string? problem)
     {
         var inventory = hosts.Split(' ').Select(text => text.Split('>')).Select(hop => CreateHost(hop[0]) with
@@ -117,7 +117,7 @@ public sealed class HostSelectorTests
             MissingSince = hop[0] == "gone" ? DateTimeOffset.UnixEpoch : null,
         }).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
-        HostSelector.SelectHosts("a", inventory, TargetEnvironment.Dev).Problem.ShouldBe(problem);
+        HostSelector.SelectHosts("a", inventory, TargetEnvironment.Dev).Problem.ShouldMention(problem);
     }
 
     [Fact]

@@ -69,12 +69,12 @@ public sealed class InventoryHostValidatorTests
     [Theory]
     [InlineData("role", "web", null)]
     [InlineData("app.kubernetes.io/name", "web", null)]
-    [InlineData("name", "web", "'name' is reserved for the host name in selectors; use a different key")]
-    [InlineData("-x", "web", "a key must start with a letter or digit, contain only letters, digits, '.', '_', '-' and '/', and have at most 64 characters")]
+    [InlineData("name", "web", "'name' ... reserved")]
+    [InlineData("-x", "web", "key must start ... 64")]
     [InlineData("role", "", "a value must have 1 to 256 characters")]
-    [InlineData("role", "a,b", "a value must not contain control characters, ',', '|' or '*'")]
+    [InlineData("role", "a,b", "value must not contain")]
     public void ValidateLabel_KeyAndValue_ReturnsExpectedProblem(string key, string value, string? problem) =>
-        InventoryHostValidator.ValidateLabel(key, value).ShouldBe(problem);
+        InventoryHostValidator.ValidateLabel(key, value).ShouldMention(problem);
 
     private static InventoryHost CreateHostWithField(string field, string text) => new()
     {

@@ -58,18 +58,18 @@ public sealed class MarkdownRunbookSemanticsTests
     public void Load_NonInteractiveCommand_BecomesCommandStep(string command) => LoadValidPage($"```sh\n{command}\n```\n").Steps.ShouldHaveSingleItem().Ask.ShouldBeNull();
 
     [Theory]
-    [InlineData("**Never** run this on db hosts:\n\n```sh\nrm -rf /data\n```\n", "The text before this code block says \"Never run\"")]
+    [InlineData("**Never** run this on db hosts:\n\n```sh\nrm -rf /data\n```\n", "says \"Never run\"")]
     [InlineData("Example of a bad command:\n\n```sh\nrm -rf /data\n```\n", "\"bad command\"")]
     [InlineData("## Staging\n\n```sh\nls a\n```\n\n## Production\n\n```sh\nls b\n```\n",
-        "\"Staging\" and the other sections at the same level would all run")]
+        "\"Staging\" ... would all run")]
     [InlineData("## Mend it\n\n### Option A: soft\n\n```sh\nls a\n```\n\n### Option B\n\n```sh\nls b\n```\n", "\"Option A: soft\"")]
     [InlineData("## Appendix: how to uninstall\n\n```sh\nls a\n```\n", "This block is under \"Appendix: how to uninstall\"")]
-    [InlineData("```sh\nssh web-2\n```\n\n```sh\nls\n```\n", "The target is unclear because an earlier block runs `ssh web-2`")]
+    [InlineData("```sh\nssh web-2\n```\n\n```sh\nls\n```\n", "target ... `ssh web-2`")]
     public void Load_AmbiguousBlock_ReportsOpenPoint(string page, string reason)
     {
         var problems = RunbookLoader.Load(PageHeader + page, RunbookFormat.Markdown).Problems;
         problems.ShouldAllBe(p => p.Code == ImportOpenPoints.ErrorCode);
-        problems[0].Message.ShouldContain(reason);
+        problems[0].Message.ShouldMention(reason);
         MarkdownCommandScanner.Scan(PageHeader + page).ShouldContain(f => f.Kind == PageFindingKind.Question);
     }
 

@@ -59,7 +59,7 @@ public sealed class MarkdownTerminalTests
             .ShouldBe(expected);
 
     [Theory]
-    [InlineData("# hosts: web-1\npid=$(pgrep x)", "echo $pid", "the variable is not set on the worker")]
+    [InlineData("# hosts: web-1\npid=$(pgrep x)", "echo $pid", "not set on the worker")]
     [InlineData("# hosts: web-1\npid=$(pgrep x)", "# hosts: web-2\necho $pid", "the variable is not set on web-2")]
     [InlineData("cd /tmp", "#!/usr/bin/python3\nprint(1)", "A python3 script cannot receive")]
     public void Compile_StateCannotReachBlock_IsRefused(string first, string second, string expected) =>

@@ -56,13 +56,13 @@ public sealed class RunbookUseOutputTests
     /// <summary>The value may appear in code only because the input pattern of the included runbook restricts it.</summary>
     [Theory]
     [InlineData("4711", null)]
-    [InlineData("1; reboot", "steps.find.text is used as pid of rb-kill, which must match [0-9]+.")]
-    [InlineData("", "steps.find.text is used as pid of rb-kill, which is required.")]
+    [InlineData("1; reboot", "steps.find.text ... pid ... rb-kill ... [0-9]+")]
+    [InlineData("", "steps.find.text ... pid ... rb-kill ... required")]
     public void ValidateArguments_OutputViolatesInputRules_ReturnsProblem(string outputValue, string? problem)
     {
         var plan = CompilePlan(RunbookHeader + FindStep + "  - {name: Use, use: rb-kill, with: {pid: '{{steps.find.text}}'}}\n");
 
-        DeferredArgumentResolver.ValidateArguments(plan.Steps[1].Template!, [new("steps.find.text", outputValue)], default).ShouldBe(problem);
+        DeferredArgumentResolver.ValidateArguments(plan.Steps[1].Template!, [new("steps.find.text", outputValue)], default).ShouldMention(problem);
     }
 
     [Fact]

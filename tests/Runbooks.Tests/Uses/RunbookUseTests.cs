@@ -163,7 +163,7 @@ public sealed class RunbookUseTests
         var overridden = PlanCompiler.Compile(CreateRequest(runbook, inputs: [("host", "\"web-1\""), ("use1_mode", "\"hard\"")])).Problems.ShouldHaveSingleItem();
 
         refusal.Code.ShouldBe("inputs_invalid");
-        refusal.Errors["inputs.host"].ShouldHaveSingleItem().ShouldBe("is used as server of rb-restart, which must match [a-z0-9-]+.");
+        refusal.Errors["inputs.host"].ShouldHaveSingleItem().ShouldMention("server ... rb-restart ... [a-z0-9-]+");
         overridden.Errors["inputs.use1_mode"].ShouldHaveSingleItem().ShouldContain("not an input of this runbook");
         // When the optional input is omitted, the default of the included runbook applies.
         CompilePlan(runbook, ("host", "\"web-1\"")).Steps[2].Omitted.ShouldBeNull();

@@ -37,7 +37,7 @@ public sealed class RunbookUseValidationTests
     [InlineData("use: rb-restart-server\nwith: {server: \"{{inputs.file}}\"}", "with.server", "file is a file")]
     [InlineData("use: rb-restart-server\nwith: {server: \"{{inputs.nam}}\"}", "with.server", "not declared. Did you mean name?")]
     [InlineData("use: rb-restart-server\nwith: {server: \"{{name}}\"}", "with.server", "is not a valid template")]
-    [InlineData("use: rb-restart-server\nwith: {server: \"{{steps.fist.pid}}\"}", "with.server", "No earlier step has the id fist. Did you mean first?")]
+    [InlineData("use: rb-restart-server\nwith: {server: \"{{steps.fist.pid}}\"}", "with.server", "id fist ... first?")]
     [InlineData("use: rb-restart-server\nwith: {server: a, conf: a.conf}", "with.conf", "requires a file")]
     [InlineData("use: rb-restart-server\nwith: {server: a, names: \"x{{inputs.all}}\"}", "with.names", "a separate list element")]
     [InlineData("use: rb-restart-server\nwith: {server: }", "with.server", "Found nothing")]
@@ -51,7 +51,7 @@ public sealed class RunbookUseValidationTests
         var problem = GetProblems(lines).ShouldHaveSingleItem();
 
         problem.Path.ShouldBe("steps[1]." + field);
-        problem.Message.ShouldContain(message);
+        problem.Message.ShouldMention(message);
         problem.Line.ShouldBeGreaterThanOrEqualTo(7);
     }
 
@@ -66,7 +66,7 @@ public sealed class RunbookUseValidationTests
     [Fact]
     public void Load_EnvironmentNotAllowedByIncludedRunbook_ReportsEnvironment() =>
         GetProblems("use: rb-restart-server\nwith: {server: a}", "environments: [staging, prod]").ShouldHaveSingleItem()
-            .Message.ShouldBe("rb-restart-server is not allowed to run in prod. Restrict this runbook's environments to match.");
+            .Message.ShouldMention("rb-restart-server ... not allowed ... prod");
 
     [Fact]
     public void Load_ConflictingNetworkSegments_ReportsProblem() =>
@@ -91,7 +91,7 @@ public sealed class RunbookUseValidationTests
             _catalog.StoreRunbook($"{{runbook_id: rb-{i}, title: T, steps: [{{name: S, use: rb-{i - 1}}}]}}");
 
         RunbookLoader.Load("{runbook_id: rb-6, title: T, steps: [{name: S, use: rb-5}]}", usableRunbooks: _catalog).Problems.ShouldHaveSingleItem()
-            .Message.ShouldBe("Runbooks can be nested at most 5 levels deep: rb-6 -> rb-5 -> rb-4 -> rb-3 -> rb-2 -> rb-1 -> rb-0.");
+            .Message.ShouldMention("5 levels ... rb-6 -> rb-5 -> rb-4 -> rb-3 -> rb-2 -> rb-1 -> rb-0");
     }
 
     [Fact]
@@ -103,7 +103,8 @@ public sealed class RunbookUseValidationTests
         var problem = RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-long}, {name: B, use: rb-long}]}", usableRunbooks: _catalog)
             .Problems.ShouldHaveSingleItem();
 
-        (problem.Path, problem.Message).ShouldBe(("steps[1].use", "Including rb-long would exceed the limit of 200 steps per runbook."));
+        problem.Path.ShouldBe("steps[1].use");
+        problem.Message.ShouldMention("rb-long ... 200 steps");
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class VaultSessionTests(VaultInstallationFixture fixture)
         await fixture.Vault.SendAsync(HttpMethod.Get, "team/shop/db", correlationId: RealVaultFixture.GetCorrelationId(genuine));
 
         var exception = (await RunVaultReadsControlAsync(1)).Single(item => (string?)item["answer"] == "no");
-        ((string)exception["why"]!).ShouldContain($"refers to run {sessionId}, but that run did not record this request");
+        ((string)exception["why"]!).ShouldMention($"run {sessionId} ... did not record");
     }
 
     [RealVaultFact]

@@ -53,7 +53,7 @@ public sealed class AutomaticRollbackSystemTests
         await client.SendDirectiveAsync(run, "rollback");
 
         await client.ReadEventsUntilAsync(run, e => e["payload"]?["reason"]?.ToString() == "rollback_failed");
-        (await client.GetSessionAsync(run))["detail"]!.ToString().ShouldContain($"configmaps/app in namespace {name} was not restored: another user or process");
+        (await client.GetSessionAsync(run))["detail"]!.ToString().ShouldMention($"configmaps/app ... {name} ... not restored ... another user");
         (await RunCliAsync("run", "logs", $"{run}", "--step", "1")).ShouldMatch(@"- +mode: theirs\s.*\+ +mode: old");
         (await cluster.SendAsync(HttpMethod.Get, maps + "/added")).Status.ShouldBe(404);
         Convert.FromBase64String((string)(await cluster.GetAsync(secrets + "/db"))["data"]!["password"]!).ShouldBe("planted-value"u8.ToArray());

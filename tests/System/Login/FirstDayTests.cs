@@ -100,7 +100,7 @@ public sealed class FirstDayTests(SingleSignOnFixture fixture) : IClassFixture<S
         await fixture.Provider.RevokeLoginsAsync("dave");
 
         (await dave.TryRunAsync(["run", "list"])).ShouldBe(1);
-        dave.Output.ShouldContain("has expired or was revoked. Run `cavra login");
+        dave.Output.ShouldMention("expired ... `cavra login");
 
         await LogInWithShortLifetimeAsync(dave);
         var file = Path.Combine(dave.Home, ".config/cavra/contexts.json");

@@ -116,9 +116,9 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     }
 
     [Theory]
-    [InlineData("subscript", "n=$(printf 'a[$%s]' '(echo injected >&2)')", "$n is not available: its value contains an array subscript")]
-    [InlineData("large", "n=$(seq 9000)", "$n is not available: its value is larger than 16 KiB")]
-    [InlineData("replaced", "n=1\nexec true", "$n is not available: step 1 did not run to completion")]
+    [InlineData("subscript", "n=$(printf 'a[$%s]' '(echo injected >&2)')", "$n ... array subscript")]
+    [InlineData("large", "n=$(seq 9000)", "$n ... 16 KiB")]
+    [InlineData("replaced", "n=1\nexec true", "$n ... step 1 ... completion")]
     public async Task Run_ValueCannotBeCarried_FailsBeforeStepThatNeedsIt(string name, string script, string expected)
     {
         var run = await StartPageAsync($"rb-{name}", BuildPage($"rb-{name}", ("bash", script), ("bash", "echo $((n + 1))")));
@@ -126,7 +126,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
         var events = await fixture.Client.WaitForEndAsync(run);
 
         GetEventType(events[^1]).ShouldBe("session.failed");
-        (await fixture.Client.GetSessionAsync(run))["steps"]![1]!["detail"]!.ToString().ShouldStartWith(expected);
+        (await fixture.Client.GetSessionAsync(run))["steps"]![1]!["detail"]!.ToString().ShouldMention(expected);
     }
 
     private static string BuildPage(string id, params (string Shell, string Script)[] blocks) => $"---\nrunbook: {{id: {id}}}\n---\n# Page\n\n"

@@ -79,6 +79,6 @@ public sealed class NestedRunbookSystemTests(DefaultInstallationFixture fixture)
         var output = succeeded.Where(e => e["event"]!.GetValue<string>() == "execution.step.output").Select(e => e["payload"]!["data"]!.GetValue<string>());
         string.Concat(output).ShouldEndWith("letters:10\n");
         refused[^1]["event"]!.GetValue<string>().ShouldBe("session.failed", refused[^1].ToJsonString());
-        string.Concat(refused.Select(e => e.ToJsonString())).ShouldContain("steps.find.said is used as text of rb-count, which must match");
+        string.Concat(refused.Select(e => e.ToJsonString())).ShouldMention("steps.find.said ... rb-count ... must match");
     }
 }

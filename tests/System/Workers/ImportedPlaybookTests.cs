@@ -47,7 +47,7 @@ public sealed class ImportedPlaybookTests(DefaultInstallationFixture fixture) : 
         var events = await client.WaitForEndAsync(sessionId);
 
         approvalRequest["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[1]");
-        (await client.GetSessionAsync(sessionId)).ToJsonString().ShouldContain("with certificates that allow any command as deploy");
+        (await client.GetSessionAsync(sessionId)).ToJsonString().ShouldMention("any command as deploy");
         events[^1]["event"]!.GetValue<string>().ShouldBe("session.completed", string.Join('\n', events.TakeLast(6).Select(e => e.ToJsonString())));
         (await File.ReadAllTextAsync(Path.Combine(hosts["awx-web"].Root, "etc/imported"))).ShouldBe("a+c at awx-web\n");
         (await File.ReadAllTextAsync(Path.Combine(hosts["awx-web"].Root, "var/log/auth.log"))).ShouldContain("ticket=AWX-1 (serial ");

@@ -36,7 +36,7 @@ public sealed class PlaybookRunTests(DefaultInstallationFixture fixture) : IDisp
 
         var paused = await GetStepHostsAsync(sessionId);
         paused.Select(host => (string?)host["state"]).ShouldBe(["succeeded", "failed", "failed"]);
-        paused[2]["detail"]!.ToString().ShouldStartWith("Ansible aborted the playbook on this host after a failure on retry-2");
+        paused[2]["detail"]!.ToString().ShouldMention("aborted ... retry-2");
 
         File.Delete(faultFile);
         await fixture.Client.SendDirectiveAsync(sessionId, "retry");

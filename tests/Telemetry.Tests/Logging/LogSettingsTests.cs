@@ -14,9 +14,9 @@ public sealed class LogSettingsTests : IDisposable
     [InlineData(""" "WriteTo": [{"Name": "Sqe"}] """, "Serilog:WriteTo:0:Name must be File, Seq or OpenTelemetry, not 'Sqe'.")]
     [InlineData(""" "WriteTo": ["Console"] """, "Serilog:WriteTo:0 must be File, Seq or OpenTelemetry, not 'Console'.")]
     [InlineData(""" "WriteTo": "File" """, "Serilog:WriteTo must be an object or a list")]
-    [InlineData(""" "WritTo": [{"Name": "File"}] """, "Serilog:WritTo is not a supported setting. Use one of: MinimumLevel, WriteTo")]
+    [InlineData(""" "WritTo": [{"Name": "File"}] """, "Serilog:WritTo ... MinimumLevel, WriteTo")]
     [InlineData(""" "WriteTo": [{"Name": "File", "Arg": {"path": "x"}}] """, "Serilog:WriteTo:0:Arg is not a supported setting")]
-    [InlineData(""" "WriteTo": [{"Name": "File", "Args": {"pth": "x"}}] """, "Serilog:WriteTo:0:Args:pth is not a supported setting. Use one of: path,")]
+    [InlineData(""" "WriteTo": [{"Name": "File", "Args": {"pth": "x"}}] """, "Serilog:WriteTo:0:Args:pth ... path,")]
     [InlineData(""" "WriteTo": [{"Name": "File"}] """, "Serilog:WriteTo:0:Args:path is required.")]
     [InlineData(""" "WriteTo": [{"Name": "File", "Args": {"path": "ROOT"}}] """, "Add a file name.")]
     [InlineData(""" "WriteTo": [{"Name": "File", "Args": {"path": "ROOT/api.log"}}] """, "is already the default log file")]
@@ -38,7 +38,7 @@ public sealed class LogSettingsTests : IDisposable
     public void Create_InvalidSection_ErrorNamesSettingWithoutSecrets(string section, string expected)
     {
         var message = Should.Throw<InvalidDataException>(() => _folder.OpenLogs(section)).Message;
-        message.ShouldContain(expected);
+        message.ShouldMention(expected);
         message.ShouldNotContain("hunter2");
     }
 

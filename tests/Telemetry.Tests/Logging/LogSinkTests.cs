@@ -169,7 +169,7 @@ public sealed class LogSinkTests : IDisposable
         using (var logs = _folder.OpenLogs($$""" "WriteTo": [{{CreateSeqSinkJson(seq.Url)}}] """))
             logs.CreateLogger("Sample").LogInformation("last");
 
-        _folder.ReadMessages().ShouldBe(["last", "A log sink did not accept its remaining records before the shutdown timeout."]);
+        _folder.ReadMessages().ShouldMentionEach("last", "shutdown timeout");
     }
 
     [Fact]

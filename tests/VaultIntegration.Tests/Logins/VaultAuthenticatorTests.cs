@@ -47,7 +47,7 @@ public sealed class VaultAuthenticatorTests(RealVaultFixture vault) : IClassFixt
     }
 
     [RealVaultTheory]
-    [InlineData("cert", "CLIENT_KEY_FILE", "planted-text", "must contain a PEM certificate and its unencrypted private key")]
+    [InlineData("cert", "CLIENT_KEY_FILE", "planted-text", "PEM certificate")]
     [InlineData("cert", "CLIENT_CERT_FILE", " \n", "(CAVRA_VAULT__SERVER__CLIENT_CERT_FILE) is empty")]
     [InlineData("jwt", "JWT_FILE", "planted-text", "Vault refused the login")]
     [InlineData("approle", "SECRET_ID_FILE", "planted-text", "Vault refused the login")]

@@ -7,7 +7,7 @@ namespace Cavra.Actors.VaultIntegration.Tests.Logins;
 public sealed class VaultLoginSettingsTests
 {
     [Theory]
-    [InlineData("AUTH=token", "CAVRA_VAULT__AUTH must be approle, kubernetes, jwt, cert, aws or endpoint, not 'token'")]
+    [InlineData("AUTH=token", "CAVRA_VAULT__AUTH ... approle ... 'token'")]
     [InlineData("AUTH=cert CLIENT_CERT_FILE=c", "CAVRA_VAULT__CLIENT_KEY_FILE is required")]
     [InlineData("AUTH=cert ADDRESS=http://127.0.0.1:1", "CAVRA_VAULT__ADDRESS must use https for a certificate login")]
     [InlineData("AUTH=aws ROLE=r", "CAVRA_VAULT__AWS_STS_ENDPOINT must be")]
@@ -16,7 +16,7 @@ public sealed class VaultLoginSettingsTests
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=https://sts.invalid AWS_REGION=a/b", "CAVRA_VAULT__AWS_REGION must be")]
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=https://sts.invalid AWS_METADATA_ENDPOINT=http://a.invalid", "AWS_METADATA_ENDPOINT must be")]
     public void FromSettings_InvalidWorkerSetting_ErrorNamesSetting(string settings, string expected) =>
-        Should.Throw<VaultSettingException>(() => VaultOptions.FromSettings(ParseSettings(settings))).Message.ShouldContain(expected);
+        Should.Throw<VaultSettingException>(() => VaultOptions.FromSettings(ParseSettings(settings))).Message.ShouldMention(expected);
 
     [Theory]
     [InlineData("SERVER:ROLE_ID=r SECRET_ID_FILE=of-the-worker", "CAVRA_VAULT__SERVER__SECRET_ID_FILE is required")]

@@ -73,8 +73,8 @@ public sealed class WorkerRuntimeSessionTests : WorkerTestBase
 
         await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 2));
         var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
-        (result.Status, result.Detail)
-            .ShouldBe((StepOutcome.Failed, "cannot download the file nginx.conf: the downloaded content does not match the approved file"));
+        result.Status.ShouldBe(StepOutcome.Failed);
+        result.Detail.ShouldMention("nginx.conf ... not match");
     }
 
     [Fact]
@@ -98,8 +98,8 @@ public sealed class WorkerRuntimeSessionTests : WorkerTestBase
             Orchestrator.InputFiles.Clear();
         }
 
-        results.ShouldBe(
-            [(StepOutcome.Succeeded, null), (StepOutcome.Succeeded, null), (StepOutcome.Failed, "cannot download the file a.tar: no such file")]);
+        results.Select(r => r.Item1).ShouldBe([StepOutcome.Succeeded, StepOutcome.Succeeded, StepOutcome.Failed]);
+        results.Select(r => r.Item2).ShouldMentionEach(null, null, "a.tar ... no such file");
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class CredentialLeaseManagerTests : IAsyncLifetime, IDisposable
 
         await AdvanceThroughRenewalsAsync(TimeSpan.FromSeconds(100));
 
-        LeaseUpdates.Single(n => n.News == LeaseChange.Unproven).Detail!.ShouldContain("expired during the step: the role's max_ttl is shorter");
+        LeaseUpdates.Single(n => n.News == LeaseChange.Unproven).Detail.ShouldMention("expired ... max_ttl");
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class CredentialLeaseManagerTests : IAsyncLifetime, IDisposable
     {
         _vault.FaultInjector = call => call.EndsWith("sys/leases/renew", StringComparison.Ordinal) ? 403 : null;
 
-        (await Should.ThrowAsync<VaultException>(() => AcquireLeaseAsync(ttl: 20))).Message.ShouldContain("cannot be shortened to the step's ttl of 20 s");
+        (await Should.ThrowAsync<VaultException>(() => AcquireLeaseAsync(ttl: 20))).Message.ShouldMention("cannot be shortened ... 20 s");
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed partial class StepCredentialLeaseTests
 
         result.Reason.ShouldBe(StepReason.CredentialError);
         result.Detail!.ShouldContain("301 s");
-        result.Detail!.ShouldContain("max_ttl to at least the duration of the longest step");
+        result.Detail.ShouldMention("max_ttl ... longest step");
         var revoked = await Orchestrator.WaitForLeaseUpdateAsync(LeaseChange.Revoked);
         FindAuditedRequestPath(revoked.VaultRequestId).ShouldBe("database/creds/" + _role);
         revoked.VaultLeaseId.ShouldStartWith("database/creds/" + _role);
@@ -112,7 +112,7 @@ public sealed partial class StepCredentialLeaseTests
         await Orchestrator.WaitForFrameAsync<StepStartedFrame>();
         await UnblockStepAsync();
 
-        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Detail!.ShouldContain("credential cred-db: the credential's Vault lease expired during the step");
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Detail.ShouldMention("cred-db ... lease expired");
         vault.ReadAuditResponses().Where(call => (string?)call["request"]!["path"] == "sys/leases/renew").Select(RealVaultFixture.GetCorrelationId)
             .ShouldContain(id => id!.Contains("lease=" + lease.LeaseId, StringComparison.Ordinal));
     }

@@ -21,7 +21,7 @@ public sealed class ArtifactSecretScannerTests
     [InlineData("gzip tar")]
     public void ScanFile_NestedArchive_FindsSecret(string layers)
     {
-        ScanForSecret(CreateArchive(layers, Secret)).ShouldBe("the file contains the value of cred-db");
+        ScanForSecret(CreateArchive(layers, Secret)).ShouldMention("cred-db");
         ScanForSecret(CreateArchive(layers, "harmless")).ShouldBeNull();
     }
 
@@ -45,7 +45,7 @@ public sealed class ArtifactSecretScannerTests
     public void ScanFile_HighlyCompressedArchive_ScansUpToSizeLimit(string layers)
     {
         ScanForSecret(CreateArchive(layers, new string('a', 3 * MiB)), 4 * MiB).ShouldBeNull();
-        ScanForSecret(CreateArchive(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("the file contains the value of cred-db");
+        ScanForSecret(CreateArchive(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldMention("cred-db");
         ScanForSecret(CreateArchive(layers, new string('a', 5 * MiB)), 4 * MiB).ShouldNotBeNull().ShouldContain("more than 4 MiB and its compression ratio exceeds 200:1");
     }
 

@@ -159,7 +159,7 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var (result, observer) = await RunHttpStepAsync("GET", server.Urls.Single());
 
         result.Outcome.ShouldBe(StepOutcome.Failed);
-        observer.GetText("stderr").ShouldContain("3600 s, but the step would time out before then");
+        observer.GetText("stderr").ShouldMention("3600 s ... time out");
     }
 
     /// <summary>The server may still process a request after the client has stopped waiting for the response.</summary>

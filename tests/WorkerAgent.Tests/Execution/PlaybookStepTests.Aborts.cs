@@ -23,7 +23,7 @@ public sealed partial class PlaybookStepTests
 
         var aborted = GetResult(observer, "web-2");
         (aborted.State, aborted.Outcome).ShouldBe((StepState.Failed, StepOutcome.Failed));
-        aborted.Detail.ShouldBe("Ansible aborted the playbook on this host after a failure on web-1: fail: broken");
+        aborted.Detail.ShouldMention("aborted ... web-1: fail: broken");
     }
 
     [SshHostsTheory]

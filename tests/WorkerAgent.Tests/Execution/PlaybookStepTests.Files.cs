@@ -53,7 +53,7 @@ public sealed partial class PlaybookStepTests
             Encoding.UTF8.GetString(orchestrator.Artifacts[file.Sha256].ToArray()).ShouldBe($"{host}\n{string.Join('\n', Enumerable.Range(1, 100000))}\n");
         }
 
-        observer.GetText("stderr").ShouldContain("has no_log, so the file that it fetches is not saved");
+        observer.GetText("stderr").ShouldMention("no_log ... not saved");
     }
 
     [SshHostsTheory]

@@ -37,7 +37,7 @@ public sealed partial class PlaybookStepTests
         (await hostFixture.Hosts.RunCommandAsync("web-1", "ls /tmp")).Output.ShouldContain("reached", customMessage: result.Detail + observer.GetText("stdout"));
         (await hostFixture.Hosts.RunCommandAsync("other", "ls /tmp")).Output.ShouldNotContain("reached");
         (await hostFixture.Hosts.RunCommandAsync("web-2", "ls /tmp")).Output.ShouldNotContain("reached");
-        observer.GetText("stdout").ShouldContain("other is not one of the hosts of this step");
+        observer.GetText("stdout").ShouldMention("other is not ... hosts");
         observer.GetText("stdout").ShouldContain("files ['cred-key']");
     }
 

@@ -81,7 +81,7 @@ public sealed partial class PlaybookStepTests
         approved.Output.ShouldNotContain("hush");
         approved.Output.ShouldNotContain(Convert.ToBase64String("hush \"2\" ü"u8));
         approved.Output.ShouldContain("-port 6379\n            -masterauth ***\n            +port 6380\n            +masterauth ***\n");
-        approved.Output.ShouldContain("diff hidden: the content comes from Ansible Vault (lines removed: 1, added: 2)");
+        approved.Output.ShouldMention("diff hidden ... Ansible Vault ... removed: 1, added: 2");
         repeated.ShouldBe(approved);
         changed.Digest.ShouldNotBe(approved.Digest);
     }

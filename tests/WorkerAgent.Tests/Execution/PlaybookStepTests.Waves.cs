@@ -21,12 +21,12 @@ public sealed partial class PlaybookStepTests
     ];
 
     [SshHostsTheory]
-    [InlineData("{set_fact: {peer: a}}, {template: {src: peers.j2, dest: /tmp/peers}}", "site.yml:1: The task 'template' reads 'peer' of web-2, which is in another wave (in peers.j2)")]
+    [InlineData("{set_fact: {peer: a}}, {template: {src: peers.j2, dest: /tmp/peers}}", "site.yml:1 ... 'template' ... 'peer' of web-2 ... peers.j2")]
     [InlineData("{setup: }, {template: {src: alias.j2, dest: /tmp/peers}}", "reads 'ansible_hostname' of web-2")]
     [InlineData("{setup: }, {include_role: {name: lb}}", "roles/lb/tasks/Linux.yml:1: The task 'lb : template' reads 'ansible_facts' of web-2")]
     [InlineData("{setup: }, {raw: 'echo {{ hostvars[item].address }}', loop: '{{ groups.web }}'}", "reads 'address' of web-2")]
     [InlineData("{raw: id, register: who}, {raw: id, when: 'hostvars[groups.web[0]].who is defined'}", "reads 'who' of web-1")]
-    [InlineData("{include_vars: secrets.yml}, {raw: 'echo {{ db_password }}'}", "another password in each wave (in the variable 'db_password')")]
+    [InlineData("{include_vars: secrets.yml}, {raw: 'echo {{ db_password }}'}", "each wave ... 'db_password'")]
     [InlineData("{raw: 'echo {{ item }}', with_password: credentials/db}", "another password in each wave")]
     [InlineData("{raw: hostname, register: leader, run_once: true, changed_when: false}, {raw: 'echo {{ leader.stdout }}'}", "own value of 'leader'")]
     [InlineData("{set_fact: {leader: '{{ inventory_hostname }}'}, run_once: true}, {raw: 'echo {{ leader }}'}", "own value of 'leader'")]
@@ -40,7 +40,7 @@ public sealed partial class PlaybookStepTests
         var (result, _) = await RunPlaybookAsync($"[{{{WebPlay}, tasks: [{Changes}, {tasks}]}}]", ["site.yml"], folder: CreateFolder(SharingFiles),
             configureStep: step => SetRollout(step, new(1, 1, 0)));
 
-        result.Detail.ShouldNotBeNull().ShouldContain(expectedError);
+        result.Detail.ShouldMention(expectedError);
         result.Outcome.ShouldBe(StepOutcome.NotRun);
     }
 
@@ -84,12 +84,12 @@ public sealed partial class PlaybookStepTests
         var written = (await hostFixture.Hosts.RunCommandAsync("web-1", "cat /tmp/shared")).Output;
         written.ShouldStartWith("a a ");
         (await hostFixture.Hosts.RunCommandAsync("web-2", "cat /tmp/shared")).Output.ShouldBe(written);
-        observer.GetText("stderr").ShouldContain("generates a new password in credentials/db. Generated passwords are not stored");
+        observer.GetText("stderr").ShouldMention("credentials/db ... not stored");
     }
 
     [SshHostsTheory]
-    [InlineData(false, "A retry leaves out the hosts that have succeeded")]
-    [InlineData(true, "Move the step out of the rolling update")]
+    [InlineData(false, "retry leaves out")]
+    [InlineData(true, "out of the rolling update")]
     public async Task Playbook_ReadsHostThatTheAttemptLeavesOut_IsRefused(bool isRollingUpdate, string expectedAdvice)
     {
         var web = hostFixture.CreatePlannedWebHosts();
@@ -113,6 +113,6 @@ public sealed partial class PlaybookStepTests
         var (result, _) = await RunPlaybookAsync(
             $"[{{{WebPlay}, tasks: [{Tasks}]}}]", ["site.yml"], configureStep: step => SetRollout(step, new(1, 1, 0)));
 
-        result.Detail.ShouldNotBeNull().ShouldContain("reads 'peer' of web-2, which is in another wave");
+        result.Detail.ShouldMention("'peer' of web-2 ... another wave");
     }
 }

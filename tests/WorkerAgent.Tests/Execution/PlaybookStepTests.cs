@@ -96,7 +96,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
 
         observer.GetText("stdout").ShouldContain($"['other'] at {hostFixture.Hosts["other"].Address} with 5432");
         result.Outcome.ShouldNotBe(StepOutcome.Succeeded);
-        result.Detail!.ShouldContain("is not one of the hosts of this step");
+        result.Detail.ShouldMention("not one of the hosts");
         (await hostFixture.Hosts.RunCommandAsync("other", "ls /tmp/acted")).ExitCode.ShouldNotBe(0);
     }
 

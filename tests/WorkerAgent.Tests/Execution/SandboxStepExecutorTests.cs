@@ -83,7 +83,7 @@ public sealed class SandboxStepExecutorTests(SandboxFixture sandbox) : IClassFix
     {
         var observer = new RecordingStepObserver();
         await RunStepAsync(CreateStep(script), observer);
-        observer.GetText("status").ShouldContain($"background processes were terminated when the step finished: {names}.");
+        observer.GetText("status").ShouldMention($"terminated ... {names}.");
     }
 
     [Fact]

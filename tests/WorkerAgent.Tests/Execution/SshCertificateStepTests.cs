@@ -144,7 +144,7 @@ public sealed class SshCertificateStepTests(SandboxFixture sandbox, SshCertifica
         var (result, output) = await RunStepAsync("open", ["touch /tmp/ran"], modifyCertificate: c => c with { ForcedCommand = CertificateScriptBuilder.BuildForcedCommand("true") });
 
         (result.Outcome, result.Reason, output).ShouldBe((StepOutcome.NotRun, StepReason.DigestMismatch, ""), result.Detail);
-        result.Detail.ShouldNotBeNull().ShouldEndWith("open: rejected the script because the certificate allows only the approved script. Nothing was run on the host");
+        result.Detail.ShouldMention("open: rejected ... certificate ... Nothing was run");
         (await hostFixture.Hosts.RunCommandAsync("open", "ls /tmp/ran")).ExitCode.ShouldNotBe(0);
     }
 

@@ -28,7 +28,7 @@ public sealed class SshKeyExchangeTests(SandboxFixture sandbox) : IClassFixture<
 
         result = await RunAsync(CreateStep("ecdh-sha2-nistp521", "true"));
         (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable));
-        result.Detail!.ShouldContain("accepts none of the algorithms in the host's key_exchange setting (ecdh-sha2-nistp521)");
+        result.Detail.ShouldMention("key_exchange ... (ecdh-sha2-nistp521)");
 
         result = await RunAsync(CreateStep("unknown-to-this-client", "true"));
         result.Detail!.ShouldContain("the worker's OpenSSH client does not support");

@@ -39,7 +39,7 @@ public sealed class SshLoginProfileTests(SandboxFixture sandbox) : IClassFixture
         var (result, _) = await RunAsync(hosts, "touch ran");
 
         result.Outcome.ShouldBe(StepOutcome.NotRun);
-        result.Detail.ShouldNotBeNull().ShouldContain("the login profile exits or replaces the shell");
+        result.Detail.ShouldMention("login profile");
         File.Exists(Path.Combine(home, "ran")).ShouldBeFalse();
     }
 

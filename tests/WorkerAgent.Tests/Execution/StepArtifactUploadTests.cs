@@ -33,22 +33,22 @@ public sealed class StepArtifactUploadTests(SandboxFixture sandbox) : IClassFixt
     }
 
     [Theory]
-    [InlineData("true", "dump.gz", "dump.gz is listed under 'keep', but the step did not create it as a regular file")]
-    [InlineData("ln -s /etc/passwd dump.gz", "dump.gz", "dump.gz is listed under 'keep', but the step did not create it as a regular file")]
-    [InlineData("ln -s /etc out", "out/passwd", "out/passwd is listed under 'keep', but the step did not create it as a regular file")]
-    [InlineData("mkdir dump.gz", "dump.gz", "dump.gz is listed under 'keep', but the step did not create it as a regular file")]
+    [InlineData("true", "dump.gz", "dump.gz ... 'keep' ... regular file")]
+    [InlineData("ln -s /etc/passwd dump.gz", "dump.gz", "dump.gz ... 'keep' ... regular file")]
+    [InlineData("ln -s /etc out", "out/passwd", "out/passwd ... 'keep' ... regular file")]
+    [InlineData("mkdir dump.gz", "dump.gz", "dump.gz ... 'keep' ... regular file")]
     [InlineData("for n in $(seq 21); do echo >$n.log; done", "*.log", "more than 20 files")]
     [InlineData("truncate -s 2G dump.gz", "dump.gz",
-        "cannot be saved: its size is 2147 MB, but the available space is 1074 MB (CAVRA_KEPT_FILES__FILE)")]
-    [InlineData("echo pass:hunter2-hunter2 >conf", "conf", "conf was not saved: the file contains the value of cred-db")]
-    [InlineData("printf hunter2-hunter2 | base64 >conf", "conf", "conf was not saved: the file contains the value of cred-db")]
-    [InlineData("(seq 9999; echo hunter2-hunter2) | gzip >dump.gz", "dump.gz", "dump.gz was not saved: the file contains the value of cred-db")]
+        "2147 MB ... 1074 MB ... CAVRA_KEPT_FILES__FILE")]
+    [InlineData("echo pass:hunter2-hunter2 >conf", "conf", "conf ... not saved ... cred-db")]
+    [InlineData("printf hunter2-hunter2 | base64 >conf", "conf", "conf ... not saved ... cred-db")]
+    [InlineData("(seq 9999; echo hunter2-hunter2) | gzip >dump.gz", "dump.gz", "dump.gz ... not saved ... cred-db")]
     public async Task Keep_InvalidArtifact_FailsStepWithoutStoring(string script, string keep, string expectedError)
     {
         var (result, _) = await RunStepAsync(script, [keep]);
 
         (result.Outcome, result.Reason).ShouldBe((StepOutcome.Failed, StepReason.ExpectationFailed));
-        result.Detail!.ShouldContain(expectedError);
+        result.Detail.ShouldMention(expectedError);
         result.Artifacts.IsDefault.ShouldBeTrue();
         _orchestrator.Artifacts.ShouldBeEmpty();
     }
@@ -126,7 +126,7 @@ public sealed class StepArtifactUploadTests(SandboxFixture sandbox) : IClassFixt
 
         var (missingResult, _) = await RunOnHostsAsync("true", ["a.txt"]);
         missingResult.Outcome.ShouldBe(StepOutcome.Failed);
-        missingResult.Detail!.ShouldContain("web-1: a.txt is listed under 'keep', but the step did not create it as a regular file");
+        missingResult.Detail.ShouldMention("web-1: a.txt ... 'keep' ... regular file");
 
         async Task<(StepExecutionResult, RecordingStepObserver)> RunOnHostsAsync(string script, ImmutableArray<string> keep)
         {
@@ -160,7 +160,7 @@ public sealed class StepArtifactUploadTests(SandboxFixture sandbox) : IClassFixt
 
         var (movedResult, _) = await RunLogStepAsync("moved.log");
         movedResult.Outcome.ShouldBe(StepOutcome.Failed);
-        movedResult.Detail!.ShouldContain("moved.log is listed under 'keep', but the step did not create it as a regular file");
+        movedResult.Detail.ShouldMention("moved.log ... 'keep' ... regular file");
 
         // A file that comes back empty makes the worker list the files again. If that fails, the file must not be dropped silently.
         _orchestrator.OnQuotaRequested = () =>

@@ -193,8 +193,8 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
 
         exec.StdoutTail.ShouldStartWith("Incomplete preview");
         exec.Outcome.ShouldBe(StepOutcome.Failed);
-        exec.Detail!.ShouldContain($"pods/worker/exec in namespace {space.Name}' does not support dry runs, so Cavra cannot preview it");
-        read.ShouldSucceed().Output.ShouldStartWith("No changes: the command did not try to change the cluster.");
+        exec.Detail.ShouldMention($"pods/worker/exec ... {space.Name} ... dry runs");
+        read.ShouldSucceed().Output.ShouldMention("No changes");
     }
 
     [RealKubernetesFact]

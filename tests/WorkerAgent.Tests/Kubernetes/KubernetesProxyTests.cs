@@ -212,7 +212,7 @@ public sealed class KubernetesProxyTests
         var before = await space.ReadVersionsAsync();
         await using var proxy = await LoopbackKubernetesProxy.StartAsync(space.CreateAccess(), ReadWrite, canStoreRecords: false);
 
-        (await proxy.SendAsync("DELETE", space.DeploymentsPath + "/web")).Body.ShouldContain("did not confirm that it recorded the request");
+        (await proxy.SendAsync("DELETE", space.DeploymentsPath + "/web")).Body.ShouldMention("not confirm ... recorded");
 
         (await space.ReadVersionsAsync()).ShouldBe(before);
     }

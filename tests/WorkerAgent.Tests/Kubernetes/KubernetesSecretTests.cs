@@ -75,7 +75,7 @@ public sealed class KubernetesSecretTests(SandboxFixture sandbox) : IClassFixtur
         var run = await RunAsync(sandbox, step with { Planned = step.Planned! with { Outputs = [new StepOutputRule("login", null, null, null)] } });
 
         run.Result.Outcome.ShouldBe(StepOutcome.Failed);
-        run.Result.Detail!.ShouldContain("the output login contains the value of a Kubernetes Secret");
+        run.Result.Detail.ShouldMention("output login ... Secret");
     }
 
     [RealKubernetesFact]

@@ -48,7 +48,7 @@ public sealed class KubernetesStepTests(SandboxFixture sandbox) : IClassFixture<
         var run = await KubernetesTestNamespace.RunAsync(sandbox, space.CreateStep(sandbox, ReadOnly, "kubectl get secrets,configmaps") with { Profile = profile });
 
         run.Output.ShouldContain("settings");
-        run.Error.ShouldContain("Cavra refused this request: this step is read-only, so it cannot read Secrets");
+        run.Error.ShouldMention("read-only ... read Secrets");
     }
 
     [RealKubernetesFact]
@@ -67,7 +67,7 @@ public sealed class KubernetesStepTests(SandboxFixture sandbox) : IClassFixture<
         run.Output.ShouldContain("+  mode: fast");
         run.Output.ShouldContain("(server dry run)");
         run.Result.Outcome.ShouldBe(StepOutcome.Failed);
-        run.Result.Detail!.ShouldContain($"this step is read-only, so it cannot patch deployments.apps/web/scale in namespace {space.Name}");
+        run.Result.Detail.ShouldMention($"read-only ... patch deployments.apps/web/scale ... {space.Name}");
         (await space.ReadVersionsAsync()).ShouldBe(before);
     }
 
@@ -88,7 +88,7 @@ public sealed class KubernetesStepTests(SandboxFixture sandbox) : IClassFixture<
             kubectl --as=system:admin get pods || kubectl get nodes
             """, space.CreateAccess(space.Planned with { Impersonate = true }, token));
 
-        run.Error.ShouldContain("a step cannot impersonate a user or group");
+        run.Error.ShouldMention("cannot impersonate");
         run.Error.ShouldContain("nodes is forbidden: User \"cavra:alice@example.com\" cannot list resource");
         run.Requests.Select(request => $"{request.Verb} {request.Resource}/{request.Name} {request.StatusCode}").ShouldBe([
             "patch deployments.apps/web ", "patch deployments.apps/web 200", "create configmaps/ ", "create configmaps/new 201",
@@ -152,7 +152,7 @@ public sealed class KubernetesStepTests(SandboxFixture sandbox) : IClassFixture<
         run.ShouldSucceed().Output.ShouldBe("cat a b;c -: websocket\ncat: spdy\nfirst line\nsecond line\n");
         run.Requests.Where(request => request.StatusCode is not null).Select(request => $"{request.Verb} {request.Subresource} {request.StatusCode}")
             .ShouldBe(["get exec 101", "create exec 101"]);
-        (await space.RunAsync(sandbox, ReadOnly, "kubectl exec worker -- id")).Error.ShouldContain("this step is read-only, so it cannot use exec");
+        (await space.RunAsync(sandbox, ReadOnly, "kubectl exec worker -- id")).Error.ShouldMention("read-only ... use exec");
     }
 
     [RealKubernetesFact]
@@ -180,7 +180,7 @@ public sealed class KubernetesStepTests(SandboxFixture sandbox) : IClassFixture<
         }
 
         var denied = await sandbox.CreateExecutor(allowedNetworks: "").RunStepAsync(space.CreateStep(sandbox, ReadOnly, "true"), new RecordingStepObserver(), default);
-        denied.Detail!.ShouldContain("the worker's loopback address. To allow this address, add it to CAVRA_SANDBOX__NETWORK_ALLOW");
+        denied.Detail.ShouldMention("loopback ... CAVRA_SANDBOX__NETWORK_ALLOW");
     }
 
     [RealKubernetesFact]

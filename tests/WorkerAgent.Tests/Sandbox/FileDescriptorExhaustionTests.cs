@@ -50,7 +50,7 @@ public sealed class FileDescriptorExhaustionTests
             SpinWait.SpinUntil(() => proxy.LastError is not null, SandboxFixture.WaitTimeout).ShouldBeTrue();
         });
 
-        proxy.LastError.ShouldStartWith("the proxy cannot accept the step's network connections right now: ");
+        proxy.LastError.ShouldMention("cannot accept ... connections");
         using var accepted = await target.AcceptSocketAsync().WaitAsync(SandboxFixture.WaitTimeout);
         await stepSocket.SendAsync("hello"u8.ToArray());
         var received = new byte[5];

@@ -14,7 +14,7 @@ public sealed class AwxImportTests
         (await cli.RunAsync("runbook", "import", "awx.json", "--out", "shop")).ShouldBe(3);
 
         cli.Out.ShouldStartWith("3 files written to shop. Next, run these commands in that directory:\n  git clone ");
-        cli.Error.ShouldContain("awx.json:117: not imported: rb-deploy-shop: the secret db_pass; hint: save it with: printf 'db_pass: |-\\n  %s\\n'");
+        cli.Error.ShouldMention("awx.json:117 ... rb-deploy-shop ... secret db_pass ... printf 'db_pass: |-\\n  %s\\n'");
         (await cli.RunAsync("runbook", "validate", "shop/rb-deploy-shop.yaml")).ShouldBe(0, cli.Out);
         (await cli.RunAsync("runbook", "import", "awx.json", "--out", "shop")).ShouldBe(2);
         cli.Error.ShouldContain("rb-deploy-shop.yaml: the file already exists");

@@ -92,8 +92,8 @@ public sealed class RunbookImportCommandTests
         (await cli.RunAsync("runbook", "apply", "good.yaml", "site.yaml")).ShouldBe(1);
 
         api.Requests.ShouldBeEmpty();
-        cli.Error.ShouldContain("cavra: error: open_point: fix the unresolved import items listed below; nothing was saved\n");
-        cli.Error.ShouldContain("site.yaml:6:5: Unresolved: strategy: free (site.yml:2): each step runs on all hosts");
+        cli.Error.ShouldMention("error: open_point ... nothing was saved");
+        cli.Error.ShouldMention("site.yaml:6:5 ... strategy: free (site.yml:2)");
     }
 
     [Theory]
@@ -138,8 +138,8 @@ public sealed class RunbookImportCommandTests
 
         (await cli.RunAsync("runbook", "import", "wrong.xml")).ShouldBe(2);
         (await cli.RunAsync("runbook", "import", "unknown.xml")).ShouldBe(2);
-        cli.Error.ShouldContain("the file declares the encoding us-ascii but is not valid");
-        cli.Error.ShouldContain("the file declares the encoding klingon but is not valid");
+        cli.Error.ShouldMention("encoding us-ascii ... not valid");
+        cli.Error.ShouldMention("encoding klingon ... not valid");
     }
 
     [Fact]

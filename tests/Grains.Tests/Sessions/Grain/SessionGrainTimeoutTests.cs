@@ -95,7 +95,8 @@ public class SessionGrainTimeoutTests
         }
 
         var explanation = (await host.Session.ExplainWaitAsync())!;
-        (explanation.WaitingFor, explanation.Workers.ShouldHaveSingleItem().Rule).ShouldBe(("a free slot for step 1 on worker worker-a", "full"));
+        explanation.Workers.ShouldHaveSingleItem().Rule.ShouldBe("full");
+        explanation.WaitingFor.ShouldMention("slot ... step 1 ... worker-a");
 
         // The step starts, but the next heartbeat arrives before the frame that reports the start.
         host.StandIns.IsCommandQueued = false;

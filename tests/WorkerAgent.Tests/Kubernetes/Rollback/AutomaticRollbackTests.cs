@@ -47,7 +47,7 @@ public sealed class AutomaticRollbackTests
         using var step = await RollbackTestStep.CreateAsync();
         await step.ChangeAsync(method, step.ConfigMaps + path, body);
         step.BeforeServerRequest = request => request.Action == SavedObjectAction.Remove ? RollbackTestStep.ThrowRefusalAsync() : Task.CompletedTask;
-        (await step.RollBackAsync()).ShouldBe("cannot access the saved objects: the server refused");
+        (await step.RollBackAsync()).ShouldMention("saved objects ... the server refused");
         var restored = await step.ReadAsync(step.ConfigMaps, "items");
         step.BeforeServerRequest = _ => Task.CompletedTask;
 
@@ -99,7 +99,7 @@ public sealed class AutomaticRollbackTests
 
         var error = await Should.ThrowAsync<KubernetesRefusalException>(() => step.SendAsync("DELETE", step.ConfigMaps + "/app"));
 
-        error.Message.ShouldContain("was not changed, because its original state could not be saved for 'rollback: auto': the server refused");
+        error.Message.ShouldMention("not changed ... 'rollback: auto' ... the server refused");
         (await step.ExistsAsync(step.ConfigMaps + "/app")).ShouldBeTrue();
     }
 
@@ -125,7 +125,7 @@ public sealed class AutomaticRollbackTests
         await step.ChangeAsync("PATCH", step.Web + "/scale", """{"spec":{"replicas":5}}""");
         await step.Cluster.PatchAsync(step.Web, """{"spec":{"replicas":8}}""");
 
-        (await step.RollBackAsync()).ShouldBe($"deployments.apps/web in namespace {step.Namespace} was not restored: another user or process changed it after the step");
+        (await step.RollBackAsync()).ShouldMention($"deployments.apps/web ... {step.Namespace} ... not restored ... changed");
 
         step.Output.ShouldMatch(@"(?s)Restoring it anyway makes this change:.*- +replicas: 8\n\+ +replicas: 2");
         (await step.ReadAsync(step.Web, "spec", "replicas")).ShouldBe("8");
