@@ -3,19 +3,24 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Credentials;
+using Cavra.Actors.ApiHost.Endpoints.Demo;
+using Cavra.Actors.ApiHost.Endpoints.Diagnostics;
 using Cavra.Actors.ApiHost.Endpoints.Evidence;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Endpoints.Hooks;
 using Cavra.Actors.ApiHost.Endpoints.Hosts;
 using Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 using Cavra.Actors.ApiHost.Endpoints.Inputs;
 using Cavra.Actors.ApiHost.Endpoints.Notifications;
+using Cavra.Actors.ApiHost.Endpoints.Operations;
 using Cavra.Actors.ApiHost.Endpoints.People;
 using Cavra.Actors.ApiHost.Endpoints.Policy;
 using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Endpoints.Schedules;
 using Cavra.Actors.ApiHost.Endpoints.Sources;
 using Cavra.Actors.ApiHost.Endpoints.Workers;
+using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Retention;
@@ -62,6 +67,17 @@ internal static class ApiJsonSerialization
 /// <summary>Source-generated JSON metadata for the response types that only the API uses.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
 [JsonSerializable(typeof(DirectiveKind))]
+[JsonSerializable(typeof(SessionEventList))]
+[JsonSerializable(typeof(RunbookVersion))]
+[JsonSerializable(typeof(SavedRunbook))]
+[JsonSerializable(typeof(RunbookValidation))]
+[JsonSerializable(typeof(EvidenceKeyList))]
+[JsonSerializable(typeof(CliLoginAnswer))]
+[JsonSerializable(typeof(RekeyAnswer))]
+[JsonSerializable(typeof(SampleDataAnswer))]
+[JsonSerializable(typeof(DeletedSampleData))]
+[JsonSerializable(typeof(BackoutAnswer))]
+[JsonSerializable(typeof(DiagnosticReport))]
 [JsonSerializable(typeof(SessionCounts))]
 [JsonSerializable(typeof(SessionHistogram))]
 [JsonSerializable(typeof(ChainView))]

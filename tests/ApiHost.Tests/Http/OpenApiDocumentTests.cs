@@ -1,13 +1,19 @@
+using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing.Documents;
 using Json.Schema;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
 [Collection(ApiCollection.Name)]
 public sealed class OpenApiDocumentTests(ApiFixture fixture)
 {
+    private static readonly JsonSerializerOptions ReadableJson = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     [Fact]
     public async Task Document_EveryExample_IsValidAgainstItsSchema()
     {
@@ -28,6 +34,30 @@ public sealed class OpenApiDocumentTests(ApiFixture fixture)
 
         examples.Count.ShouldBeGreaterThan(500);
         result.IsValid.ShouldBeTrue(string.Join('\n', ListErrors(result)));
+    }
+
+    [Fact]
+    public async Task CommittedDocument_ComparedWithServedDocument_IsUpToDate()
+    {
+        var served = JsonNode.Parse((await fixture.Host.CreateClient(null).GetAsync("/openapi/v1.json")).Text)!;
+        // Schemas are served in the order of their first use, which changes whenever an endpoint moves.
+        served["components"]!["schemas"] = new JsonObject(served["components"]!["schemas"]!.AsObject()
+            .OrderBy(schema => schema.Key, StringComparer.Ordinal).Select(schema => KeyValuePair.Create(schema.Key, schema.Value?.DeepClone())));
+
+        GeneratedDocument.CompareOrWrite("src/Client/openapi.json", FormatForReview(served, depth: 0) + "\n").ShouldBeNull();
+    }
+
+    [Fact]
+    public void Routes_ThatWriteTheirOwnJson_OnlyBecomeFewer()
+    {
+        // Lower this number after you convert a route. A new route uses MapTypedGet and its siblings.
+        const int MaxUntypedRoutes = 214;
+
+        var untyped = fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            .Count(endpoint => endpoint.Metadata.GetMetadata<RouteDoc>() is
+                { IsTyped: false, ResponseMediaType: "application/json", Status: not (101 or 204) });
+
+        untyped.ShouldBeLessThanOrEqualTo(MaxUntypedRoutes);
     }
 
     [Fact]
@@ -60,6 +90,20 @@ public sealed class OpenApiDocumentTests(ApiFixture fixture)
         using (var json = new Utf8JsonWriter(buffer)) OpenApiDocumentBuilder.WriteDocument(json, JsonElement.Parse("{}"), "/cavra");
 
         JsonElement.Parse(buffer.ToArray()).GetProperty("servers")[0].GetProperty("url").GetString().ShouldBe("/cavra");
+    }
+
+    // Each parameter, response and property gets one line, so that a change to the API is a small diff.
+    private static string FormatForReview(JsonNode? node, int depth)
+    {
+        var indent = "\n" + new string(' ', depth);
+        return node switch
+        {
+            JsonObject { Count: > 0 } members when depth < 5 =>
+                "{" + string.Join(',', members.Select(m => $"{indent} \"{m.Key}\": {FormatForReview(m.Value, depth + 1)}")) + indent + "}",
+            JsonArray { Count: > 0 } items when depth < 5 && items[0] is JsonObject =>
+                "[" + string.Join(',', items.Select(item => $"{indent} {FormatForReview(item, depth + 1)}")) + indent + "]",
+            _ => node?.ToJsonString(ReadableJson) ?? "null",
+        };
     }
 
     private static IEnumerable<JsonObject> FindExamples(JsonNode? node) => node switch

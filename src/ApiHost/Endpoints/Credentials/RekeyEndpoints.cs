@@ -18,7 +18,7 @@ internal sealed class RekeyEndpoints(CredentialEditor editor, AdminTenantAuthori
         routes
             .MapGroup("/api/v1/admin")
             .RequireAuthorization(AccessPolicies.Admin)
-            .MapPost(
+            .MapTypedPost(
                 "/rekey",
                 RekeySecretsAsync,
                 new RouteDoc("Re-encrypt credentials and keys with the newest encryption key")
@@ -30,26 +30,22 @@ internal sealed class RekeyEndpoints(CredentialEditor editor, AdminTenantAuthori
                 }
             );
 
-    private async Task RekeySecretsAsync(HttpContext context)
+    private async Task<ApiResult<RekeyAnswer>> RekeySecretsAsync(HttpContext context)
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return;
-        if (await adminTenant.RejectOtherTenantAsync(context, "Re-encrypting secrets")) return;
+        if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return ApiResult<RekeyAnswer>.ProblemWritten;
+        if (await adminTenant.RejectOtherTenantAsync(context, "Re-encrypting secrets")) return ApiResult<RekeyAnswer>.ProblemWritten;
         try
         {
             var result = await editor.RekeyAllValuesAsync(NamedResourceHelper.GetAuthor(context), context.RequestAborted);
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("key_id", result.KeyId);
-                json.WriteNumber("sealed", result.ReencryptedCount);
-                json.WriteNumber("left", result.SkippedValues.Count);
-                json.WriteEndObject();
-            });
+            return new RekeyAnswer(result.KeyId, result.ReencryptedCount, result.SkippedValues.Count);
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.CredentialStore, e.Message);
+            return Refusal.Create(ApiError.CredentialStore, e.Message);
         }
     }
 }
+
+/// <summary>The key that is now in use, and how many values were re-encrypted or left as they were.</summary>
+internal sealed record RekeyAnswer(string KeyId, int Sealed, int Left);

@@ -23,14 +23,14 @@ internal sealed class SampleDataEndpoints(SampleDataGenerator generator, ISample
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/demo/history").RequireAuthorization(AccessPolicies.Admin);
-        group.MapPost("", GenerateSampleDataAsync,
+        group.MapTypedPost("", GenerateSampleDataAsync,
             new RouteDoc("Generate sample data on a development instance. This replaces any existing sample data")
             {
                 Body = new("MadeUpHistory", static body => ReadGenerationOptions(body)),
                 BodyExample = """{"days":90,"runs":1200,"seed":1}""",
                 ResponseExample = """{"runs":1200,"left":[]}""",
             });
-        group.MapDelete("", DeleteSampleDataAsync, new RouteDoc("Delete the sample data") { ResponseExample = """{"runs":1200}""" });
+        group.MapTypedDelete("", DeleteSampleDataAsync, new RouteDoc("Delete the sample data") { ResponseExample = """{"runs":1200}""" });
     }
 
     private static (int Days, int Runs, int Seed) ReadGenerationOptions(JsonBody body) => (
@@ -38,49 +38,33 @@ internal sealed class SampleDataEndpoints(SampleDataGenerator generator, ISample
         body.ReadInt32("runs", "Number of runs to generate (default: 1200)", 1, MaxSessions) ?? 1200,
         body.ReadInt32("seed", "Random seed. Different seeds generate different data (default: 1)", 0, int.MaxValue) ?? 1);
 
-    private async Task GenerateSampleDataAsync(HttpContext context)
+    private async Task<ApiResult<SampleDataAnswer>> GenerateSampleDataAsync(HttpContext context)
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
+        if (body is null) return ApiResult<SampleDataAnswer>.ProblemWritten;
         var (days, sessionCount, seed) = ReadGenerationOptions(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || !await RequireDemoTenantAsync(context)) return;
-        await RunExclusivelyAsync(context, async () =>
+        if (!await body.ValidateOrWriteProblemAsync(context) || !await RequireDemoTenantAsync(context))
+            return ApiResult<SampleDataAnswer>.ProblemWritten;
+        return await RunExclusivelyAsync(context, async () =>
         {
             await sampleSessions.RemoveAllAsync(context.RequestAborted);
             var (written, skipReasons) = await generator.GenerateHistoryAsync(seed, days, sessionCount, context.RequestAborted);
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-            {
-                json.WriteStartObject();
-                json.WriteNumber("runs", written);
-                json.WriteStartArray("left");
-                foreach (var reason in skipReasons) json.WriteStringValue(reason);
-                json.WriteEndArray();
-                json.WriteEndObject();
-            });
+            return new SampleDataAnswer(written, [.. skipReasons]);
         });
     }
 
-    private async Task DeleteSampleDataAsync(HttpContext context)
+    private async Task<ApiResult<DeletedSampleData>> DeleteSampleDataAsync(HttpContext context)
     {
-        if (!await RequireDemoTenantAsync(context)) return;
-        await RunExclusivelyAsync(context, async () =>
-        {
-            var removed = await sampleSessions.RemoveAllAsync(context.RequestAborted);
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-            {
-                json.WriteStartObject();
-                json.WriteNumber("runs", removed);
-                json.WriteEndObject();
-            });
-        });
+        if (!await RequireDemoTenantAsync(context)) return ApiResult<DeletedSampleData>.ProblemWritten;
+        return await RunExclusivelyAsync(context, async () => new DeletedSampleData(await sampleSessions.RemoveAllAsync(context.RequestAborted)));
     }
 
-    private async Task RunExclusivelyAsync(HttpContext context, Func<Task> action)
+    private async Task<T> RunExclusivelyAsync<T>(HttpContext context, Func<Task<T>> action)
     {
         await _semaphore.WaitAsync(context.RequestAborted);
         try
         {
-            await action();
+            return await action();
         }
         finally
         {
@@ -97,3 +81,9 @@ internal sealed class SampleDataEndpoints(SampleDataGenerator generator, ISample
         return false;
     }
 }
+
+/// <summary>The number of sample runs that were generated, and the reasons why others were left out.</summary>
+internal sealed record SampleDataAnswer(long Runs, ImmutableArray<string> Left);
+
+/// <summary>The number of sample runs that were deleted.</summary>
+internal sealed record DeletedSampleData(long Runs);

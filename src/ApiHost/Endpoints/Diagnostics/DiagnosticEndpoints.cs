@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
@@ -17,7 +18,7 @@ internal sealed class DiagnosticEndpoints(
 {
     private readonly ServerDiagnostics _server = ActivatorUtilities.CreateInstance<ServerDiagnostics>(services);
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(
+    public void Map(IEndpointRouteBuilder routes) => routes.MapTypedGet(
         "/api/v1/diagnostics",
         RunChecksAsync,
         new RouteDoc("Check the caller's workers and, for an admin of the admin tenant, the server")
@@ -25,9 +26,9 @@ internal sealed class DiagnosticEndpoints(
             ResponseExample = """{"time":"2026-01-05T09:30:00+00:00","checks":[{"name":"workers","subject":"prod","status":"ok","detail":"ready: db-1"}]}""",
         }).RequireAuthorization(AccessPolicies.Read);
 
-    private async Task RunChecksAsync(HttpContext context)
+    private async Task<ApiResult<DiagnosticReport>> RunChecksAsync(HttpContext context)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<DiagnosticReport>.ProblemWritten;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         var all = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
         var workers = all.Where(w => w is { InProcess: false, Registered: true } && w.IsAvailableToTenant(actor.Tenant) && scope.CanRead(actor, w))
@@ -48,13 +49,20 @@ internal sealed class DiagnosticEndpoints(
             checks.AddRange(WorkerDiagnostics.RunChecks(workers, scope.GetReadableEnvironments(actor), policy.GetForTenant(actor.Tenant)));
         else
             checks.Add(new("workers", DiagnosticStatus.Skipped, "runs use the server's built-in worker"));
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartObject();
-            // Token validation uses the machine's clock, not the server's steady one.
-            json.WriteString("time", TimeProvider.System.GetUtcNow());
-            DiagnosticCheck.WriteAll(json, checks);
-            json.WriteEndObject();
-        });
+        // Token validation uses the machine's clock, not the server's steady one.
+        return new DiagnosticReport(
+            TimeProvider.System.GetUtcNow(), [.. checks.Select(c => new DiagnosticCheckView(c.Name, c.Subject, c.StatusName, c.Detail, c.Fix))]);
     }
 }
+
+/// <summary>The server's time and the results of its checks.</summary>
+internal sealed record DiagnosticReport(DateTimeOffset Time, ImmutableArray<DiagnosticCheckView> Checks);
+
+/// <summary>The result of one check.</summary>
+/// <param name="Status">One of <c>ok</c>, <c>skipped</c>, <c>warning</c> and <c>failed</c>.</param>
+internal sealed record DiagnosticCheckView(
+    string Name,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Subject,
+    string Status,
+    string Detail,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Fix);

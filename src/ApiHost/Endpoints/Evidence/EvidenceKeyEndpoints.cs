@@ -13,7 +13,7 @@ internal sealed class EvidenceKeyEndpoints(EvidenceKeyRing keys, IEvidenceSigner
         routes
             .MapGroup("/api/v1/keys")
             .RequireAuthorization(AccessPolicies.Read)
-            .MapGet(
+            .MapTypedGet(
                 "",
                 ListPublicKeysAsync,
                 new RouteDoc("List the public keys used to verify evidence signatures. The first key is the current signing key")
@@ -23,9 +23,9 @@ internal sealed class EvidenceKeyEndpoints(EvidenceKeyRing keys, IEvidenceSigner
                 }
             );
 
-    private async Task ListPublicKeysAsync(HttpContext context)
+    private async Task<ApiResult<EvidenceKeyList>> ListPublicKeysAsync(HttpContext context)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<EvidenceKeyList>.ProblemWritten;
         try
         {
             await signer.ReloadPublicKeysAsync(context.RequestAborted);
@@ -35,22 +35,14 @@ internal sealed class EvidenceKeyEndpoints(EvidenceKeyRing keys, IEvidenceSigner
             // The reload failed, but the public keys that this server has already loaded remain valid.
         }
 
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartObject();
-            json.WriteStartArray("keys");
-            foreach (var key in keys.PublicKeys)
-            {
-                json.WriteStartObject();
-                json.WriteString("kid", key.KeyId);
-                json.WriteString("pem", key.Pem);
-                json.WriteString("use", "evidence");
-                json.WriteString("source", keys.FindTransitKey(key.KeyId) is null ? "local" : "vault");
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
+        return new EvidenceKeyList([.. keys.PublicKeys.Select(key =>
+            new EvidenceKeyView(key.KeyId, key.Pem, "evidence", keys.FindTransitKey(key.KeyId) is null ? "local" : "vault"))]);
     }
 }
+
+/// <summary>The public keys that verify evidence. The first is the current signing key.</summary>
+internal sealed record EvidenceKeyList(ImmutableArray<EvidenceKeyView> Keys);
+
+/// <summary>A public key that verifies evidence.</summary>
+/// <param name="Source">Where the private key is stored: <c>local</c> or <c>vault</c>.</param>
+internal sealed record EvidenceKeyView(string Kid, string Pem, string Use, string Source);

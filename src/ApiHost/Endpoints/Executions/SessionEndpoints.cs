@@ -272,8 +272,9 @@ internal sealed class SessionEndpoints(
                     new("step", "Return only the events of this step. Cannot be combined with wait", Schema: QueryParameterDoc.IntegerSchema),
                     new("wait", "Seconds to wait for the first event, from 0 to 25", Schema: QueryParameterDoc.IntegerSchema),
                 ],
+                ResponseType = typeof(SessionEventList),
                 ResponseExample =
-                    """{"events":[{"event":"session.created","event_id":1,"session_id":1,"step_number":null,"timestamp":"2026-01-31T12:00:00.000Z","payload":{},"meta":{}}],"next":1,"last_event_seq":1,"end":false}""",
+                    """{"events":[{"event":"session.created","event_id":1,"session_id":1,"step_number":null,"timestamp":"2026-01-31T12:00:00.000Z","payload":{},"meta":{"worker_id":null,"environment":"dev","sandbox_profile":"strict","tenant_id":"acme","trace_id":null,"actor":"alice"}}],"next":1,"last_event_seq":1,"end":false}""",
             }
         );
     }

@@ -24,6 +24,7 @@ internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequest
                 {
                     Body = new("BackoutRequest", static body => ReadBackoutRequest(body)),
                     BodyExample = """{"reason":"faulty worker release"}""",
+                    ResponseType = typeof(BackoutAnswer),
                     ResponseExample = """{"cancelled":3,"draining_workers":2,"drained_queue":1}""",
                     SupportsIdempotencyKey = true,
                 }
@@ -49,8 +50,8 @@ internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequest
                 return true;
             }
 
-            var responseJson = $$"""{"cancelled":{{cancelled}},"draining_workers":{{workers}},"drained_queue":{{queued}}}""";
-            await requests.StoreAndWriteResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK, Encoding.UTF8.GetBytes(responseJson));
+            var response = ApiResponseWriter.SerializeToUtf8Bytes(new BackoutAnswer(cancelled, workers, queued));
+            await requests.StoreAndWriteResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK, response);
             return true;
         });
     }
@@ -59,3 +60,6 @@ internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequest
         body.ReadMaskedString("reason", "The reason", 2000, required: true) ?? "",
         body.ReadChoice("mode", "'cancel' stops active runs and 'drain' lets them finish (default: cancel)", "cancel", "drain") ?? "cancel");
 }
+
+/// <summary>How many runs were cancelled, workers are draining and runs were removed from the queue.</summary>
+internal sealed record BackoutAnswer(long Cancelled, long DrainingWorkers, long DrainedQueue);

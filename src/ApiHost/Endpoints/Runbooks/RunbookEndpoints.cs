@@ -40,14 +40,12 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             ],
         });
         new RunbookLifecycleEndpoints(grains).Map(group);
-        group.MapGet(
+        group.MapTypedGet(
             "/{id}",
             GetRunbookAsync,
             new RouteDoc("Get a runbook version (default: the latest)")
             {
                 QueryParameters = [new("version", "1, 2, ...", Schema: QueryParameterDoc.IntegerSchema)],
-                ResponseExample =
-                    """{"runbook_id":"rb-example","version":1,"digest":"...","content_type":"application/yaml","source":"...","runbook":{},"uses":[{"runbook_id":"rb-restart","version":2,"newest_version":3,"through":[]}]}""",
                 ErrorCodes = [ApiError.RunbookNotFound],
             }
         );
@@ -57,7 +55,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
     private void MapAuthoringEndpoints(IEndpointRouteBuilder group)
     {
         group
-            .MapPut(
+            .MapTypedPut(
                 "/{id}",
                 PutRunbookSourceAsync,
                 new RouteDoc("Save a runbook. A new version is created only if the content has changed")
@@ -75,10 +73,11 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                         new("replace", "Set to true to let the file replace such a runbook", Schema: QueryParameterDoc.BooleanSchema),
                     ],
                     ErrorCodes = [ApiError.VersionConflict, ApiError.FolderMissing, ApiError.RunbookIdTaken],
+                    SupportsIfMatch = true,
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);
-        group.MapPost(
+        group.MapTypedPost(
             "/validate",
             ValidateRunbookAsync,
             new RouteDoc("Validate a runbook and return the line and column of each problem found")
@@ -87,7 +86,6 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                 BodyMediaTypes = RunbookMediaTypes,
                 BodyExample = ExampleBody,
                 QueryParameters = [new("id", "The ID that the runbook gets if the document has none")],
-                ResponseExample = """{"valid":false,"problems":[{"line":3,"column":1,"path":"steps","message":"is required"}],"warnings":[],"remarks":[],"lines":[]}""",
             }
         );
     }
@@ -122,52 +120,38 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         });
     }
 
-    private async Task GetRunbookAsync(HttpContext context)
+    private async Task<ApiResult<RunbookVersion>> GetRunbookAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
         var version = (int?)query.GetInteger("version", null, 1, int.MaxValue);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
+        if (!await query.ValidateOrWriteProblemAsync()) return ApiResult<RunbookVersion>.ProblemWritten;
         var document = await GetCatalogGrain(context).GetRunbookAsync(GetRunbookId(context), version);
-        if (document is null)
-        {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.RunbookNotFound, "The runbook or version was not found.");
-            return;
-        }
+        if (document is null) return Refusal.Create(ApiError.RunbookNotFound, "The runbook or version was not found.");
 
         var retirement = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.GetRetirementAsync(document.RunbookId));
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        return new RunbookVersion
         {
-            json.WriteStartObject();
-            json.WriteString("runbook_id", document.RunbookId);
-            json.WriteNumber("version", document.Version);
-            json.WriteString("digest", document.Digest);
-            json.WritePropertyName("retired");
-            JsonSerializer.Serialize(json, retirement, ApiJsonTypeCache<RunbookRetirement?>.TypeInfo);
-            json.WriteString("content_type", document.ContentType);
-            json.WriteString("source", document.Source);
-            json.WritePropertyName("runbook");
-            json.WriteRawValue(document.CanonicalJson, skipInputValidation: true);
-            uses.WriteUsesArray(json);
-            WriteWarnings(json, warnings);
-            if (document.Origin is { } origin)
-            {
-                json.WritePropertyName("origin");
-                JsonSerializer.Serialize(json, origin, ApiJsonTypeCache<RunbookOrigin>.TypeInfo);
-                json.WriteBoolean(
-                    "follows_source", sources.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant).ContainsKey(origin.Source));
-            }
-
-            json.WritePropertyName("created_at");
-            JsonSerializer.Serialize(json, document.CreatedAt, ApiJsonTypeCache<DateTimeOffset>.TypeInfo);
-            json.WriteString("created_by", document.CreatedBy);
-            json.WriteEndObject();
-        });
+            RunbookId = document.RunbookId,
+            Version = document.Version,
+            Digest = document.Digest,
+            Retired = retirement,
+            ContentType = document.ContentType,
+            Source = document.Source,
+            Runbook = document.CanonicalJson,
+            Uses = uses,
+            Warnings = [.. warnings],
+            Origin = document.Origin,
+            FollowsSource = document.Origin is { } origin ? sources.GetItems(tenant).ContainsKey(origin.Source) : null,
+            CreatedAt = document.CreatedAt,
+            CreatedBy = document.CreatedBy,
+        };
     }
 
-    private async Task PutRunbookSourceAsync(HttpContext context)
+    private async Task<ApiResult<SavedRunbook>> PutRunbookSourceAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
         var folders = query.GetValues("folder", MaxFolders)
@@ -177,7 +161,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             query.Fail<string>("folder", "must have the format PATH:SHA256, with no duplicate paths");
         var (file, shouldReplace) = (query.ReadText("file"), query.GetBoolean("replace"));
         if (!await query.ValidateOrWriteProblemAsync() || await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType) is not { } text)
-            return;
+            return ApiResult<SavedRunbook>.ProblemWritten;
         var command = new PutRunbook(
             AuthenticatedCaller.GetActorWithIpAddress(context), GetRunbookId(context), text, GetNormalizedMediaType(context),
             ReadIfMatchHeader(context), RequestTrace.GetOrCreate(context).TraceId)
@@ -190,39 +174,29 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         if (reply.Problems.Length > 0)
         {
             await ProblemResponseWriter.WriteAsync(context, CreateValidationRefusal(reply.Problems), reply.Problems);
-            return;
+            return ApiResult<SavedRunbook>.ProblemWritten;
         }
 
-        if (reply.Refusal is { } refusal)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
-
-        await WriteSavedRunbookAsync(context, reply, text);
+        if (reply.Refusal is { } refusal) return refusal;
+        return await DescribeSavedRunbookAsync(context, reply, text);
     }
 
-    private async Task WriteSavedRunbookAsync(HttpContext context, PutRunbookReply reply, string text)
+    private async Task<ApiResult<SavedRunbook>> DescribeSavedRunbookAsync(HttpContext context, PutRunbookReply reply, string text)
     {
         var document = reply.Document!;
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         if (reply.Created) context.Response.Headers.Location = $"/api/v1/runbooks/{document.RunbookId}";
-        await ApiResponseWriter.WriteJsonAsync(context, reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("runbook_id", document.RunbookId);
-            json.WriteNumber("version", document.Version);
-            json.WriteString("digest", document.Digest);
-            json.WriteBoolean("unchanged", reply.Unchanged);
-            uses.WriteUsesArray(json);
-            json.WriteStartArray("used_by");
-            foreach (var dependent in reply.UsedBy.IsDefault ? [] : reply.UsedBy) json.WriteStringValue(dependent);
-            json.WriteEndArray();
-            WriteWarnings(json, FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem).Concat(warnings));
-            json.WriteEndObject();
-        });
+        var saved = new SavedRunbook(
+            document.RunbookId,
+            document.Version,
+            document.Digest,
+            reply.Unchanged,
+            uses,
+            reply.UsedBy.IsDefault ? [] : reply.UsedBy,
+            [.. FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem), .. warnings]);
+        return new() { Body = saved, Status = reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK };
     }
 
     /// <summary>Returns warnings about secrets and assumptions about Markdown. These warnings do not make the runbook invalid.</summary>
@@ -233,17 +207,10 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         .. MarkdownPlanReviewer.FindWarnings(text),
     ];
 
-    private static void WriteWarnings(Utf8JsonWriter json, IEnumerable<string> warnings)
-    {
-        json.WriteStartArray("warnings");
-        foreach (var warning in warnings) json.WriteStringValue(warning);
-        json.WriteEndArray();
-    }
-
-    private async Task ValidateRunbookAsync(HttpContext context)
+    private async Task<ApiResult<RunbookValidation>> ValidateRunbookAsync(HttpContext context)
     {
         var text = await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType);
-        if (text is null) return;
+        if (text is null) return ApiResult<RunbookValidation>.ProblemWritten;
         var mediaType = GetNormalizedMediaType(context);
         var checkResult = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.AnalyzeRunbookAsync(text, mediaType));
         var (problems, requirements) = checkResult;
@@ -254,22 +221,9 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             ? await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
                 grains, AuthenticatedCaller.FromContext(context).Actor.Tenant, requirements)
             : [];
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartObject();
-            json.WriteBoolean("valid", problems.Length == 0);
-            json.WritePropertyName("problems");
-            JsonSerializer.Serialize(json, problems, ApiJsonTypeCache<ImmutableArray<RunbookProblem>>.TypeInfo);
-            var secretWarnings = FindWarnings(text, mediaType);
-            WriteWarnings(json, [.. warnings, .. secretWarnings.Select(FormatProblem)]);
-            json.WritePropertyName("remarks");
-            JsonSerializer.Serialize(json, secretWarnings, ApiJsonTypeCache<ImmutableArray<RunbookProblem>>.TypeInfo);
-            // The source line of each step, in step order. The editor uses these to navigate between the plan and the source.
-            json.WriteStartArray("lines");
-            foreach (var line in checkResult.Lines.IsDefault ? [] : checkResult.Lines) json.WriteNumberValue(line);
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
+        var remarks = FindWarnings(text, mediaType);
+        return new RunbookValidation(
+            problems.IsEmpty, problems, [.. warnings, .. remarks.Select(FormatProblem)], remarks, checkResult.Lines.IsDefault ? [] : checkResult.Lines);
     }
 
     private static Refusal CreateValidationRefusal(ImmutableArray<RunbookProblem> problems)

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
@@ -27,7 +28,7 @@ internal static class OpenApiDocumentBuilder
     public static JsonElement BuildDocument(IEnumerable<Endpoint> endpoints)
     {
         var schemas = new OpenApiSchemaRegistry();
-        schemas.Definitions["Problem"] = JsonNode.Parse(ProblemSchema);
+        schemas.Definitions["Problem"] = BuildProblemSchema(schemas);
         var paths = new SortedDictionary<string, JsonObject>(StringComparer.Ordinal);
         foreach (var endpoint in endpoints.OfType<RouteEndpoint>())
         {
@@ -65,6 +66,28 @@ internal static class OpenApiDocumentBuilder
     private const string ProblemSchema =
         """{"type":"object","properties":{"type":{"type":"string"},"title":{"type":"string"},"status":{"type":"integer"},"detail":{"type":"string"},"code":{"type":"string"},"trace_id":{"type":"string"},"next_step":{"type":"string"},"errors":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},"rules":{"type":"array","items":{"type":"object","properties":{"id":{"type":"string"},"reason":{"type":"string"}}}}},"required":["type","title","status","detail","code","trace_id"]}""";
 
+    private const string BinaryBody = """{"required":false,"content":{"application/octet-stream":{"schema":{"type":"string"}}}}""";
+
+    // The members that only some errors have.
+    private static readonly (string Name, Type Type)[] ProblemExtensions =
+    [
+        ("problems", typeof(ImmutableArray<RunbookProblem>)),
+        ("session_id", typeof(int)),
+        ("runbook_id", typeof(string)),
+        ("break_glass_id", typeof(string)),
+        ("credentials", typeof(string)),
+        ("environments", typeof(string)),
+        ("decided_by", typeof(string)),
+        ("decided_at", typeof(DateTimeOffset)),
+    ];
+
+    private static JsonNode BuildProblemSchema(OpenApiSchemaRegistry schemas)
+    {
+        var schema = JsonNode.Parse(ProblemSchema)!;
+        foreach (var (name, type) in ProblemExtensions) schema["properties"]![name] = schemas.GetOrAddSchema(type);
+        return schema;
+    }
+
     private static JsonObject BuildOperation(RouteEndpoint endpoint, string path, string method, RouteDoc doc, OpenApiSchemaRegistry schemas)
     {
         var access = EndpointAuthorizationSummary.FromEndpoint(endpoint)!;
@@ -79,11 +102,12 @@ internal static class OpenApiDocumentBuilder
         if (access.IsWorker) operation["security"] = JsonNode.Parse("""[{"worker":[]}]""");
         else if (access is { IsAnonymous: true, IsSocket: false }) operation["security"] = new JsonArray();
         else if (!access.IsSocket) operation["x-roles"] = new JsonArray([.. access.Roles.Select(r => JsonValue.Create(r))]);
-        var supportsIfMatch = method != "GET" && typeof(IVersioned).IsAssignableFrom(doc.ResponseType);
+        var supportsIfMatch = doc.SupportsIfMatch || (method != "GET" && typeof(IVersioned).IsAssignableFrom(doc.ResponseType));
         if (supportsIfMatch) doc = doc with { ErrorCodes = [.. doc.ErrorCodes, ApiError.VersionConflict] };
         var parameters = BuildParameters(endpoint, path, doc, supportsIfMatch);
         if (parameters.Count > 0) operation["parameters"] = parameters;
         if (doc.Body is not null) operation["requestBody"] = BuildRequestBody(doc, schemas);
+        else if (doc.BodyMediaTypes is ["application/octet-stream"]) operation["requestBody"] = JsonNode.Parse(BinaryBody);
         operation["responses"] = BuildResponses(doc, access, schemas);
         return operation;
     }

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization.Metadata;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.Application.Schemas;
+using Cavra.Actors.Domain.Sessions.Events;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
@@ -77,10 +79,35 @@ internal sealed class OpenApiSchemaRegistry
             throw new InvalidOperationException($"{type} and {_types[name]} have the same schema name, {name}");
         // A recursive type appears as a `$ref` inside itself before its definition is complete.
         if (!schema.ContainsKey("$ref") && !Definitions.ContainsKey(name))
-            Definitions[name] = ToNonNullableSchema(schema.DeepClone().AsObject(), context.TypeInfo);
+            Definitions[name] = type == typeof(SessionEventPayload)
+                ? CreateEventPayloadSchema()
+                : ToNonNullableSchema(schema.DeepClone().AsObject(), context.TypeInfo);
         return type != context.TypeInfo.Type || context.PropertyInfo is { IsGetNullable: true } or { IsSetNullable: true }
             ? new JsonObject { ["oneOf"] = new JsonArray(CreateReference(name), new JsonObject { ["type"] = "null" }) }
             : CreateReference(name);
+    }
+
+    /// <summary>Merges the fields of all event types. A field whose type varies, such as <c>reason</c>, is text in each of them.</summary>
+    private JsonObject CreateEventPayloadSchema()
+    {
+        var properties = new JsonObject();
+        foreach (var field in SessionEventCatalog.PayloadProperties.GroupBy(property => property.Name, StringComparer.Ordinal))
+        {
+            var types = field.Select(property => Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType).Distinct().ToList();
+            var schema = field.First().Options.GetJsonSchemaAsNode(types is [var only] ? only : typeof(string), _exporterOptions);
+            var canBeNull = field.Any(property => property.IsGetNullable);
+            properties[field.Key] = canBeNull && schema is JsonObject shape ? AllowNull(shape) : schema;
+        }
+
+        return new JsonObject { ["type"] = "object", ["properties"] = properties };
+    }
+
+    private static JsonObject AllowNull(JsonObject schema)
+    {
+        if (WireSchemaGenerator.GetNonNullType(schema) is not { } kind)
+            return new JsonObject { ["oneOf"] = new JsonArray(schema, new JsonObject { ["type"] = "null" }) };
+        schema["type"] = new JsonArray(kind, "null");
+        return schema;
     }
 
     /// <summary>Returns the schema of a non-null value. Nullability is declared where the schema is referenced.</summary>

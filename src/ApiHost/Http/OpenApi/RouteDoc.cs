@@ -12,6 +12,9 @@ internal sealed record RouteDoc(string Summary)
     /// <summary>The wire type of the response body, or null if there is no body or it has another media type.</summary>
     public Type? ResponseType { get; init; }
 
+    /// <summary>Whether <see cref="ResponseType"/> comes from the handler's signature. See <see cref="TypedRouteExtensions"/>.</summary>
+    public bool IsTyped { get; init; }
+
     public string ResponseMediaType { get; init; } = "application/json";
 
     /// <summary>An example response body, as JSON.</summary>
@@ -20,7 +23,7 @@ internal sealed record RouteDoc(string Summary)
     /// <summary>The custom headers of a successful response.</summary>
     public ImmutableArray<ResponseHeaderDoc> ResponseHeaders { get; init; } = [];
 
-    /// <summary>The JSON request body, or null if the request has no body.</summary>
+    /// <summary>The JSON request body, or null if the request has no body or a binary one.</summary>
     public RequestBodyDoc? Body { get; init; }
 
     /// <summary>The media types that the request body can have.</summary>
@@ -39,6 +42,9 @@ internal sealed record RouteDoc(string Summary)
 
     /// <summary>Whether the endpoint accepts an <c>Idempotency-Key</c> header.</summary>
     public bool SupportsIdempotencyKey { get; init; }
+
+    /// <summary>Whether the endpoint accepts an <c>If-Match</c> header although its response is not <see cref="IVersioned"/>.</summary>
+    public bool SupportsIfMatch { get; init; }
 }
 
 /// <summary>

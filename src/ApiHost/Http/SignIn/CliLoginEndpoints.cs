@@ -15,27 +15,21 @@ internal sealed class CliLoginEndpoints(ApiSettings settings)
         "redirect_uri":"http://127.0.0.1/callback","prompt":"consent"}
         """;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/auth").AllowAnonymous().MapGet(
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/auth").AllowAnonymous().MapTypedGet(
         "/cli",
-        GetLoginSettingsAsync,
+        _ => Task.FromResult(GetLoginSettings()),
         new RouteDoc("Get the identity provider settings for CLI login") { ResponseExample = Example, ErrorCodes = [ApiError.NotFound] });
 
-    private Task GetLoginSettingsAsync(HttpContext context)
+    private ApiResult<CliLoginAnswer> GetLoginSettings()
     {
         if (settings.CliLogin is not { } login)
-            return ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, settings.IsDevelopment
+            return Refusal.Create(ApiError.NotFound, settings.IsDevelopment
                 ? "CLI login is unavailable because this development instance has no identity provider."
                 : $"CLI login is not configured. Set {HostSettings.CliClientId.VariableName} on the server.");
-        return ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("issuer", settings.Issuer);
-            json.WriteString("client_id", login.ClientId);
-            json.WriteString("client_secret", login.PublicSecret);
-            json.WriteString("scope", IssuerScopes.GetCliScope(settings, login.Scope));
-            json.WriteString("redirect_uri", login.RedirectUri);
-            json.WriteString("prompt", login.Prompt);
-            json.WriteEndObject();
-        });
+        return new CliLoginAnswer(
+            settings.Issuer, login.ClientId, login.PublicSecret, IssuerScopes.GetCliScope(settings, login.Scope), login.RedirectUri, login.Prompt);
     }
 }
+
+/// <summary>The identity provider and OAuth client for <c>cavra login</c>.</summary>
+internal sealed record CliLoginAnswer(string? Issuer, string ClientId, string? ClientSecret, string Scope, string? RedirectUri, string? Prompt);

@@ -52,6 +52,9 @@ internal static class SessionEventSerializer
     /// <summary>The names of all event types that this version writes.</summary>
     public static IEnumerable<string> EventTypeNames => TypeInfoByName.Keys;
 
+    /// <summary>The JSON metadata of each event type, sorted by the type's name.</summary>
+    public static IEnumerable<JsonTypeInfo> PayloadTypes => EventTypeNames.Order(StringComparer.Ordinal).Select(name => TypeInfoByName[name]);
+
     /// <summary>Serializes the event's payload as JSON.</summary>
     public static string Serialize(SessionEvent sessionEvent) => JsonSerializer.Serialize(sessionEvent, TypeInfoByName[sessionEvent.Type]);
 

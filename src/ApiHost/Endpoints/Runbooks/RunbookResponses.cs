@@ -1,0 +1,64 @@
+using System.Text.Json.Serialization;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Runbooks;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
+
+/// <summary>One saved version of a runbook.</summary>
+internal sealed record RunbookVersion
+{
+    public required string RunbookId { get; init; }
+
+    public required int Version { get; init; }
+
+    public required string Digest { get; init; }
+
+    public required RunbookRetirement? Retired { get; init; }
+
+    public required string ContentType { get; init; }
+
+    public required string Source { get; init; }
+
+    /// <summary>The runbook in its canonical form.</summary>
+    [JsonConverter(typeof(RawJsonConverter))]
+    public required string Runbook { get; init; }
+
+    public required ImmutableArray<RunbookUseView> Uses { get; init; }
+
+    public required ImmutableArray<string> Warnings { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunbookOrigin? Origin { get; init; }
+
+    /// <summary>Whether the source that the runbook came from still exists.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? FollowsSource { get; init; }
+
+    public required DateTimeOffset CreatedAt { get; init; }
+
+    public required string CreatedBy { get; init; }
+}
+
+/// <summary>A runbook whose steps another runbook includes.</summary>
+/// <param name="NewestVersion">The latest version, or null if the runbook has been deleted.</param>
+internal sealed record RunbookUseView(string RunbookId, int Version, int? NewestVersion, ImmutableArray<string> Through);
+
+/// <summary>The result of saving a runbook.</summary>
+internal sealed record SavedRunbook(
+    string RunbookId,
+    int Version,
+    string Digest,
+    bool Unchanged,
+    ImmutableArray<RunbookUseView> Uses,
+    ImmutableArray<string> UsedBy,
+    ImmutableArray<string> Warnings);
+
+/// <summary>The result of validating a runbook.</summary>
+/// <param name="Remarks">The warnings that have a position in the source.</param>
+/// <param name="Lines">The source line of each step, in step order. The editor uses these to navigate between the plan and the source.</param>
+internal sealed record RunbookValidation(
+    bool Valid,
+    ImmutableArray<RunbookProblem> Problems,
+    ImmutableArray<string> Warnings,
+    ImmutableArray<RunbookProblem> Remarks,
+    ImmutableArray<int> Lines);
