@@ -1,3 +1,5 @@
+using Cavra.Actors.Client.Models;
+
 namespace Cavra.Actors.Cli;
 
 /// <summary>Fails a CLI command. The message is shown to the user and explains the problem and how to fix it.</summary>
@@ -8,8 +10,10 @@ internal class CliFailureException(string message, int exitCode = ExitCodes.Fail
     /// <summary>The stable error code, if there is one.</summary>
     internal string? Code { get; init; }
 
-    /// <summary>The API's error response, or an undefined element if there is none.</summary>
-    internal JsonElement Problem { get; init; }
+    /// <summary>The API's error response, which is empty if there is none.</summary>
+    internal Problem Details { get; init; } = Client.Models.Problem.Empty;
+
+    internal JsonElement Problem { get => Details.Json; init => Details = new(value); }
 
     /// <summary>Creates a failure whose message starts with a stable code, as those from the API do.</summary>
     internal static CliFailureException WithCode(string code, string message, int exitCode = ExitCodes.Failed) =>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Accounts;
 
@@ -73,43 +74,31 @@ internal sealed class AccountAddCommand(CliContext context)
 
     private async Task<int> AddAccountAsync(ApiCommandContext call)
     {
-        var stored = await call.Api.PutAsync(AccountCommands.AccountResource.GetResourcePath(call.GetValue(_name)), json =>
+        var request = new AccountRequest
         {
-            json.WriteString("kind", call.GetValue(_kind));
-            WriteOptionalStrings(
-                json, ("owner", call.GetValue(_owner)), ("team", call.GetValue(_team)), ("description", call.GetValue(_description)));
-            WriteOptionalArray(json, "roles", call.GetValue(_roles));
-            WriteOptionalArray(json, "runbooks", call.GetValue(_runbooks));
-            WriteOptionalArray(json, "environments", call.GetValue(_environments));
-            if (call.GetValue(_startsPerDay) is { } dailyLimit) json.WriteNumber("starts_per_day", dailyLimit);
-            if (call.GetValue(_startsPerHost) is { } perHostLimit) json.WriteNumber("starts_per_host_per_day", perHostLimit);
-            LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(_expires));
-            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
-        }, call.CancellationToken);
+            Kind = call.GetValue(_kind),
+            Owner = call.GetValue(_owner),
+            Team = call.GetValue(_team),
+            Description = call.GetValue(_description),
+            Roles = NullIfEmpty(call.GetValue(_roles)),
+            Runbooks = NullIfEmpty(call.GetValue(_runbooks)),
+            Environments = NullIfEmpty(call.GetValue(_environments)),
+            StartsPerDay = call.GetValue(_startsPerDay),
+            StartsPerHostPerDay = call.GetValue(_startsPerHost),
+            ExpiresAt = LifetimeOptionHelper.FormatExpiry(context, call.GetValue(_expires)),
+            Version = call.GetValue(_replace) ? null : 0,
+        };
+        var stored = await call.Client.Accounts[call.GetValue(_name)].PutAsync(request, call.CancellationToken);
         if (call.Printer.IsJson) call.Printer.PrintJson(stored);
         else AccountCommands.PrintAccount(call, stored);
-        if (!stored.GetItems("tokens").Any())
+        if (stored.Tokens.Count == 0)
             call.Printer.PrintStatus(
-                $"To create a token for this account, run: {CliExecutable.Name} account token create {stored.GetText("name")}");
+                $"To create a token for this account, run: {CliExecutable.Name} account token create {stored.Name}");
         return ExitCodes.Ok;
     }
 
     private static Option<string[]> CreateRepeatableOption(string name, string description, string helpName) =>
         new(name) { Description = description, HelpName = helpName };
 
-    private static void WriteOptionalStrings(Utf8JsonWriter json, params ReadOnlySpan<(string Name, string? Value)> members)
-    {
-        foreach (var (name, value) in members)
-        {
-            if (value is not null) json.WriteString(name, value);
-        }
-    }
-
-    private static void WriteOptionalArray(Utf8JsonWriter json, string name, string[]? values)
-    {
-        if (values is null or []) return;
-        json.WriteStartArray(name);
-        foreach (var value in values) json.WriteStringValue(value);
-        json.WriteEndArray();
-    }
+    private static string[]? NullIfEmpty(string[]? values) => values is [] ? null : values;
 }

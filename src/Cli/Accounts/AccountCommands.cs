@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Accounts;
 
@@ -9,7 +10,7 @@ namespace Cavra.Actors.Cli.Accounts;
 /// </summary>
 internal static class AccountCommands
 {
-    internal static readonly ResourceCommandFactory AccountResource = new("/api/v1/accounts", "account");
+    internal static readonly ResourceCommandFactory<ServiceAccount> AccountResource = new("account", client => client.Accounts);
 
     internal static Command Create(CliContext context) =>
         new("account", "Manage service accounts for programs and AI agents")
@@ -29,48 +30,48 @@ internal static class AccountCommands
         };
 
     /// <summary>Prints an account's properties and its tokens.</summary>
-    internal static void PrintAccount(ApiCommandContext call, JsonElement account)
+    internal static void PrintAccount(ApiCommandContext call, ServiceAccount account)
     {
-        var team = account.GetText("team") is { Length: > 0 } text ? $", team {text}" : "";
+        var team = account.Team is { Length: > 0 } text ? $", team {text}" : "";
         call.Printer.PrintFields(
-            ("account", account.GetText("name")),
-            ("kind", account.GetText("kind")),
-            ("for", account.GetText("description")),
-            ("owner", account.GetText("owner") + team),
-            ("roles", account.GetText("roles")),
-            ("runbooks", FormatListOrAll(account, "runbooks")),
-            ("environments", FormatListOrAll(account, "environments")),
+            ("account", account.Name),
+            ("kind", account.Kind),
+            ("for", account.Description),
+            ("owner", account.Owner + team),
+            ("roles", account.Roles.ToText()),
+            ("runbooks", FormatListOrAll(account.Runbooks)),
+            ("environments", FormatListOrAll(account.Environments)),
             ("starts", FormatStartUsage(account)),
-            ("expires", account.GetLocalTimeText("expires_at")),
+            ("expires", account.ExpiresAt.ToLocalTimeText()),
             ("state", FormatAccountState(account, call.Context.Time.GetUtcNow()))
         );
-        foreach (var token in account.GetItems("tokens"))
+        foreach (var token in account.Tokens)
             call.Printer.PrintLine(
-                $"token {token.GetText("id")}: {FormatTokenStatus(token, call.Context.Time.GetUtcNow())}, created {token.GetLocalTimeText("created_at")} by "
-                    + $"{token.GetText("created_by")}"
+                $"token {token.Id}: {FormatTokenStatus(token, call.Context.Time.GetUtcNow())}, created {token.CreatedAt.ToLocalTimeText()} by "
+                    + $"{token.CreatedBy}"
             );
     }
 
     private static Command CreateListCommand(CliContext context) =>
         new Command("list", "List service accounts").WithApiHandler(context, "viewer", async call =>
         {
-            var accounts = await PagedListReader.ReadAllPagesAsync(call, AccountResource.CollectionPath + "?limit=200");
+            var accounts = await call.Client.Accounts.GetAllAsync(call.CancellationToken);
             call.Printer.PrintPage(
                 accounts,
                 $"no service accounts; add one with: {CliExecutable.Name} account add NAME",
-                new JsonTableColumn("ACCOUNT", "name"),
-                new JsonTableColumn("KIND", "kind") { IsOptional = true },
-                new JsonTableColumn("OWNER", "owner"),
-                new JsonTableColumn("ROLES", "roles"),
-                new JsonTableColumn("RUNBOOKS", account => FormatListOrAll(account, "runbooks")),
-                new JsonTableColumn("ENVIRONMENTS", account => FormatListOrAll(account, "environments")),
-                new JsonTableColumn("STARTS", FormatStartUsage) { IsOptional = true },
-                new JsonTableColumn("STATE", account => FormatAccountState(account, context.Time.GetUtcNow()))
+                new("ACCOUNT", account => account.Name),
+                new("KIND", account => account.Kind) { IsOptional = true },
+                new("OWNER", account => account.Owner),
+                new("ROLES", account => account.Roles.ToText()),
+                new("RUNBOOKS", account => FormatListOrAll(account.Runbooks)),
+                new("ENVIRONMENTS", account => FormatListOrAll(account.Environments)),
+                new("STARTS", FormatStartUsage) { IsOptional = true },
+                new("STATE", account => FormatAccountState(account, context.Time.GetUtcNow()))
             );
             if (call.Printer.IsJson) return ExitCodes.Ok;
-            var aiAgentStatus = await call.Api.GetAsync(AccountResource.CollectionPath + "/agents", call.CancellationToken);
-            if (aiAgentStatus.IsTrue("stopped"))
-                call.Printer.PrintStatus($"All AI agents were blocked by {aiAgentStatus.GetText("by")} at {aiAgentStatus.GetLocalTimeText("at")}: {aiAgentStatus.GetText("reason")}");
+            var aiAgentStatus = await call.Client.Accounts.Agents.GetAsync(call.CancellationToken);
+            if (aiAgentStatus.Stopped)
+                call.Printer.PrintStatus($"All AI agents were blocked by {aiAgentStatus.By} at {aiAgentStatus.At.ToLocalTimeText()}: {aiAgentStatus.Reason}");
             return ExitCodes.Ok;
         });
 
@@ -83,9 +84,11 @@ internal static class AccountCommands
             command.Add(reason);
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var account = await call.Api.PostAsync(
-                $"{AccountResource.GetResourcePath(call.GetValue(name))}/{verb}", CreateReasonBodyWriter(call, reason), null, call.CancellationToken);
-            return call.Printer.PrintResponse(account, $"{account.GetText("name")} {pastTense}");
+            var resource = call.Client.Accounts[call.GetValue(name)];
+            var account = reason is null
+                ? await resource.Enable.PostAsync(call.CancellationToken)
+                : await resource.Disable.PostAsync(new AccountReason { Reason = call.GetValue(reason) }, call.CancellationToken);
+            return call.Printer.PrintResponse(account, $"{account.Name} {pastTense}");
         });
     }
 
@@ -97,8 +100,10 @@ internal static class AccountCommands
             command.Add(reason);
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var aiAgentStatus = await call.Api.PostAsync(
-                $"{AccountResource.CollectionPath}/agents/{verb}", CreateReasonBodyWriter(call, reason), null, call.CancellationToken);
+            var agents = call.Client.Accounts.Agents;
+            var aiAgentStatus = reason is null
+                ? await agents.Resume.PostAsync(call.CancellationToken)
+                : await agents.Stop.PostAsync(new AccountReason { Reason = call.GetValue(reason) }, call.CancellationToken);
             return call.Printer.PrintResponse(
                 aiAgentStatus,
                 verb == "stop" ? $"all AI agents are blocked; to unblock them, run: {CliExecutable.Name} account "
@@ -114,41 +119,25 @@ internal static class AccountCommands
             HelpName = "TEXT",
         };
 
-    private static Action<Utf8JsonWriter> CreateReasonBodyWriter(ApiCommandContext call, Option<string>? reason) =>
-        json =>
-        {
-            if (reason is not null)
-                json.WriteString("reason", call.GetValue(reason));
-        };
+    private static string FormatListOrAll(IReadOnlyList<string> values) => values.Count > 0 ? values.ToText() : "all";
 
-    private static string FormatListOrAll(JsonElement account, string propertyName) =>
-        account.GetText(propertyName) is { Length: > 0 } text ? text : "all";
-
-    private static string FormatStartUsage(JsonElement account)
+    private static string FormatStartUsage(ServiceAccount account)
     {
-        var (dailyLimit, perHost) = (account.GetText("starts_per_day"), account.GetText("starts_per_host_per_day"));
-        var used = account.GetText("starts_in_last_day") + (dailyLimit.Length > 0 ? $" of {dailyLimit}" : "") + " in 24 h";
-        return perHost.Length > 0 ? $"{used}; limit per host: {perHost}" : used;
+        var used = account.StartsInLastDay.ToText() + (account.StartsPerDay is { } dailyLimit ? $" of {dailyLimit}" : "") + " in 24 h";
+        return account.StartsPerHostPerDay is { } perHost ? $"{used}; limit per host: {perHost}" : used;
     }
 
-    private static string FormatAccountState(JsonElement account, DateTimeOffset now)
+    private static string FormatAccountState(ServiceAccount account, DateTimeOffset now)
     {
-        if (!account.IsTrue("enabled"))
-            return $"disabled: {account.GetText("disabled_reason")}";
-        if (IsExpired(account, now))
-            return "expired";
-        return account.GetItems("tokens").Any(t => t.GetText("revoked_at").Length == 0 && !IsExpired(t, now)) ? "enabled" : "enabled, no token";
+        if (!account.Enabled) return $"disabled: {account.DisabledReason}";
+        if (account.ExpiresAt <= now) return "expired";
+        return account.Tokens.All(token => token.RevokedAt is not null || token.ExpiresAt <= now) ? "enabled, no token" : "enabled";
     }
 
-    private static string FormatTokenStatus(JsonElement token, DateTimeOffset now)
+    private static string FormatTokenStatus(AccountToken token, DateTimeOffset now)
     {
-        if (token.GetText("revoked_at").Length > 0)
-            return $"revoked {token.GetLocalTimeText("revoked_at")} by {token.GetText("revoked_by")}";
-        var used = token.GetText("last_used_at").Length > 0 ? $"used {token.GetLocalTimeText("last_used_at")}" : "never used";
-        return $"{(IsExpired(token, now) ? "expired" : "until")} {token.GetLocalTimeText("expires_at")}, {used}";
+        if (token.RevokedAt is not null) return $"revoked {token.RevokedAt.ToLocalTimeText()} by {token.RevokedBy}";
+        var used = token.LastUsedAt is null ? "never used" : $"used {token.LastUsedAt.ToLocalTimeText()}";
+        return $"{(token.ExpiresAt <= now ? "expired" : "until")} {token.ExpiresAt.ToLocalTimeText()}, {used}";
     }
-
-    private static bool IsExpired(JsonElement resource, DateTimeOffset now) =>
-        DateTimeOffset.TryParse(resource.GetText("expires_at"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var expiresAt)
-            && expiresAt <= now;
 }

@@ -1,11 +1,11 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Accounts;
 
 /// <summary>Implements <c>cavra account edit</c>.</summary>
-internal sealed class AccountEditCommand() : ResourceEditCommand(AccountCommands.AccountResource)
+internal sealed class AccountEditCommand() : ResourceEditCommand<ServiceAccount>(AccountCommands.AccountResource)
 {
     protected override string[] ReadOnlyFields => ["enabled", "disabled_reason", "starts_in_last_day", "tokens", "created_at", "created_by"];
 
@@ -21,11 +21,11 @@ internal sealed class AccountEditCommand() : ResourceEditCommand(AccountCommands
         _ => null,
     };
 
-    protected override Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored) =>
+    protected override Task<Action<ResourceSettings>> ReadChangeAsync(ApiCommandContext call, Option option, ServiceAccount stored) =>
         option is Option<TimeSpan?> lifetime
             ? Task.FromResult(SetField(call, option, call.Context.Time.GetUtcNow() + call.GetValue(lifetime)))
             : base.ReadChangeAsync(call, option, stored);
 
-    protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
+    protected override Task<int> CompleteAsync(ApiCommandContext call, ServiceAccount saved, ServiceAccount former) =>
         Task.FromResult(call.Printer.PrintResponse(saved, () => AccountCommands.PrintAccount(call, saved)));
 }

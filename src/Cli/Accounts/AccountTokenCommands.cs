@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Accounts;
 
@@ -25,9 +26,8 @@ internal static class AccountTokenCommands
             "create",
             "Create a token for a service account\nThe token is printed to standard output and cannot be displayed again.") { name, expires };
         return command.WithApiHandler(context, "admin", async call =>
-            PrintNewToken(call, await call.Api.PostAsync(
-                AccountCommands.AccountResource.GetResourcePath(call.GetValue(name)) + "/tokens",
-                json => LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(expires)), null, call.CancellationToken)));
+            PrintNewToken(call, await call.Client.Accounts[call.GetValue(name)].Tokens.PostAsync(
+                new TokenRequest { ExpiresAt = LifetimeOptionHelper.FormatExpiry(context, call.GetValue(expires)) }, call.CancellationToken)));
     }
 
     private static Command CreateRotateCommand(CliContext context)
@@ -42,14 +42,13 @@ internal static class AccountTokenCommands
         };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            void WriteRequestBody(Utf8JsonWriter json)
+            var rotation = new TokenRotation
             {
-                LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(expires));
-                if (call.GetValue(overlap) is { } duration) json.WriteNumber("overlap_minutes", (long)Math.Ceiling(duration.TotalMinutes));
-            }
-
-            return PrintNewToken(
-                call, await call.Api.PostAsync($"{GetTokenPath(call, name, token)}/rotate", WriteRequestBody, null, call.CancellationToken));
+                ExpiresAt = LifetimeOptionHelper.FormatExpiry(context, call.GetValue(expires)),
+                OverlapMinutes = call.GetValue(overlap) is { } duration ? (long)Math.Ceiling(duration.TotalMinutes) : null,
+            };
+            var oldToken = call.Client.Accounts[call.GetValue(name)].Tokens[call.GetValue(token)];
+            return PrintNewToken(call, await oldToken.Rotate.PostAsync(rotation, call.CancellationToken));
         });
     }
 
@@ -61,20 +60,17 @@ internal static class AccountTokenCommands
             "Revoke a service account's token\nRuns that were started with the token are not stopped.") { name, token }.WithApiHandler(context,
             "admin", async call =>
         {
-            var account = await call.Api.DeleteAsync(GetTokenPath(call, name, token), call.CancellationToken);
-            return call.Printer.PrintResponse(account, $"revoked token {call.GetValue(token)} of account {account.GetText("name")}");
+            var account = await call.Client.Accounts[call.GetValue(name)].Tokens[call.GetValue(token)].DeleteAsync(call.CancellationToken);
+            return call.Printer.PrintResponse(account, $"revoked token {call.GetValue(token)} of account {account.Name}");
         });
     }
 
-    private static string GetTokenPath(ApiCommandContext call, Argument<string> name, Argument<string> token) =>
-        $"{AccountCommands.AccountResource.GetResourcePath(call.GetValue(name))}/tokens/{Uri.EscapeDataString(call.GetValue(token))}";
-
-    private static int PrintNewToken(ApiCommandContext call, JsonElement token)
+    private static int PrintNewToken(ApiCommandContext call, NewTokenAnswer token)
     {
         if (call.Printer.TryPrintJson(token)) return ExitCodes.Ok;
-        call.Printer.PrintLine(token.GetText("secret"));
+        call.Printer.PrintLine(token.Secret);
         call.Printer.PrintStatus(
-            $"Token {token.GetText("id")} for {token.GetText("account.name")} expires {token.GetLocalTimeText("expires_at")}. It will not be shown again. To use it, set the "
+            $"Token {token.Id} for {token.Account.Name} expires {token.ExpiresAt.ToLocalTimeText()}. It will not be shown again. To use it, set the "
                 + "CAVRA_TOKEN environment variable."
         );
         return ExitCodes.Ok;

@@ -20,9 +20,7 @@ internal static class LifetimeOptionHelper
         },
     };
 
-    /// <summary>Writes the <c>expires_at</c> property if a duration was specified.</summary>
-    internal static void WriteExpiresAt(Utf8JsonWriter json, CliContext context, TimeSpan? duration)
-    {
-        if (duration is { } lifetime) json.WriteString("expires_at", context.Time.GetUtcNow() + lifetime);
-    }
+    /// <summary>Returns when something with this lifetime expires, or null if no lifetime was specified.</summary>
+    internal static string? FormatExpiry(CliContext context, TimeSpan? lifetime) =>
+        (context.Time.GetUtcNow() + lifetime)?.ToString("O", CultureInfo.InvariantCulture);
 }

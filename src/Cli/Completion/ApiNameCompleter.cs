@@ -2,57 +2,34 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Completion;
 
 /// <summary>Completes resource names from an API list. Silently returns no completions if the API does not respond quickly.</summary>
-/// <param name="ListPath">The API path of the list.</param>
-/// <param name="NameField">The JSON field that identifies a resource on the command line.</param>
-/// <param name="DescriptionFields">The JSON fields to show as the completion's description.</param>
-internal sealed record ApiNameCompleter(string ListPath, string NameField, params string[] DescriptionFields)
+internal static class ApiNameCompleter
 {
+    private const long PageSize = 200;
+
     // Keep this timeout short: the user has just pressed Tab and is waiting.
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
 
-    private static readonly ApiNameCompleter Sessions = new(
-        "/api/v1/executions?limit=50&steps=false", "session_id", "runbook_id", "ticket_id", "state");
-    private static readonly ApiNameCompleter SessionsAwaitingApproval = Sessions with
-    {
-        ListPath = Sessions.ListPath + "&state=waiting_for_approval"
-    };
-
-    /// <summary>The completers, keyed by the argument, option or command name that appears in the help text.</summary>
-    private static readonly Dictionary<string, ApiNameCompleter> CompletersByKeyword = new(StringComparer.Ordinal)
-    {
-        ["run"] = Sessions,
-        ["evidence"] = Sessions,
-        ["approve"] = SessionsAwaitingApproval,
-        ["reject"] = SessionsAwaitingApproval,
-        ["ticket"] = Sessions with { NameField = "ticket_id", DescriptionFields = ["runbook_id", "state"] },
-        ["runbook"] = new("/api/v1/runbooks?limit=200", "runbook_id", "title"),
-        ["cluster"] = new("/api/v1/kube-clusters?limit=200", "name", "environment", "server"),
-        ["host"] = new("/api/v1/hosts?limit=200&text=", "name", "environment", "address"),
-        ["worker"] = new("/api/v1/workers?limit=200", "worker_id", "state", "environments"),
-        ["credential"] = new("/api/v1/credentials?limit=200", "credential_id", "scope"),
-        ["schedule"] = new("/api/v1/schedules?limit=200", "name", "runbook_id"),
-        ["source"] = new("/api/v1/sources?limit=200", "name", "url"),
-        ["hook"] = new("/api/v1/hooks?limit=200", "name", "kind"),
-        ["account"] = new("/api/v1/accounts?limit=200", "name", "kind", "owner"),
-    };
+    /// <summary>Returns each resource's name, followed by the words that describe it.</summary>
+    private delegate Task<IEnumerable<string[]>> NameReader(CavraClient client, CancellationToken cancellationToken);
 
     /// <summary>Returns the resource names that are valid values for an argument or option.</summary>
     internal static async Task<IEnumerable<(string Word, string About)>> GetCompletionsAsync(
         CliContext context, ParseResult parsed, Symbol symbol, string prefix, CancellationToken cancellationToken)
     {
-        if (!CompletersByKeyword.TryGetValue(GetKeyword(parsed, symbol), out var completer))
-            return [];
+        if (FindReader(GetKeyword(parsed, symbol), prefix) is not { } read) return [];
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(RequestTimeout);
         try
         {
             using var api = new ApiClient(new ConnectionResolver(context, ConnectionOptions.Read(parsed), "all_roles").Resolve());
-            var page = await api.GetAsync(completer.ListPath + (completer.ListPath.EndsWith('=') ? Uri.EscapeDataString(prefix) : ""), timeout.Token);
-            return page.GetItems("items").Select(item => (Word: item.GetText(completer.NameField), completer.FormatDescription(item)))
+            return (await read(api.Client, timeout.Token))
+                .Select(words => (Word: words[0], string.Join("  ", words.Skip(1).Where(text => text.Length > 0))))
                 .DistinctBy(found => found.Word);
         }
         catch (Exception e) when (e is CliFailureException or OperationCanceledException)
@@ -61,8 +38,38 @@ internal sealed record ApiNameCompleter(string ListPath, string NameField, param
         }
     }
 
-    private string FormatDescription(JsonElement item) =>
-        string.Join("  ", DescriptionFields.Select(field => item.GetText(field)).Where(text => text.Length > 0));
+    /// <param name="keyword">The argument, option or command name that appears in the help text.</param>
+    private static NameReader? FindReader(string keyword, string prefix) => keyword switch
+    {
+        "run" or "evidence" => ReadRuns(null, run => [run.SessionId.ToText(), run.RunbookId, run.TicketId, run.State]),
+        "approve" or "reject" =>
+            ReadRuns(SessionStateValues.WaitingForApproval, run => [run.SessionId.ToText(), run.RunbookId, run.TicketId, run.State]),
+        "ticket" => ReadRuns(null, run => [run.TicketId, run.RunbookId, run.State]),
+        "runbook" => async (client, token) =>
+            (await client.Runbooks.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.RunbookId, x.Title }),
+        "cluster" => async (client, token) =>
+            (await client.KubeClusters.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.Environment, x.Server }),
+        "host" => async (client, token) =>
+            (await client.Hosts.GetAsync(new() { Limit = PageSize, Text = prefix }, token)).Items
+                .Select(x => new[] { x.Name, x.Environment, x.Address }),
+        "worker" => async (client, token) =>
+            (await client.Workers.GetAsync(new() { Limit = PageSize }, token)).Items
+                .Select(x => new[] { x.WorkerId, x.State, x.Environments.ToText() }),
+        "credential" => async (client, token) =>
+            (await client.Credentials.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.CredentialId, x.Scope }),
+        "schedule" => async (client, token) =>
+            (await client.Schedules.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.RunbookId }),
+        "source" => async (client, token) =>
+            (await client.Sources.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.Url }),
+        "hook" => async (client, token) =>
+            (await client.Hooks.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.Kind }),
+        "account" => async (client, token) =>
+            (await client.Accounts.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.Kind, x.Owner }),
+        _ => null,
+    };
+
+    private static NameReader ReadRuns(string? state, Func<SessionView, string[]> describe) => async (client, token) =>
+        (await client.Executions.GetAsync(new() { Limit = 50, Steps = false, State = state }, token)).Items.Select(describe);
 
     /// <summary>
     /// Returns the keyword that selects a completer: the name of the option or argument. A generic ID argument uses the top-level command

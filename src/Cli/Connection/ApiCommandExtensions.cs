@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -9,6 +10,8 @@ namespace Cavra.Actors.Cli.Connection;
 internal sealed record ApiCommandContext(
     CliContext Context, ApiClient Api, CliOutputPrinter Printer, ParseResult Parsed, CancellationToken CancellationToken)
 {
+    internal CavraClient Client => Api.Client;
+
     /// <summary>The run that each run argument or option refers to. Tickets are resolved before the handler starts.</summary>
     internal Dictionary<Symbol, long> RunIds { get; } = [];
 
@@ -70,7 +73,7 @@ internal static class ApiCommandExtensions
             try
             {
                 var target = new ConnectionResolver(context, ConnectionOptions.Read(parsed), defaultIdentity).Resolve();
-                using var api = new ApiClient(target, context.Delay, printer.PrintStatus);
+                using var api = new ApiClient(target, context.Delay, printer.PrintStatus, context.Time);
                 return await InvokeAsync(new ApiCommandContext(context, api, printer, parsed, cancellationToken), handler);
             }
             catch (ApiUnreachableException e) when (offlineHandler is not null)

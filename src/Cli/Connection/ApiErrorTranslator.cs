@@ -1,5 +1,7 @@
 using System.Net;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
@@ -12,83 +14,61 @@ internal static class ApiErrorTranslator
 {
     private const string TokenRejectionPrefix = "The token was rejected: ";
 
-    internal static CliFailureException ToException(HttpStatusCode status, byte[] body)
+    internal static CliFailureException ToException(HttpStatusCode status, byte[] body) => ToException(ApiProblemException.FromResponse(status, body));
+
+    internal static CliFailureException ToException(ApiProblemException error)
     {
-        using var document = ParseJsonOrNull(body);
-        var problem = document?.RootElement ?? default;
-        var code = problem.GetText("code");
-        var text = new StringBuilder(code.Length > 0 ? code : "http_" + (int)status);
-        var detail = FirstNonEmpty(problem.GetText("detail"), problem.GetText("title"), status.ToString());
+        var problem = error.Problem;
+        var text = new StringBuilder(problem.Code.Length > 0 ? problem.Code : "http_" + (int)error.Status);
+        var detail = FirstNonEmpty(problem.Detail, problem.Title, error.Status.ToString());
         text.Append(": ").Append(detail);
-        foreach (var rule in problem.GetItems("rules"))
+        foreach (var rule in problem.Rules)
         {
-            text.Append("\n  rule ").Append(rule.GetText("id"));
-            if (!detail.Contains(rule.GetText("reason"), StringComparison.Ordinal)) text.Append(": ").Append(rule.GetText("reason"));
+            text.Append("\n  rule ").Append(rule.Id);
+            if (!detail.Contains(rule.Reason, StringComparison.Ordinal)) text.Append(": ").Append(rule.Reason);
         }
-        var diagnostics = problem.GetItems("problems").Select(FormatDiagnostic).ToList();
         // If a submitted document has only one problem, `detail` already contains it, so append only its code.
-        var codes = problem.GetItems("problems").Select(p => p.GetText("code") is { Length: > 0 } problemCode ? $" [{problemCode}]" : "").ToList();
-        if (diagnostics is [var only] && detail.EndsWith(only, StringComparison.Ordinal)) text.Append(codes[0]);
-        else foreach (var (diagnostic, codeSuffix) in diagnostics.Zip(codes)) text.Append("\n  ").Append(diagnostic).Append(codeSuffix);
-        if (problem.GetByPath("errors") is { ValueKind: JsonValueKind.Object } errors) AppendFieldErrors(text, errors);
-        if (code == ApiError.AlreadyDecided)
-            text.Append("\n  Decided by ").Append(problem.GetText("decided_by")).Append(" at ").Append(problem.GetLocalTimeText("decided_at")).Append('.');
+        if (problem.Problems is [var only] && detail.EndsWith(FormatDiagnostic(only), StringComparison.Ordinal)) text.Append(FormatCode(only));
+        else foreach (var item in problem.Problems) text.Append("\n  ").Append(FormatDiagnostic(item)).Append(FormatCode(item));
+        AppendFieldErrors(text, problem);
+        if (problem.Code == ApiError.AlreadyDecided)
+            text.Append("\n  Decided by ").Append(problem.DecidedBy).Append(" at ").Append(problem.DecidedAt.ToLocalTimeText()).Append('.');
         // A trace ID helps only to find a server-side failure in the logs.
-        if ((int)status >= 500 && problem.GetText("trace_id") is { Length: > 0 } trace) text.Append("\n  trace ").Append(trace);
-        var copy = document?.RootElement.Clone() ?? default;
-        return IsOutcomeUnknown(status, code)
-            ? new UnknownOutcomeException(text.ToString()) { Problem = copy }
-            : new CliFailureException(text.ToString()) { Code = code, Problem = copy };
+        if ((int)error.Status >= 500 && problem.TraceId.Length > 0) text.Append("\n  trace ").Append(problem.TraceId);
+        return error.IsOutcomeUnknown
+            ? new UnknownOutcomeException(text.ToString()) { Details = problem }
+            : new CliFailureException(text.ToString()) { Code = problem.Code, Details = problem };
     }
 
     /// <summary>Returns why the server rejected a token, from the detail of a 401 response, or an empty string.</summary>
-    internal static string GetTokenRejectionReason(JsonElement problem) =>
-        problem.GetText("detail").Split(TokenRejectionPrefix, 2) is [_, var reason] ? reason : "";
+    internal static string GetTokenRejectionReason(Problem problem) => problem.Detail.Split(TokenRejectionPrefix, 2) is [_, var reason] ? reason : "";
 
     // Skips field errors that the detail or a line above already states, and names the steps that share an error on one line.
-    private static void AppendFieldErrors(StringBuilder text, JsonElement errors)
+    private static void AppendFieldErrors(StringBuilder text, Problem problem)
     {
         var messageSoFar = text.ToString();
-        var groups = errors.EnumerateObject().Where(field => !IsAlreadyStated(messageSoFar, field)).GroupBy(field => (
-            Field: field.Name.StartsWith("steps.", StringComparison.Ordinal) ? null : field.Name,
-            Error: ApiJsonExtensions.ToDisplayString(field.Value)));
+        var groups = problem.Errors.Where(field => !IsAlreadyStated(messageSoFar, field.Key, field.Value.ToText())).GroupBy(field => (
+            Field: field.Key.StartsWith("steps.", StringComparison.Ordinal) ? null : field.Key,
+            Error: field.Value.ToText()));
         foreach (var group in groups)
         {
             var isRepeated = group.Key.Field is null && messageSoFar.Contains(group.Key.Error, StringComparison.Ordinal);
-            text.Append("\n  ").AppendJoin(", ", group.Select(field => field.Name)).Append(": ").Append(isRepeated ? "same problem" : group.Key.Error);
+            text.Append("\n  ").AppendJoin(", ", group.Select(field => field.Key)).Append(": ").Append(isRepeated ? "same problem" : group.Key.Error);
         }
     }
 
     // The detail states a field error as "inputs.path: is required", "The input path is required." or "Step 2: No hosts are selected."
-    private static bool IsAlreadyStated(string message, JsonProperty field)
+    private static bool IsAlreadyStated(string message, string field, string error)
     {
-        var (name, error) = (field.Name[(field.Name.IndexOf('.', StringComparison.Ordinal) + 1)..], ApiJsonExtensions.ToDisplayString(field.Value));
-        if (field.Name.Split('.') is ["steps", var step, _] && message.Contains($"Step {step}: {error}", StringComparison.Ordinal)) return true;
+        var name = field[(field.IndexOf('.', StringComparison.Ordinal) + 1)..];
+        if (field.Split('.') is ["steps", var step, _] && message.Contains($"Step {step}: {error}", StringComparison.Ordinal)) return true;
         return message.Contains($"{name}: {error}", StringComparison.Ordinal) || message.Contains($"{name} {error}", StringComparison.Ordinal);
     }
 
-    private static string FormatDiagnostic(JsonElement problem)
-    {
-        var path = problem.GetText("path");
-        return $"line {problem.GetText("line")}, column {problem.GetText("column")}: {(path.Length > 0 ? path + ": " : "")}{problem.GetText("message")}";
-    }
+    private static string FormatDiagnostic(RunbookProblem problem) =>
+        $"line {problem.Line}, column {problem.Column}: {(problem.Path.Length > 0 ? problem.Path + ": " : "")}{problem.Message}";
 
-    // The outcome is unknown if the API or its database is down, a proxy cannot reach the API, or the same request is already in progress.
-    private static bool IsOutcomeUnknown(HttpStatusCode status, string code) =>
-        status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
-        || code == ApiError.IdempotencyInProgress;
+    private static string FormatCode(RunbookProblem problem) => problem.Code.Length > 0 ? $" [{problem.Code}]" : "";
 
     private static string FirstNonEmpty(params string[] texts) => texts.First(t => t.Length > 0);
-
-    private static JsonDocument? ParseJsonOrNull(byte[] body)
-    {
-        try
-        {
-            return JsonDocument.Parse(body);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 }

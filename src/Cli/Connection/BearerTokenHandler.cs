@@ -22,7 +22,7 @@ internal sealed class BearerTokenHandler(ApiConnectionSettings target) : Delegat
         using (retried)
         {
             var error = ApiErrorTranslator.ToException(retried.StatusCode, await retried.Content.ReadAsByteArrayAsync(cancellationToken));
-            var reason = ApiErrorTranslator.GetTokenRejectionReason(error.Problem);
+            var reason = ApiErrorTranslator.GetTokenRejectionReason(error.Details);
             throw login.CreateExpiredError(reason.Length > 0 ? "The server rejected the token: " + reason : "");
         }
     }

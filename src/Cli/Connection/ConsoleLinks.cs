@@ -61,6 +61,8 @@ internal static class ConsoleLinks
         else context.Out.WriteLine(TerminalTextEscaper.EscapeLine(url));
     }
 
+    internal static string GetRunUrl(ApiCommandContext call, long id) => call.Api.Target.GetConsoleUrl("/executions/" + id.ToText());
+
     internal static string GetRunUrl(ApiCommandContext call, JsonElement session) =>
         call.Api.Target.GetConsoleUrl("/executions/" + session.GetText("session_id"));
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -10,7 +10,8 @@ namespace Cavra.Actors.Cli.Connection;
 /// Implements <c>NOUN edit</c>, which changes only the settings that are named. It takes over the options of the resource's <c>add</c>
 /// command that precede <c>--replace</c>. By default, <c>--some-name</c> sets the field <c>some_name</c>.
 /// </summary>
-internal abstract partial class ResourceEditCommand(ResourceCommandFactory resource)
+internal abstract partial class ResourceEditCommand<T>(ResourceCommandFactory<T> resource)
+    where T : ApiModel, IApiModel<T>
 {
     private readonly Argument<string> _name = resource.CreateNameArgument();
     private readonly List<Option> _settings = [];
@@ -32,36 +33,35 @@ internal abstract partial class ResourceEditCommand(ResourceCommandFactory resou
     protected abstract string? FindFieldName(string option);
 
     /// <summary>Prints the saved resource and returns the exit code.</summary>
-    protected abstract Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former);
+    protected abstract Task<int> CompleteAsync(ApiCommandContext call, T saved, T former);
 
     /// <summary>Returns the object that holds an option's field.</summary>
-    protected virtual JsonObject SelectOwner(ApiCommandContext call, JsonObject settings, string option) => settings;
+    protected virtual ResourceSettings SelectOwner(ApiCommandContext call, ResourceSettings settings, string option) => settings;
 
     /// <summary>Returns whether an option takes <c>KEY=VALUE</c> entries, which are set and removed individually.</summary>
     protected virtual bool HasEntries(string option) => option is "--label" or "--input";
 
-    protected virtual bool RemoveEntry(JsonNode? entries, string key) => entries is JsonObject map && map.Remove(key);
+    protected virtual bool RemoveEntry(ResourceSettings owner, string field, string key) => owner.RemoveEntry(field, key);
 
     /// <summary>Reads an option that was specified. The change that it returns is applied again after a concurrent edit.</summary>
-    protected virtual Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored) =>
+    protected virtual Task<Action<ResourceSettings>> ReadChangeAsync(ApiCommandContext call, Option option, T stored) =>
         Task.FromResult(option switch
         {
             Option<string[]> entries when HasEntries(option.Name) =>
-                SetEntries(call, option, [.. ParseEntries(call, entries).Select(e => (e.Key, (JsonNode?)e.Value))]),
-            Option<string[]> list => SetField(call, option, new JsonArray([.. call.GetValue(list)!.Select(item => (JsonNode)item)])),
+                SetEntries(call, option, [.. ParseEntries(call, entries).Select(e => (e.Key, (ApiValue)e.Value))]),
+            Option<string[]> list => SetField(call, option, call.GetValue(list)),
             Option<bool> flag => SetField(call, option, call.GetValue(flag)),
             Option<bool?> flag => SetField(call, option, call.GetValue(flag)),
-            Option<int?> number => SetField(call, option, call.GetValue(number)),
+            Option<int?> number => SetField(call, option, (long?)call.GetValue(number)),
             _ => SetField(call, option, call.GetValue((Option<string>)option)),
         });
 
-    protected Action<JsonObject> SetField(ApiCommandContext call, Option option, JsonNode? value) =>
-        settings => SelectOwner(call, settings, option.Name)[GetFieldName(option)] = value?.DeepClone();
+    protected Action<ResourceSettings> SetField(ApiCommandContext call, Option option, ApiValue? value) =>
+        settings => SelectOwner(call, settings, option.Name)[GetFieldName(option)] = value;
 
-    protected Action<JsonObject> SetEntries(ApiCommandContext call, Option option, List<(string Key, JsonNode? Value)> entries) => settings =>
+    protected Action<ResourceSettings> SetEntries(ApiCommandContext call, Option option, List<(string Key, ApiValue Value)> entries) => settings =>
     {
-        var map = SelectOwner(call, settings, option.Name)[GetFieldName(option)] ??= new JsonObject();
-        foreach (var (key, value) in entries) map[key] = value?.DeepClone();
+        foreach (var (key, value) in entries) SelectOwner(call, settings, option.Name).SetEntry(GetFieldName(option), key, value);
     };
 
     protected static List<(string Key, string Value)> ParseEntries(ApiCommandContext call, Option<string[]> option) =>
@@ -105,8 +105,8 @@ internal abstract partial class ResourceEditCommand(ResourceCommandFactory resou
     }
 
     /// <summary>Stores the changes. A resource that keeps data elsewhere can wrap this.</summary>
-    protected virtual Task<(JsonElement Saved, JsonElement Former)> SaveAsync(
-        ApiCommandContext call, string path, JsonElement stored, Action<JsonObject> change) =>
+    protected virtual Task<(T Saved, T Former)> SaveAsync(
+        ApiCommandContext call, string path, T stored, Action<ResourceSettings> change) =>
         ResourceUpdater.UpdateAsync(call, path, stored, ReadOnlyFields, change);
 
     [GeneratedRegex(@" \(default[^)]*\)|; default: [^)]*", RegexOptions.None, 1000)]
@@ -120,34 +120,34 @@ internal abstract partial class ResourceEditCommand(ResourceCommandFactory resou
         var unset = _settings.FindAll(option => call.GetValue(_unset)?.Contains(option.Name[2..]) == true);
         if (specified.Intersect(unset).FirstOrDefault() is { } both)
             throw new CliFailureException($"specify either {both.Name} or --unset {both.Name[2..]}.", ExitCodes.Usage);
-        List<Action<JsonObject>> changes = [.. ReadRemovals(call), .. unset.Select(option => SetField(call, option, null))];
+        List<Action<ResourceSettings>> changes = [.. ReadRemovals(call), .. unset.Select(option => SetField(call, option, null))];
         if (changes.Count + specified.Count == 0)
             throw new CliFailureException(
                 $"specify a setting to change. To see the options: {CliExecutable.Name} {GetNoun(call)} edit --help", ExitCodes.Usage);
 
-        var path = resource.GetResourcePath(call.GetValue(_name));
+        var path = resource.GetResourcePath(call, call.GetValue(_name));
         var stored = await ReadStoredAsync(call, path);
         foreach (var option in specified) changes.Add(await ReadChangeAsync(call, option, stored));
         var (saved, former) = await SaveAsync(call, path, stored, settings => changes.ForEach(change => change(settings)));
         return await CompleteAsync(call, saved, former);
     }
 
-    private IEnumerable<Action<JsonObject>> ReadRemovals(ApiCommandContext call) =>
+    private IEnumerable<Action<ResourceSettings>> ReadRemovals(ApiCommandContext call) =>
         from pair in _settingByRemoval
         from key in call.GetValue(pair.Key) ?? []
-        select (Action<JsonObject>)(settings =>
+        select (Action<ResourceSettings>)(settings =>
         {
-            if (!RemoveEntry(SelectOwner(call, settings, pair.Value.Name)[GetFieldName(pair.Value)], key))
+            if (!RemoveEntry(SelectOwner(call, settings, pair.Value.Name), GetFieldName(pair.Value), key))
                 throw new CliFailureException(
                     $"{pair.Key.Name} {key}: {call.GetValue(_name)} has no such entry, so nothing was changed. To see its settings: "
                         + $"{CliExecutable.Name} {GetNoun(call)} show {call.GetValue(_name)}");
         });
 
-    private async Task<JsonElement> ReadStoredAsync(ApiCommandContext call, string path)
+    private async Task<T> ReadStoredAsync(ApiCommandContext call, string path)
     {
         try
         {
-            return await call.Api.GetAsync(path, call.CancellationToken);
+            return await call.Api.SendAsync<T>(new(HttpMethod.Get, path), call.CancellationToken);
         }
         catch (CliFailureException error) when (error.Code == "not_found")
         {

@@ -1,6 +1,5 @@
-using System.Net.Http.Headers;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Wire;
 
@@ -17,24 +16,25 @@ internal static class ResourceUpdater
     private static readonly string[] MetadataFields = ["name", "updated_at", "updated_by"];
 
     /// <returns>The response, and the version of the resource that was replaced.</returns>
-    internal static async Task<(JsonElement Saved, JsonElement Former)> UpdateAsync(
-        ApiCommandContext call, string path, JsonElement stored, string[] readOnlyFields, Action<JsonObject> change)
+    internal static async Task<(T Saved, T Former)> UpdateAsync<T>(
+        ApiCommandContext call, string path, T stored, string[] readOnlyFields, Action<ResourceSettings> change)
+        where T : ApiModel, IApiModel<T>
     {
         HashSet<string> omitted = [.. MetadataFields, .. readOnlyFields];
         for (var attempt = 1; ; attempt++)
         {
-            var settings = JsonObject.Create(stored)!;
+            var settings = ResourceSettings.From(stored);
             foreach (var field in omitted) settings.Remove(field);
             change(settings);
-            using var body = new StringContent(settings.ToJsonString(), new MediaTypeHeaderValue("application/json"));
+            var request = new ApiCall(HttpMethod.Put, path) { Body = settings.ToContent(), IfMatch = ApiValue.From(stored)["version"].Text };
             try
             {
-                return (await call.Api.PutIfMatchAsync(path, body, stored.GetText("version"), call.CancellationToken), stored);
+                return (await call.Api.SendAsync<T>(request, call.CancellationToken), stored);
             }
             catch (CliFailureException error) when (attempt < MaxAttempts && error.Code == ApiError.VersionConflict)
             {
                 await call.Context.Delay(RetryDelay * attempt, call.CancellationToken);
-                stored = await call.Api.GetAsync(path, call.CancellationToken);
+                stored = await call.Api.SendAsync<T>(new(HttpMethod.Get, path), call.CancellationToken);
             }
             catch (CliFailureException error) when (attempt < MaxAttempts && ListUnknownFields(error).Any(field => !omitted.Contains(field)))
             {
@@ -45,10 +45,7 @@ internal static class ResourceUpdater
     }
 
     private static IEnumerable<string> ListUnknownFields(CliFailureException error) =>
-        error.Problem.GetByPath("errors") is { ValueKind: JsonValueKind.Object } errors
-            ? errors.EnumerateObject()
-                .Where(field => ApiJsonExtensions.ToDisplayString(field.Value)
-                    .StartsWith(SpellingSuggester.UnknownFieldError, StringComparison.Ordinal))
-                .Select(field => field.Name)
-            : [];
+        error.Details.Errors
+            .Where(field => field.Value.ToText().StartsWith(SpellingSuggester.UnknownFieldError, StringComparison.Ordinal))
+            .Select(field => field.Key);
 }

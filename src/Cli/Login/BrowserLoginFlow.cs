@@ -11,7 +11,7 @@ internal static class BrowserLoginFlow
     private static readonly TimeSpan SignInTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the identity provider's token response.</summary>
-    internal static async Task<JsonElement> RunAsync(
+    internal static async Task<OAuthResponse> RunAsync(
         CliContext context, DiscoveredProvider provider, OAuthClient client, CancellationToken cancellationToken)
     {
         var (verifier, state) = (CreateRandomString(), CreateRandomString());

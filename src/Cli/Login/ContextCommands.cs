@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -20,12 +20,12 @@ internal static class ContextCommands
     internal static Command CreateWhoAmICommand(CliContext context) =>
         new Command("whoami", "Show your user, roles and server").WithApiHandler(context, "operator", async call =>
         {
-            var me = await call.Api.GetAsync("/api/v1/me", call.CancellationToken);
+            var me = await call.Client.Me.GetAsync(call.CancellationToken);
             return call.Printer.PrintResponse(me, () => call.Printer.PrintFields(
-                ("user", me.GetText("subject")),
-                ("owner", me.GetText("owner")),
-                ("tenant", me.GetText("tenant")),
-                ("roles", me.GetText("roles") is { Length: > 0 } roles ? roles : "none (ask an admin to assign one in your identity provider)"),
+                ("user", me.Subject),
+                ("owner", me.Owner),
+                ("tenant", me.Tenant),
+                ("roles", me.Roles.ToText() is { Length: > 0 } roles ? roles : "none (ask an admin to assign one in your identity provider)"),
                 ("server", ServerUrlParser.Format(call.Api.Target.BaseUrl)),
                 ("token from", call.Api.Target.TokenOrigin)));
         });
@@ -65,31 +65,22 @@ internal static class ContextCommands
         {
             var list = new ContextStore(context).Read();
             var items = list.Contexts.OrderBy(c => c.Name, StringComparer.Ordinal)
-                .Select(c => CreateRow(c.Name, c.Name == list.Current, ServerUrlParser.Format(c.Server), c.User, c.Tenant, c.Tokens is not null))
+                .Select(c => new ContextRow(c.Name, c.Name == list.Current, ServerUrlParser.Format(c.Server), c.User, c.Tenant, c.Tokens is not null))
                 .ToList();
             if (ApiConnectionSettings.FindDevFile(context) is { Tokens.Count: > 0 } local)
-                items.Add(CreateRow(ContextStore.LocalContextName, list.Current is null, local.Api, null, null, isLoggedIn: true));
-            return output.CreatePrinter(context, parsed).PrintPage(
-                new JsonObject { ["items"] = new JsonArray([.. items]) }.ToJsonElement(),
+                items.Add(new ContextRow(ContextStore.LocalContextName, list.Current is null, local.Api, null, null, LoggedIn: true));
+            var printer = output.CreatePrinter(context, parsed);
+            return printer.PrintResponse(ApiValue.Serialize(new ContextRows(items), ContextRowsJsonContext.Default.ContextRows), () => printer.PrintTable(
+                items,
                 $"no contexts; to create one, run: {context.CommandName} login SERVER",
-                new JsonTableColumn("NAME", "name"),
-                new JsonTableColumn("CURRENT", c => c.IsTrue("current") ? "*" : ""),
-                new JsonTableColumn("SERVER", "server"),
-                new JsonTableColumn("USER", c => c.IsTrue("logged_in") ? c.GetText("user") : "(logged out)"),
-                new JsonTableColumn("TENANT", "tenant") { IsOptional = true });
+                new("NAME", row => row.Name),
+                new("CURRENT", row => row.Current ? "*" : ""),
+                new("SERVER", row => row.Server),
+                new("USER", row => row.LoggedIn ? row.User ?? "" : "(logged out)"),
+                new("TENANT", row => row.Tenant ?? "") { IsOptional = true }));
         });
         return command;
     }
-
-    private static JsonObject CreateRow(string name, bool isCurrent, string server, string? user, string? tenant, bool isLoggedIn) => new()
-    {
-        ["name"] = name,
-        ["current"] = isCurrent,
-        ["server"] = server,
-        ["user"] = user,
-        ["tenant"] = tenant,
-        ["logged_in"] = isLoggedIn,
-    };
 
     private static Command CreateUseCommand(CliContext context)
     {

@@ -12,7 +12,7 @@ internal static class DeviceLoginFlow
     private static readonly TimeSpan DefaultPollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the identity provider's token response.</summary>
-    internal static async Task<JsonElement> RunAsync(
+    internal static async Task<OAuthResponse> RunAsync(
         CliContext context, DiscoveredProvider provider, OAuthClient client, CancellationToken cancellationToken)
     {
         var endpoint = provider.DeviceEndpoint ?? throw new CliFailureException(
@@ -26,14 +26,11 @@ internal static class DeviceLoginFlow
             var retried = await client.PostAsync(endpoint, CreateStartForm(provider.Scope, verifier), cancellationToken);
             if (retried.Status == 200) (status, device) = retried;
         }
-        if (status != 200 || device.GetText("device_code").Length == 0)
+        if (status != 200 || device.DeviceCode.Length == 0)
             throw new CliFailureException($"cannot start the device flow: the identity provider returned {OAuthClient.FormatError(status, device)}. "
                 + $"Ask an admin to enable the device flow for the client {provider.Client.ClientId}, or use --browser.");
-        // Google names the field `verification_url`.
-        var url = Array.Find([device.GetText("verification_uri_complete"), device.GetText("verification_uri"), device.GetText("verification_url")],
-            text => text.Length > 0);
-        await context.Error.WriteLineAsync($"To sign in, open this URL on any device:\n  {TerminalTextEscaper.EscapeLine(url)}\n"
-            + $"Your one-time code is {TerminalTextEscaper.EscapeLine(device.GetText("user_code"))}. Waiting for you to sign in...");
+        await context.Error.WriteLineAsync($"To sign in, open this URL on any device:\n  {TerminalTextEscaper.EscapeLine(device.VerificationUrl)}\n"
+            + $"Your one-time code is {TerminalTextEscaper.EscapeLine(device.UserCode)}. Waiting for you to sign in...");
         return await PollForTokensAsync(context, client, device, verifier, cancellationToken);
     }
 
@@ -41,16 +38,16 @@ internal static class DeviceLoginFlow
         ? new() { ["scope"] = scope }
         : new() { ["scope"] = scope, ["code_challenge"] = BrowserLoginFlow.CreateCodeChallenge(verifier), ["code_challenge_method"] = "S256" };
 
-    private static async Task<JsonElement> PollForTokensAsync(
-        CliContext context, OAuthClient client, JsonElement device, string? verifier, CancellationToken cancellationToken)
+    private static async Task<OAuthResponse> PollForTokensAsync(
+        CliContext context, OAuthClient client, OAuthResponse device, string? verifier, CancellationToken cancellationToken)
     {
-        var interval = OAuthClient.ReadSeconds(device, "interval", MaxPollIntervalSeconds) ?? DefaultPollInterval;
+        var interval = OAuthClient.ReadSeconds(device.Interval, MaxPollIntervalSeconds) ?? DefaultPollInterval;
         var deadline = context.Time.GetUtcNow()
-            + (OAuthClient.ReadSeconds(device, "expires_in", MaxCodeLifetimeSeconds) ?? TimeSpan.FromSeconds(MaxCodeLifetimeSeconds));
+            + (OAuthClient.ReadSeconds(device.ExpiresIn, MaxCodeLifetimeSeconds) ?? TimeSpan.FromSeconds(MaxCodeLifetimeSeconds));
         var form = new Dictionary<string, string>
         {
             ["grant_type"] = "urn:ietf:params:oauth:grant-type:device_code",
-            ["device_code"] = device.GetText("device_code"),
+            ["device_code"] = device.DeviceCode,
         };
         if (verifier is not null) form["code_verifier"] = verifier;
         while (context.Time.GetUtcNow() < deadline)
@@ -58,7 +55,7 @@ internal static class DeviceLoginFlow
             await context.Delay(interval, cancellationToken);
             var (status, response) = await client.PostAsync(client.Settings.TokenEndpoint, form, cancellationToken);
             if (status == 200) return response;
-            var error = response.GetText("error");
+            var error = response.Error;
             if (error == "expired_token") break;
             if (error == "slow_down" || status >= 500) interval += DefaultPollInterval;
             else if (error != "authorization_pending") throw BrowserLoginFlow.CreateProviderError(OAuthClient.FormatError(status, response));

@@ -146,7 +146,7 @@ internal sealed class LoginCommand(CliContext context)
 
     /// <summary>As in the console, falls back to the ID token if the server does not accept the access token.</summary>
     private static async Task<SavedContext> SelectTokenAsync(
-        LoginTarget target, OAuthClient client, JsonElement response, CancellationToken cancellationToken)
+        LoginTarget target, OAuthClient client, OAuthResponse response, CancellationToken cancellationToken)
     {
         List<string> problems = [];
         foreach (var useIdToken in new[] { false, true })
@@ -162,7 +162,7 @@ internal sealed class LoginCommand(CliContext context)
                 problems.Add(e.Message);
             }
         }
-        var fallback = problems[1] == problems[0] || response.GetText("id_token").Length == 0 ? "" : $"\n  With the ID token instead, {problems[1]}";
+        var fallback = problems[1] == problems[0] || response.IdToken.Length == 0 ? "" : $"\n  With the ID token instead, {problems[1]}";
         var advice = problems.Exists(problem => problem.Contains("shows that it expired", StringComparison.Ordinal))
             ? "The token was just issued, so ask an admin to synchronize the clocks of the server and the identity provider."
             : "Ask an admin to check the server's identity provider settings.";
@@ -176,21 +176,21 @@ internal sealed class LoginCommand(CliContext context)
         using var api = new ApiClient(new ApiConnectionSettings(target.Server, tokens.Bearer) { CaPem = target.CaPem });
         try
         {
-            var me = await api.GetAsync("/api/v1/me", cancellationToken);
+            var me = await api.Client.Me.GetAsync(cancellationToken);
             return new()
             {
                 Name = target.Name,
                 Server = target.Server,
                 CaPem = target.CaPem,
-                User = me.GetText("subject"),
-                Tenant = me.GetText("tenant"),
+                User = me.Subject,
+                Tenant = me.Tenant,
                 Client = client,
                 Tokens = tokens,
             };
         }
         catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
         {
-            var reason = ApiErrorTranslator.GetTokenRejectionReason(e.Problem);
+            var reason = ApiErrorTranslator.GetTokenRejectionReason(e.Details);
             throw new CliFailureException($"the server rejected the token{(reason.Length > 0 ? ": " + reason : ".")}") { Code = e.Code };
         }
     }

@@ -55,13 +55,14 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
     }
 
     /// <summary>Posts a form with the client's credentials.</summary>
-    internal async Task<(int Status, JsonElement Body)> PostAsync(
+    internal async Task<(int Status, OAuthResponse Body)> PostAsync(
         Uri endpoint, Dictionary<string, string> form, CancellationToken cancellationToken)
     {
         form["client_id"] = settings.ClientId;
         if (settings.ClientSecret is { } secret) form["client_secret"] = secret;
         using var request = new HttpRequestMessage(HttpMethod.Post, endpoint) { Content = new FormUrlEncodedContent(form) };
-        return await SendAsync(_http, request, "the identity provider", cancellationToken);
+        var (status, body) = await SendAsync(_http, request, "the identity provider", cancellationToken);
+        return (status, new OAuthResponse(new(body)));
     }
 
     /// <summary>
@@ -73,13 +74,13 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
         var form = new Dictionary<string, string> { ["grant_type"] = "refresh_token", ["refresh_token"] = old.Refresh! };
         if (settings.Scope is { Length: > 0 } scope) form["scope"] = scope;
         var (status, body) = await PostAsync(settings.TokenEndpoint, form, CancellationToken.None);
-        if (OAuthRefreshRules.ShouldRetryWithoutScope(body.GetText("error")) && form.Remove("scope"))
+        if (OAuthRefreshRules.ShouldRetryWithoutScope(body.Error) && form.Remove("scope"))
             (status, body) = await PostAsync(settings.TokenEndpoint, form, CancellationToken.None);
         // A provider can omit the ID token from a refresh. The old one may still be valid, and the new refresh token must be kept.
-        if (status == 200 && body.ValueKind == JsonValueKind.Object)
+        if (status == 200 && body.IsObject)
             return ReadTokens(body, old.IsIdToken, old.Refresh)
                 ?? CreateTokens(body, old.Bearer, old.IsIdToken, old.Refresh, ExplainMissingToken(body, old.IsIdToken));
-        if (OAuthRefreshRules.IsLoginEnded(status, body.GetText("error"))) return null;
+        if (OAuthRefreshRules.IsLoginEnded(status, body.Error)) return null;
         throw new ApiUnreachableException(
             $"cannot refresh your login: the identity provider returned {FormatError(status, body)}. Try again later, or run `{CliExecutable.Name} login`.");
     }
@@ -101,18 +102,18 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
 
     /// <summary>Reads a token response. Returns null if it lacks the requested kind of token.</summary>
     /// <param name="oldRefreshToken">The refresh token to keep if the response has no new one.</param>
-    internal SavedTokens? ReadTokens(JsonElement response, bool useIdToken, string? oldRefreshToken = null)
+    internal SavedTokens? ReadTokens(OAuthResponse response, bool useIdToken, string? oldRefreshToken = null)
     {
-        var bearer = response.GetText(useIdToken ? "id_token" : "access_token");
+        var bearer = useIdToken ? response.IdToken : response.AccessToken;
         if (!IsValidBearerToken(bearer)) return null;
         return CreateTokens(response, bearer, useIdToken, oldRefreshToken, null);
     }
 
     /// <summary>Explains why <see cref="ReadTokens"/> returned null.</summary>
-    internal static string ExplainMissingToken(JsonElement response, bool useIdToken)
+    internal static string ExplainMissingToken(OAuthResponse response, bool useIdToken)
     {
         var kind = useIdToken ? "ID token" : "access token";
-        var length = response.GetText(useIdToken ? "id_token" : "access_token").Length;
+        var length = (useIdToken ? response.IdToken : response.AccessToken).Length;
         return length > MaxTokenLength
             ? $"the identity provider's {kind} has {length} characters, but the limit is {MaxTokenLength}. Ask an admin to include fewer groups in it."
             : $"the identity provider returned no {kind}.";
@@ -121,23 +122,23 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
     internal static bool IsValidBearerToken(string token) => token.Length is > 0 and <= MaxTokenLength && token.All(c => c is > ' ' and <= '~');
 
     /// <summary>Reads a positive number of seconds, which some providers send as a string.</summary>
-    internal static TimeSpan? ReadSeconds(JsonElement response, string name, long max) =>
-        long.TryParse(response.GetText(name), CultureInfo.InvariantCulture, out var seconds) && seconds > 0
+    internal static TimeSpan? ReadSeconds(string text, long max) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var seconds) && seconds > 0
             ? TimeSpan.FromSeconds(Math.Min(seconds, max))
             : null;
 
-    internal static string FormatError(int status, JsonElement body) =>
-        body.GetText("error") is { Length: > 0 } error ? FormatError(error, body.GetText("error_description")) : $"HTTP {status}";
+    internal static string FormatError(int status, OAuthResponse body) =>
+        body.Error is { Length: > 0 } error ? FormatError(error, body.ErrorDescription) : $"HTTP {status}";
 
     internal static string FormatError(string error, string? description) =>
         string.IsNullOrEmpty(description) ? error : $"{error} ({description.Split('\r', '\n')[0].TrimEnd('.')})";
 
-    private SavedTokens CreateTokens(JsonElement response, string bearer, bool isIdToken, string? oldRefreshToken, string? problem) => new()
+    private SavedTokens CreateTokens(OAuthResponse response, string bearer, bool isIdToken, string? oldRefreshToken, string? problem) => new()
     {
         Bearer = bearer,
         IsIdToken = isIdToken,
-        Refresh = response.GetText("refresh_token") is { Length: > 0 } refresh ? refresh : oldRefreshToken,
-        ExpiresAt = ReadSeconds(response, "expires_in", MaxTokenLifetimeSeconds) is { } lifetime ? time.GetUtcNow() + lifetime : null,
+        Refresh = response.RefreshToken is { Length: > 0 } refresh ? refresh : oldRefreshToken,
+        ExpiresAt = ReadSeconds(response.ExpiresIn, MaxTokenLifetimeSeconds) is { } lifetime ? time.GetUtcNow() + lifetime : null,
         RefreshProblem = problem,
     };
 }

@@ -1,4 +1,5 @@
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -19,38 +20,39 @@ internal static class ProviderDiscovery
     internal static async Task<DiscoveredProvider> DiscoverAsync(CliContext context, Uri server, string? caPem, CancellationToken cancellationToken)
     {
         using var http = OAuthClient.CreateHttpClient(caPem);
-        var (status, settings) = await GetAsync(http, ServerUrlParser.Format(server) + "/auth/cli", "the server", cancellationToken);
-        if (status != 200 || settings.GetText("client_id").Length == 0) throw CreateUnavailableError(context, server, status, settings);
-        var issuer = settings.GetText("issuer");
+        var (status, body) = await GetAsync(http, ServerUrlParser.Format(server) + "/auth/cli", "the server", cancellationToken);
+        var settings = new CliLoginAnswer(body.Json);
+        if (status != 200 || settings.ClientId.Length == 0) throw CreateUnavailableError(context, server, status, new Problem(body.Json));
+        var issuer = settings.Issuer;
         var discoveryUrl = ParseProviderUrl(server, issuer, "issuer").AbsoluteUri.TrimEnd('/') + "/.well-known/openid-configuration";
         (status, var metadata) = await GetAsync(http, discoveryUrl, "the identity provider", cancellationToken);
-        if (status != 200 || metadata.ValueKind != JsonValueKind.Object)
+        if (status != 200 || !metadata.IsObject)
             throw new CliFailureException($"{discoveryUrl} did not return an OpenID discovery document (HTTP {status}). Ask an admin to check CAVRA_ISSUER.");
-        if (metadata.GetText("issuer") != issuer)
+        if (metadata["issuer"].Text != issuer)
             throw new CliFailureException(
-                $"the identity provider reports the issuer '{metadata.GetText("issuer")}', but the server expects '{issuer}'. Ask an admin to check CAVRA_ISSUER.");
-        if (!Uri.TryCreate(settings.GetText("redirect_uri"), UriKind.Absolute, out var redirect)
+                $"the identity provider reports the issuer '{metadata["issuer"].Text}', but the server expects '{issuer}'. Ask an admin to check CAVRA_ISSUER.");
+        if (!Uri.TryCreate(settings.RedirectUri, UriKind.Absolute, out var redirect)
             || redirect is not { Scheme: "http", Host: "127.0.0.1" or "localhost" })
-            throw new CliFailureException($"the server's redirect URI '{settings.GetText("redirect_uri")}' does not point to this machine.");
+            throw new CliFailureException($"the server's redirect URI '{settings.RedirectUri}' does not point to this machine.");
         var client = new OAuthClientSettings
         {
             Issuer = issuer,
-            ClientId = settings.GetText("client_id"),
-            ClientSecret = settings.GetText("client_secret") is { Length: > 0 } secret ? secret : null,
-            Scope = settings.GetText("scope"),
+            ClientId = settings.ClientId,
+            ClientSecret = settings.ClientSecret is { Length: > 0 } secret ? secret : null,
+            Scope = settings.Scope,
             TokenEndpoint = GetEndpoint("token_endpoint"),
             RevocationEndpoint = FindEndpoint("revocation_endpoint"),
         };
         return new DiscoveredProvider(
-            client, GetEndpoint("authorization_endpoint"), FindEndpoint("device_authorization_endpoint"), settings.GetText("scope"), redirect,
-            settings.GetText("prompt"))
+            client, GetEndpoint("authorization_endpoint"), FindEndpoint("device_authorization_endpoint"), settings.Scope, redirect,
+            settings.Prompt)
         {
-            AdvertisesPkce = metadata.GetItems("code_challenge_methods_supported").Any(method => method.ToString() == "S256"),
+            AdvertisesPkce = metadata["code_challenge_methods_supported"].Items.Any(method => method.Text == "S256"),
         };
 
-        Uri GetEndpoint(string name) => ParseProviderUrl(server, metadata.GetText(name), name);
+        Uri GetEndpoint(string name) => ParseProviderUrl(server, metadata[name].Text, name);
 
-        Uri? FindEndpoint(string name) => metadata.GetText(name).Length > 0 ? GetEndpoint(name) : null;
+        Uri? FindEndpoint(string name) => metadata[name].Text.Length > 0 ? GetEndpoint(name) : null;
     }
 
     /// <summary>Requires HTTPS, unless the server itself uses plain HTTP. Even then, a loopback server allows it only on loopback.</summary>
@@ -60,19 +62,20 @@ internal static class ProviderDiscovery
             ? url
             : throw new CliFailureException($"the identity provider's {name} '{text}' is not an HTTPS URL.");
 
-    private static async Task<(int Status, JsonElement Body)> GetAsync(HttpClient http, string url, string peer, CancellationToken cancellationToken)
+    private static async Task<(int Status, ApiValue Body)> GetAsync(HttpClient http, string url, string peer, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
-        return await OAuthClient.SendAsync(http, request, peer, cancellationToken);
+        var (status, body) = await OAuthClient.SendAsync(http, request, peer, cancellationToken);
+        return (status, new ApiValue(body));
     }
 
     // An earlier release has no such route, and responds with its own 401 or 404 error.
-    private static CliFailureException CreateUnavailableError(CliContext context, Uri server, int status, JsonElement problem)
+    private static CliFailureException CreateUnavailableError(CliContext context, Uri server, int status, Problem problem)
     {
         var address = ServerUrlParser.Format(server);
-        if (status is not (401 or 404) || problem.GetText("code").Length == 0)
+        if (status is not (401 or 404) || problem.Code.Length == 0)
             return new($"{address}/auth/cli did not return login settings (HTTP {status}). Check that the URL points to a Cavra server.");
-        return new(problem.GetText("detail").Contains("development instance", StringComparison.Ordinal)
+        return new(problem.Detail.Contains("development instance", StringComparison.Ordinal)
             ? $"{address} is a development instance, which needs no login. To act as one of its test users, add --as NAME to a command."
             : $"{address} is not set up for CLI login. Ask an admin to set CAVRA_CLI__CLIENT_ID on the server, or pipe a token to "
                 + $"`{context.CommandName} login {address} --with-token`.");

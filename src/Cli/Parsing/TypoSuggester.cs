@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Schema;
 
@@ -33,8 +32,8 @@ internal static class TypoSuggester
         typed = RunbookIds.Normalize(typed);
         try
         {
-            var runbooks = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/runbooks?limit=200");
-            var ids = runbooks.GetItems("items").Select(r => r.GetText("runbook_id")).ToList();
+            var runbooks = await call.Client.Runbooks.GetAllAsync(call.CancellationToken);
+            var ids = runbooks.Items.Select(r => r.RunbookId).ToList();
             return ids.Contains(typed) ? null : FindClosest(typed, ids);
         }
         catch (CliFailureException)

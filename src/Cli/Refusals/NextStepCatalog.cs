@@ -45,7 +45,7 @@ internal static class NextStepCatalog
         ([RunbookUsed], r => [r.Suggest("To archive it, which prevents new runs", "runbook retire", r.Runbook ?? "RUNBOOK", "--reason", "No longer needed")]),
         ([IdempotencyKeyReused], r => [r.Retry("To send it as a new request", without: ["--idempotency-key"])]),
 
-        ([TicketBusy, ScheduleRunning], r => [ShowRun(r, "To see the active run", r.GetMember("session_id"))]),
+        ([TicketBusy, ScheduleRunning], r => [ShowRun(r, "To see the active run", RefusedCommand.NullIfEmpty(r.Problem.SessionId.ToText()))]),
         ([NotAwaitingApproval, ApprovalExpired, DigestMismatch, AlreadyVoted], r => [r.Suggest("To see what is waiting for approval", "approvals")]),
         ([QuestionOpen, AnswerInvalid, NoQuestion], r => [ShowRun(r, "To see the run's question and how to answer it")]),
         ([StepRejected], r => [r.Suggest("To request approval again", "run retry", r.Run ?? "ID", "--reason", r.GetValue("--reason") ?? "Try again")]),
@@ -66,7 +66,7 @@ internal static class NextStepCatalog
         ([PolicyChanged, PolicyInFile, PolicyCustomized], r => [ShowPolicy(r)]),
         ([ProposalDecided, TooManyProposals], r => [r.Suggest("To list the open proposals", r.Path.Split(' ')[0] == "runbook" ? "runbook proposal list" : "policy proposal list")]),
         ([AlreadyConfirmed, AlreadyReviewed, BreakGlassOver, NothingToReview], r => [r.Suggest("To list the requests", "break-glass list")]),
-        ([ReviewOpen], r => [r.Suggest("Ask an auditor to run", "break-glass review", r.GetMember("break_glass_id") ?? "ID", "--notes", "TEXT")]),
+        ([ReviewOpen], r => [r.Suggest("Ask an auditor to run", "break-glass review", RefusedCommand.NullIfEmpty(r.Problem.BreakGlassId) ?? "ID", "--notes", "TEXT")]),
         ([AlreadyHeld], r => [r.Suggest("To list the holds", "retention holds")]),
         ([HostInUse, JumpHostInvalid, InventoryFull], r => [r.Suggest("To list the hosts", "host list")]),
         ([HostScanFailed], r => [r.Suggest("To fetch the keys from this machine", "host scan", r.Arguments.FirstOrDefault("HOST"))]),
@@ -147,7 +147,7 @@ internal static class NextStepCatalog
         r.Retry($"To use {environment}", ["--env", environment], ["--environment", "--profile"]);
 
     private static NextStep[] ChooseEnvironment(RefusedCommand r) => r.FindOption("--environment") is not null
-        && (r.GetMember("environments") ?? r.FindInMessage($@"(?:run in |\()({Environments}(, {Environments})*)")) is { } choices
+        && (RefusedCommand.NullIfEmpty(r.Problem.Environments) ?? r.FindInMessage($@"(?:run in |\()({Environments}(, {Environments})*)")) is { } choices
         ? [.. choices.Split(", ").Select(environment => UseEnvironment(r, environment))]
         : [ShowRunbook(r)];
 
@@ -163,20 +163,19 @@ internal static class NextStepCatalog
     {
         var environment = r.FindInMessage($"No {Environments} value") ?? (r.GetValue("--environment") ?? r.GetValue("--profile"))?.Split('-')[0];
         var step = r.SuggestToAdmin(
-            "An admin can store the value in FILE with", "credential put", r.GetMember("credentials")?.Split(',')[0] ?? "ID", "--env", environment ?? "ENV");
+            "An admin can store the value in FILE with", "credential put", RefusedCommand.NullIfEmpty(r.Problem.Credentials)?.Split(',')[0] ?? "ID", "--env", environment ?? "ENV");
         return step with { Command = step.Command + " < FILE" };
     }
 
     private static NextStep AddInputs(RefusedCommand r)
     {
-        var errors = r.Problem.GetByPath("errors");
-        List<JsonProperty> fields = errors.ValueKind == JsonValueKind.Object ? [.. errors.EnumerateObject()] : [];
-        return r.FindOption("--input") is not null && fields.Count > 0 && fields.TrueForAll(IsMissingInput)
-            ? r.Retry("Replace VALUE in", [.. fields.SelectMany(field => new[] { "--input", field.Name["inputs.".Length..] + "=VALUE" })])
+        var fields = r.Problem.Errors;
+        return r.FindOption("--input") is not null && fields.Count > 0 && fields.All(IsMissingInput)
+            ? r.Retry("Replace VALUE in", [.. fields.SelectMany(field => new[] { "--input", field.Key["inputs.".Length..] + "=VALUE" })])
             : ShowRunbook(r);
 
-        static bool IsMissingInput(JsonProperty field) => field.Name.StartsWith("inputs.", StringComparison.Ordinal)
-            && ApiJsonExtensions.ToDisplayString(field.Value).StartsWith("is required", StringComparison.Ordinal);
+        static bool IsMissingInput(KeyValuePair<string, IReadOnlyList<string>> field) => field.Key.StartsWith("inputs.", StringComparison.Ordinal)
+            && field.Value.ToText().StartsWith("is required", StringComparison.Ordinal);
     }
 
     private static NextStep[] AddRollback(RefusedCommand r)

@@ -2,6 +2,8 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Wire;
 
@@ -41,30 +43,35 @@ internal static partial class RefusalFormatter
     /// <summary>Returns the failure with its next steps, or null if there are none.</summary>
     internal static async Task<CliFailureException?> AddNextStepsAsync(ApiCommandContext call, CliFailureException failure)
     {
-        var refused = new RefusedCommand(call, failure.Message, failure.Problem);
-        var code = failure.Code ?? refused.GetMember("code");
+        var refused = new RefusedCommand(call, failure.Message, failure.Details);
+        var code = failure.Code ?? RefusedCommand.NullIfEmpty(failure.Details.Code);
         NextStep[] steps = code == ApiError.RunbookNotFound && await TypoSuggester.SuggestRunbookAsync(call) is { } meant
             && refused.Correct(refused.Runbook ?? "", meant) is { } corrected
             ? [corrected]
             : NextStepCatalog.FindSteps(code, refused);
         if (steps.Length == 0) return null;
         var message = UseOptionNames(RemoveAdvice(failure.Message), refused);
-        return new(message + FormatSteps(steps), failure.ExitCode) { Code = failure.Code, Problem = failure.Problem };
+        return new(message + FormatSteps(steps), failure.ExitCode) { Code = failure.Code, Details = failure.Details };
     }
 
     /// <summary>Prints the next steps for the first problem that keeps a previewed run from starting.</summary>
     /// <param name="file">The file that was previewed, if the runbook is not a saved one.</param>
-    internal static void PrintNextSteps(ApiCommandContext call, JsonElement preview, string? file = null)
+    internal static void PrintNextSteps(ApiCommandContext call, PreviewSheet preview, string? file = null)
     {
-        var problem = preview.GetItems("problems").FirstOrDefault();
-        var refused = new RefusedCommand(call, problem.GetText("detail"), problem) { Preview = preview, File = file };
-        if (NextStepCatalog.FindSteps(problem.GetText("code"), refused) is [_, ..] steps)
+        var problem = preview.Problems is [var first, ..] ? new Problem(first.Json) : Problem.Empty;
+        var refused = new RefusedCommand(call, problem.Detail, problem) { Preview = preview, File = file };
+        if (NextStepCatalog.FindSteps(problem.Code, refused) is [_, ..] steps)
             call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(FormatSteps(steps)[1..]));
     }
 
     /// <summary>Returns whether a problem is about a program that the allow-list lacks.</summary>
-    internal static bool HasUnlistedProgram(JsonElement problem) =>
-        problem.GetItems("rules").Any(rule => rule.GetText("id") == PolicyEvaluator.AllowListRule);
+    internal static bool HasUnlistedProgram(ApiModel problem) =>
+        new Problem(problem.Json).Rules.Any(rule => rule.Id == PolicyEvaluator.AllowListRule);
+
+    internal static bool HasUnlistedProgram(JsonElement problem) => HasUnlistedProgram(new Problem(problem));
+
+    internal static void PrintNextSteps(ApiCommandContext call, JsonElement preview, string? file = null) =>
+        PrintNextSteps(call, new PreviewSheet(preview), file);
 
     internal static string RemoveAdvice(string message) => string.Join('\n', message.Split('\n').Select(line => string.Join(' ', SentenceBreakRegex()
         .Split(line).Where(sentence => !IsReplacedAdvice(sentence)))));
@@ -81,7 +88,7 @@ internal static partial class RefusalFormatter
         if (refused is { Path: "do", Arguments.Count: > 0 })
             message = StepFields.Aggregate(message, (text, pair) => text.Replace(pair.Field, pair.Option, StringComparison.Ordinal));
         // In other errors, such a word is a field of a runbook, a policy or another file.
-        if (refused.Problem.GetText("code") != ApiError.ValidationFailed || refused.Problem.GetItems("problems").Any()) return message;
+        if (refused.Problem.Code != ApiError.ValidationFailed || refused.Problem.Problems.Count > 0) return message;
         return FieldRegex().Replace(message.Replace(" See the 'errors' field for details.", "", StringComparison.Ordinal), match =>
         {
             var field = match.Groups["field"].Value;

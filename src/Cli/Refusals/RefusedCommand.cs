@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Parsing;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
@@ -16,18 +16,18 @@ namespace Cavra.Actors.Cli.Refusals;
 internal sealed record NextStep(string Purpose, string Command);
 
 /// <summary>A command line that was refused. Builds the commands to run next, for the same server.</summary>
-/// <param name="problem">The API's error response, or an undefined element.</param>
-internal sealed class RefusedCommand(ApiCommandContext call, string message, JsonElement problem)
+/// <param name="problem">The API's error response, or a problem from a preview.</param>
+internal sealed class RefusedCommand(ApiCommandContext call, string message, Problem? problem)
 {
     private static readonly string[] ConnectionOptionNames = ["--context", "--api", "--token", "--as"];
 
     /// <summary>The command's names, such as <c>run start</c>.</summary>
     internal string Path { get; } = CommandPaths.GetPath(call.Parsed.CommandResult);
 
-    internal JsonElement Problem => problem;
+    internal Problem Problem { get; } = problem ?? Problem.Empty;
 
     /// <summary>The preview that reported the problem, if there is one.</summary>
-    internal JsonElement Preview { get; init; }
+    internal PreviewSheet Preview { get; init; } = PreviewSheet.Empty;
 
     /// <summary>The runbook file that the problem is about, if there is one.</summary>
     internal string? File { get; init; }
@@ -43,7 +43,8 @@ internal sealed class RefusedCommand(ApiCommandContext call, string message, Jso
     internal string? Run => call.RunIds.Values.Select(id => id.ToString(CultureInfo.InvariantCulture)).FirstOrDefault();
 
     /// <summary>The runbook that the command is about, or null.</summary>
-    internal string? Runbook => GetMember("runbook_id") ?? GetValue("--runbook") ?? GetValue("--use") ?? GetValue("--for")
+    internal string? Runbook => NullIfEmpty(Problem.RunbookId) ?? NullIfEmpty(Preview.RunbookId)
+        ?? GetValue("--runbook") ?? GetValue("--use") ?? GetValue("--for")
         ?? (Command.Arguments is [{ Name: "RUNBOOK" }, ..] ? Arguments.FirstOrDefault() : null);
 
     private Command Command => call.Parsed.CommandResult.Command;
@@ -55,6 +56,8 @@ internal sealed class RefusedCommand(ApiCommandContext call, string message, Jso
                 .Select(value => (option.Option.Name, option.IdentifierToken?.Value ?? option.Option.Name, value))),
     ];
 
+    internal static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+
     internal Option? FindOption(string name) => Command.Options.FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
 
     internal string? GetValue(string option) => Options.Find(o => o.Name == option).Value;
@@ -63,9 +66,6 @@ internal sealed class RefusedCommand(ApiCommandContext call, string message, Jso
 
     /// <summary>Returns the given options as they were typed, with their values.</summary>
     internal IEnumerable<string> CopyOptions(params string[] names) => Options.Where(o => names.Contains(o.Name)).SelectMany(ToWords);
-
-    /// <summary>Returns a member of the error response or of the preview, or null.</summary>
-    internal string? GetMember(string name) => new[] { problem.GetText(name), Preview.GetText(name) }.FirstOrDefault(text => text.Length > 0);
 
     /// <summary>Returns the first group of a pattern in the message, or null.</summary>
     internal string? FindInMessage(string pattern) =>

@@ -3,6 +3,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Terminal;
 
+internal sealed record JsonTableColumn(string Heading, Func<JsonElement, string> GetCellText) : TableColumn<JsonElement>(Heading, GetCellText)
+{
+    internal JsonTableColumn(string heading, string path)
+        : this(heading, row => row.GetText(path))
+    {
+    }
+}
+
 /// <summary>
 /// Reads API responses leniently. Missing and unknown fields are not errors, because the CLI may be older or newer than the server.
 /// </summary>

@@ -1,27 +1,10 @@
+using Cavra.Actors.Client;
 using Spectre.Console;
 
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>A table column: its heading and a function that returns the cell text for a row.</summary>
-internal sealed record JsonTableColumn(string Heading, Func<JsonElement, string> GetCellText)
-{
-    internal JsonTableColumn(string heading, string path)
-        : this(heading, row => row.GetText(path))
-    {
-    }
-
-    /// <summary>Whether the column is hidden when the terminal has no room for it. The rightmost optional column is hidden first.</summary>
-    internal bool IsOptional { get; init; }
-
-    /// <summary>Whether the cells are prose or commands, which can be cut at any character.</summary>
-    internal bool IsFreeText { get; init; }
-
-    /// <summary>Whether long cells continue on the next line. Use it for explanations in reports, not for lists.</summary>
-    internal bool IsWrapped { get; init; }
-}
-
 /// <summary>Prints command results as JSON (<c>-o json</c>), or as tables and text.</summary>
-internal sealed class CliOutputPrinter(CliContext context, bool isJson)
+internal sealed partial class CliOutputPrinter(CliContext context, bool isJson)
 {
     private static readonly JsonWriterOptions Indented = new() { Indented = true };
 
@@ -44,8 +27,9 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
 
     /// <summary>Prints a JSON document. Non-ASCII characters are escaped, which is safe for terminals and equivalent for parsers.</summary>
     /// <param name="indented">False for one document in a stream of documents.</param>
-    internal void PrintJson(JsonElement document, bool indented = true)
+    internal void PrintJson(ApiModel model, bool indented = true)
     {
+        var document = model.Json;
         if (IsYaml)
         {
             if (!indented) context.Out.WriteLine("---");
@@ -83,14 +67,14 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
         }
     }
 
-    /// <summary>Formats the timestamp at a path: relative to now on a terminal, and exactly otherwise.</summary>
-    internal string FormatTime(JsonElement element, string path) => FormatTimeText(element.GetLocalTimeText(path));
+    /// <summary>Formats a timestamp: relative to now on a terminal, and exactly otherwise.</summary>
+    internal string FormatTime(DateTimeOffset? time) => FormatTimeText(time.ToLocalTimeText());
 
     /// <summary>
     /// Prints a table, or the given message to standard error if there are no rows. On a terminal, the table fits the width, and cells
-    /// that come from <see cref="ApiJsonExtensions.GetLocalTimeText"/> become relative times.
+    /// that come from <see cref="ApiTextFormatter.ToLocalTimeText"/> become relative times.
     /// </summary>
-    internal void PrintTable(IEnumerable<JsonElement> rows, string emptyMessage, params JsonTableColumn[] columns)
+    internal void PrintTable<TRow>(IEnumerable<TRow> rows, string emptyMessage, params TableColumn<TRow>[] columns)
     {
         var items = rows.ToList();
         if (items.Count == 0)
@@ -107,24 +91,24 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
     }
 
     /// <summary>Prints a page from an API list as JSON or as a table, and returns the success exit code.</summary>
-    internal int PrintPage(JsonElement page, string emptyMessage, params JsonTableColumn[] columns)
+    internal int PrintPage<TRow>(IApiPage<TRow> page, string emptyMessage, params TableColumn<TRow>[] columns)
     {
-        if (!TryPrintJson(page)) PrintTable(page.GetItems("items"), emptyMessage, columns);
+        if (!TryPrintJson(new ApiValue(page.Json))) PrintTable(page.Items, emptyMessage, columns);
         return ExitCodes.Ok;
     }
 
     /// <summary>Prints an API response as JSON, or calls <paramref name="printText"/> for text output. Returns the success exit code.</summary>
-    internal int PrintResponse(JsonElement response, Action printText)
+    internal int PrintResponse(ApiModel response, Action printText)
     {
         if (!TryPrintJson(response)) printText();
         return ExitCodes.Ok;
     }
 
     /// <summary>Prints an API response as JSON, or the given line for text output. Returns the success exit code.</summary>
-    internal int PrintResponse(JsonElement response, string line) => PrintResponse(response, () => PrintLine(line));
+    internal int PrintResponse(ApiModel response, string line) => PrintResponse(response, () => PrintLine(line));
 
     /// <summary>Prints the response and returns true if JSON output was requested. Otherwise, prints nothing and returns false.</summary>
-    internal bool TryPrintJson(JsonElement response)
+    internal bool TryPrintJson(ApiModel response)
     {
         if (IsJson) PrintJson(response);
         return IsJson;

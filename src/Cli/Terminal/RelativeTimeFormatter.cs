@@ -3,10 +3,10 @@ namespace Cavra.Actors.Cli.Terminal;
 /// <summary>Formats times relative to now, such as <c>5m ago</c> or <c>in 2h</c>.</summary>
 internal static class RelativeTimeFormatter
 {
-    /// <summary>Converts text from <see cref="ApiJsonExtensions.GetLocalTimeText"/>. Returns any other text unchanged.</summary>
+    /// <summary>Converts text from <see cref="ApiTextFormatter.ToLocalTimeText"/>. Returns any other text unchanged.</summary>
     internal static string FormatLocalTimeText(string text, DateTimeOffset now) =>
-        text.Length == ApiJsonExtensions.LocalTimeFormat.Length
-        && DateTimeOffset.TryParseExact(text, ApiJsonExtensions.LocalTimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal,
+        text.Length == ApiTextFormatter.LocalTimeFormat.Length
+        && DateTimeOffset.TryParseExact(text, ApiTextFormatter.LocalTimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal,
             out var time)
             ? Format(time, now)
             : text;

@@ -1,38 +1,38 @@
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Terminal;
 
 /// <summary>Converts API state values to the names that the console displays, in lowercase. JSON output keeps the API values.</summary>
-internal static class StateNameFormatter
+internal static partial class StateNameFormatter
 {
     /// <summary>The state of a paused run that is waiting for an answer to a manual step.</summary>
     internal const string NeedsAnswer = "paused (needs answer)";
 
     /// <summary>Formats a run's state. A lock wait and a rollback without a failed step have their own names.</summary>
-    internal static string FormatRunState(JsonElement run) => run.GetText("state") switch
+    internal static string FormatRunState(SessionView run) => run.State switch
     {
-        "executing" or "queued" when run.GetText("detail").StartsWith(LockWaitDetail.Prefix, StringComparison.Ordinal) =>
-            FormatSessionState(run.GetText("state")) + " (blocked)",
-        "failed" when run.GetText("reason") == "rolled_back" && HasNoFailedStep(run) => "rolled back",
+        "executing" or "queued" when run.Detail.StartsWith(LockWaitDetail.Prefix, StringComparison.Ordinal) =>
+            FormatSessionState(run.State) + " (blocked)",
+        "failed" when run.Reason == "rolled_back" && HasNoFailedStep(run) => "rolled back",
         var state => FormatSessionState(state),
     };
 
     /// <summary>Formats a run's state, followed by its reason unless the reason only repeats the state.</summary>
-    internal static string FormatRunStateWithReason(JsonElement run) => (FormatRunState(run), run.GetText("reason")) switch
+    internal static string FormatRunStateWithReason(SessionView run) => (FormatRunState(run), run.Reason) switch
     {
         ("rolled back" or "rolling back", "rolled_back") or ("cancelled", "cancelled_by_operator") => FormatRunState(run),
-        var (state, _) => state + FormatReason(run),
+        var (state, _) => state + FormatReason(run.Reason),
     };
 
     /// <summary>Formats a step's state and reason. A rollout that was paused between hosts is partly done.</summary>
-    internal static string FormatStepStateWithReason(JsonElement step) =>
-        step.GetText("state") == "pending" && step.GetItems("hosts").Any(host => host.GetText("state") == "succeeded")
+    internal static string FormatStepStateWithReason(StepView step) =>
+        step.State == "pending" && step.Hosts.Any(host => host.State == "succeeded")
             ? "partly done"
-            : FormatStepState(step.GetText("state")) + FormatReason(step);
+            : FormatStepState(step.State) + FormatReason(step.Reason);
 
     /// <summary>Returns the reason of a run, step or host result in parentheses, or an empty string.</summary>
-    internal static string FormatReason(JsonElement element) =>
-        element.GetText("reason") is { Length: > 0 } reason ? $" ({reason.Replace('_', ' ')})" : "";
+    internal static string FormatReason(string reason) => reason.Length > 0 ? $" ({reason.Replace('_', ' ')})" : "";
 
     internal static string FormatSessionState(string state) => state switch
     {
@@ -56,7 +56,7 @@ internal static class StateNameFormatter
     };
 
     // A list item has its progress and failure instead of steps. If a response has neither form, assume that a step failed.
-    private static bool HasNoFailedStep(JsonElement run) => run.GetText("progress.steps").Length > 0
-        ? run.GetText("failure.step_number").Length == 0
-        : run.GetItems("steps").Any() && run.GetItems("steps").All(step => step.GetText("reason").Length == 0);
+    private static bool HasNoFailedStep(SessionView run) => run.Progress.Has(nameof(run.Progress.Steps))
+        ? !run.Failure.Has(nameof(run.Failure.StepNumber))
+        : run.Steps.Count > 0 && run.Steps.All(step => step.Reason.Length == 0);
 }

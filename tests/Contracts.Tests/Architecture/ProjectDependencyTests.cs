@@ -38,7 +38,8 @@ public class ProjectDependencyTests
         [GrainClient] = ["Contracts", "Grains.Abstractions", "Installation"],
         ["WorkerGateway"] = [.. Core, "Grains.Abstractions", "Application", "WorkerAgent", "Credentials", "Installation"],
         ["ApiHost"] = [.. Libraries, "Grains.Abstractions", "Application", "Silo", "WorkerAgent", "WorkerGateway"],
-        ["Cli"] = [.. Core, "Credentials", "Evidence", "Installation"],
+        ["Client"] = ["Client.Generator"],
+        ["Cli"] = [.. Core, "Client", "Credentials", "Evidence", "Installation"],
     };
 
     /// <summary>Projects that have nothing to test without a running cluster, and the project that starts one for them.</summary>

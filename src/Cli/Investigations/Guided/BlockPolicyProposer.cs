@@ -31,7 +31,7 @@ internal sealed class BlockPolicyProposer(ApiCommandContext call, NotebookClient
                 ("--become", overrides.Become ?? block.GetText("become")), ("--rollback", overrides.Rollback ?? block.GetText("rollback")),
                 ("--profile", client.Investigation.GetText("environment_profile")),
             ];
-            var step = new RefusedCommand(call, error.Message, error.Problem).SuggestToAdmin(
+            var step = new RefusedCommand(call, error.Message, error.Details).SuggestToAdmin(
                 "Only an admin can propose a policy change. Ask one to run", "policy suggest",
                 [.. options.Where(o => o.Value.Length > 0).SelectMany(o => new[] { o.Name, o.Value }), "--propose"]);
             await call.Context.Error.WriteLineAsync(TerminalTextEscaper.EscapeMultiline($"{step.Purpose}:\n    {step.Command}"));

@@ -1,0 +1,59 @@
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Terminal;
+
+/// <summary>Formats the values of API responses for display. A missing value is an empty string.</summary>
+internal static class ApiTextFormatter
+{
+    internal const string LocalTimeFormat = "yyyy-MM-dd HH:mm:ss";
+    private const int MaxSummaryLength = 64;
+
+    internal static string ToText(this long value) => value.ToString(CultureInfo.InvariantCulture);
+
+    internal static string ToText(this long? value) => value?.ToText() ?? "";
+
+    internal static string ToText(this double value) => value.ToString(CultureInfo.InvariantCulture);
+
+    internal static string ToText(this double? value) => value?.ToText() ?? "";
+
+    internal static string ToText(this bool value) => value ? "yes" : "no";
+
+    internal static string ToText(this bool? value) => value?.ToText() ?? "";
+
+    internal static string ToText(this IEnumerable<string> values) => string.Join(", ", values);
+
+    internal static string ToText(this IEnumerable<long> values) => values.Select(value => value.ToText()).ToText();
+
+    /// <summary>Formats a timestamp as the API does, in UTC.</summary>
+    internal static string ToText(this DateTimeOffset? time) =>
+        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture) ?? "";
+
+    /// <summary>Formats a timestamp in the local time zone, to the second.</summary>
+    internal static string ToLocalTimeText(this DateTimeOffset? time) =>
+        time?.ToLocalTime().ToString(LocalTimeFormat, CultureInfo.InvariantCulture) ?? "";
+
+    /// <summary>Formats an argument array as a quoted command line, or a shell script with its values.</summary>
+    internal static string ToCommandText(this ApiValue command) =>
+        command.IsArray ? ShellQuoting.FormatCommand(command.Items.Select(argument => argument.Text)) : command.Text.ToCommandText();
+
+    internal static string ToCommandText(this string script) => ScriptInputFormatter.ShowValues(script);
+
+    /// <summary>Formats a command as one short line, with an ellipsis if it was truncated.</summary>
+    internal static string ToCommandSummary(this ApiValue command) => Summarize(command.ToCommandText());
+
+    internal static string ToCommandSummary(this string script) => Summarize(script.ToCommandText());
+
+    /// <summary>Formats the step numbers that an approval covers as ranges, such as <c>1 to 5000</c>.</summary>
+    /// <param name="covers">The range in the brief form of an approval, which lists only some of the numbers.</param>
+    internal static string FormatStepRanges(IEnumerable<long> stepNumbers, CoveredSteps? covers = null) => covers is { Exists: true }
+        ? $"{covers.First} to {covers.Last}" + (covers.Count == covers.Last - covers.First + 1 ? "" : $" ({covers.Count} steps)")
+        : RangeListFormatter.FormatNames(stepNumbers.Select(number => number.ToText()));
+
+    private static string Summarize(string text)
+    {
+        var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
+        return line.Length <= MaxSummaryLength ? line : line[..(MaxSummaryLength - 4)] + " ...";
+    }
+}
