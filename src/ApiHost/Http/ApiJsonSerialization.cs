@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Assurance;
 using Cavra.Actors.ApiHost.Endpoints.Credentials;
 using Cavra.Actors.ApiHost.Endpoints.Demo;
 using Cavra.Actors.ApiHost.Endpoints.Diagnostics;
@@ -126,6 +127,12 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(HostSelectionAnswer))]
 [JsonSerializable(typeof(HostCaAnswer))]
 [JsonSerializable(typeof(CertificatesAnswer))]
+[JsonSerializable(typeof(AuditDeliveryResponse))]
+[JsonSerializable(typeof(RetryPlanResponse))]
+[JsonSerializable(typeof(AcknowledgementResponse))]
+[JsonSerializable(typeof(RetryWorkerResponse))]
+[JsonSerializable(typeof(DrillNotificationResponse))]
+[JsonSerializable(typeof(HealthAlertResponse))]
 [JsonSerializable(typeof(Page<Hook>))]
 [JsonSerializable(typeof(SavedHook))]
 [JsonSerializable(typeof(Page<HookDelivery>))]

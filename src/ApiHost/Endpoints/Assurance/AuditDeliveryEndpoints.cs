@@ -31,19 +31,19 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
     {
         handler.MapPost(group, "", "AuditDeliveryRequest", BindDeliverAudit, new("Export an audit package and deliver it to connectors")
         {
-            ResponseExample = AssuranceExamples.DeliveredAuditPackage,
+            ResponseType = typeof(AuditDeliveryResponse),
             ErrorCodes = [ApiError.NotFound],
             BodyExample = """{"delivery_provider":"splunk","cadence":"hourly"}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/retry-plan", "RetryPlanRequest", BindPlanRetries, new("Create a retry plan for failed deliveries")
         {
-            ResponseExample = AssuranceExamples.RetryPlan,
+            ResponseType = typeof(RetryPlanResponse),
             BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry, new(
             "Record a decision, such as acceptance or deferral, on a plan to retry failed deliveries. This request does not start the retries")
         {
-            ResponseExample = AssuranceExamples.Acknowledgement,
+            ResponseType = typeof(AcknowledgementResponse),
             ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
             BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
         }).RequireAuthorization(AccessPolicies.HumanOperator);
@@ -54,7 +54,7 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
         handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker, new(
             "Run the worker that retries failed deliveries. By default, this is a dry run. Otherwise, only retries that have been accepted are performed")
         {
-            ResponseExample = AssuranceExamples.RetryWorkerRun,
+            ResponseType = typeof(RetryWorkerResponse),
             BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         group.MapGet(

@@ -65,7 +65,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
             GetScheduleAsync,
             new RouteDoc("Get a drill schedule and its status")
             {
-                ResponseExample = AssuranceExamples.DrillSchedule,
+                ResponseType = typeof(DrillScheduleView),
                 UsesPlainErrors = true,
                 ErrorCodes = [ApiError.NotFound],
             }
@@ -76,7 +76,7 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
                 context => handler.HandleCommandAsync(context, BindPutSchedule),
                 new RouteDoc("Create or update a drill schedule")
                 {
-                    ResponseExample = AssuranceExamples.DrillSchedule,
+                    ResponseType = typeof(DrillScheduleView),
                     UsesPlainErrors = true,
                     Body = AssuranceRequestHandler.CreateBodyDoc("DrillScheduleRequest", BindPutSchedule),
                     BodyExample = ScheduleExample,
@@ -89,14 +89,14 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
     {
         handler.MapPost(group, "/deliver", "DrillNotificationRequest", BindDeliverNotifications, new("Send notifications for a drill schedule")
         {
-            ResponseExample = AssuranceExamples.DeliveredNotification,
+            ResponseType = typeof(DrillNotificationResponse),
             ErrorCodes = [ApiError.NotFound],
             BodyExample = """{"schedule_id":"payments","provider":"all","retries":2}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/{id}/acknowledgements", "AcknowledgementRequest", BindAcknowledgeNotification,
             new("Acknowledge a drill notification")
             {
-                ResponseExample = AssuranceExamples.Acknowledgement,
+                ResponseType = typeof(AcknowledgementResponse),
                 ErrorCodes = [ApiError.NotFound],
                 BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
             }).RequireAuthorization(AccessPolicies.Operator);

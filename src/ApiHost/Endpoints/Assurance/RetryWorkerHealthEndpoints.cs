@@ -33,7 +33,7 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
             GetHealthAsync,
             new RouteDoc("Get the current health of the retry worker")
             {
-                ResponseExample = AssuranceExamples.RetryWorkerHealth,
+                ResponseType = typeof(WorkerHealth),
                 UsesPlainErrors = true,
                 QueryParameters = [.. thresholds],
             }
@@ -69,13 +69,13 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
         handler.MapPost(group, "/worker-health-alerts/deliver", "HealthAlertRequest", BindDeliverHealthAlert, new(
             "Send an alert about the health of the retry worker to notification connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
         {
-            ResponseExample = AssuranceExamples.DeliveredHealthAlert,
+            ResponseType = typeof(HealthAlertResponse),
             BodyExample = """{"provider":"all","suppression_window_minutes":60}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         handler.MapPost(group, "/worker-health-alerts/{id}/acknowledgements", "HealthAcknowledgementRequest", BindAcknowledgeHealthAlert, new(
             "Acknowledge an alert about the health of the retry worker")
         {
-            ResponseExample = AssuranceExamples.Acknowledgement,
+            ResponseType = typeof(AcknowledgementResponse),
             ErrorCodes = [ApiError.NotFound],
             BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
         }).RequireAuthorization(AccessPolicies.Operator);

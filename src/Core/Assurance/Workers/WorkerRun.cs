@@ -15,7 +15,7 @@ public sealed record WorkerRun(
     string Status,
     bool DryRun,
     RunSchedule Schedule,
-    RunSummary Summary,
+    WorkerRunSummary Summary,
     RetryPlan RetryPlan,
     ImmutableArray<RetryDecision> SelectedRetries,
     ImmutableArray<FollowUpAction> FollowUpActions,
@@ -29,7 +29,7 @@ public sealed record RunSchedule(int IntervalMinutes, DateTimeOffset WindowStart
 }
 
 /// <summary>Summary counts for a run of the retry worker.</summary>
-public sealed record RunSummary(
+public sealed record WorkerRunSummary(
     int RetryPlanCount,
     int RetryableCount,
     int WaitingRetryCount,
