@@ -1,5 +1,5 @@
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Sessions;
+using LockWaitDetail = Cavra.Actors.Sessions.LockWaitDetail;
 
 namespace Cavra.Actors.Cli.Terminal;
 

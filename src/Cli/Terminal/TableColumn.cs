@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Cli.Terminal;
 
 /// <summary>A table column's heading and how it is laid out.</summary>
-internal record TableColumn(string Heading)
+internal record TableColumnLayout(string Heading)
 {
     /// <summary>Whether the column is hidden when the terminal has no room for it. The rightmost optional column is hidden first.</summary>
     internal bool IsOptional { get; init; }
@@ -14,4 +14,4 @@ internal record TableColumn(string Heading)
 }
 
 /// <summary>A table column with a function that returns the cell text for a row.</summary>
-internal record TableColumn<TRow>(string Heading, Func<TRow, string> GetCellText) : TableColumn(Heading);
+internal record TableColumn<TRow>(string Heading, Func<TRow, string> GetCellText) : TableColumnLayout(Heading);

@@ -18,7 +18,7 @@ internal sealed class TableLayout
 
     /// <param name="cells">The escaped text of each column's cells.</param>
     /// <param name="maxWidth">The width to fit, or null to show everything.</param>
-    internal TableLayout(IReadOnlyList<TableColumn> definitions, IReadOnlyList<string[]> cells, int? maxWidth)
+    internal TableLayout(IReadOnlyList<TableColumnLayout> definitions, IReadOnlyList<string[]> cells, int? maxWidth)
     {
         _columns = [.. definitions.Select((definition, index) => new Column(definition, cells[index], isFirst: index == 0))];
         if (maxWidth is not { } width) return;
@@ -59,7 +59,7 @@ internal sealed class TableLayout
 
     private sealed class Column
     {
-        internal Column(TableColumn definition, string[] cells, bool isFirst)
+        internal Column(TableColumnLayout definition, string[] cells, bool isFirst)
         {
             (Definition, Cells, IsFirst) = (definition, cells, isFirst);
             Width = Math.Max(Measure(definition.Heading), cells.Max(Measure));
@@ -70,7 +70,7 @@ internal sealed class TableLayout
             MinWidth = Math.Min(Width, Math.Max(Measure(definition.Heading), minCellWidth));
         }
 
-        internal TableColumn Definition { get; }
+        internal TableColumnLayout Definition { get; }
 
         internal string[] Cells { get; }
 
