@@ -102,7 +102,6 @@ public abstract class ApiModel(JsonElement json)
 }
 
 /// <inheritdoc/>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1000", Justification = "Callers reach these members through the derived type.")]
 public abstract class ApiModel<TSelf>(JsonElement json) : ApiModel(json)
     where TSelf : IApiModel<TSelf>
 {

@@ -10,7 +10,8 @@ internal sealed partial class ApiClient
 
     internal Task<JsonElement> PostAsync(
         string path, Action<Utf8JsonWriter> writeProperties, string? idempotencyKey, CancellationToken cancellationToken) =>
-        SendForJsonAsync(new(HttpMethod.Post, path) { Body = CreateJsonContent(writeProperties), IdempotencyKey = idempotencyKey }, cancellationToken);
+        SendForJsonAsync(
+            new(HttpMethod.Post, path) { Body = CreateJsonContent(writeProperties), IdempotencyKey = idempotencyKey }, cancellationToken);
 
     internal Task<JsonElement> PutAsync(string path, Action<Utf8JsonWriter> writeProperties, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Put, path, CreateJsonContent(writeProperties), cancellationToken);

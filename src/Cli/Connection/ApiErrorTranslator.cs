@@ -14,7 +14,8 @@ internal static class ApiErrorTranslator
 {
     private const string TokenRejectionPrefix = "The token was rejected: ";
 
-    internal static CliFailureException ToException(HttpStatusCode status, byte[] body) => ToException(ApiProblemException.FromResponse(status, body));
+    internal static CliFailureException ToException(HttpStatusCode status, byte[] body) =>
+        ToException(ApiProblemException.FromResponse(status, body));
 
     internal static CliFailureException ToException(ApiProblemException error)
     {

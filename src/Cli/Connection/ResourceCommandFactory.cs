@@ -43,7 +43,8 @@ internal sealed record ResourceCommandFactory<T>(string Noun, Func<CavraClient, 
         var name = CreateNameArgument();
         return new Command("remove", description) { name }.WithApiHandler(context, identity, async call =>
         {
-            var resource = await call.Api.SendAsync<ApiValue>(new(HttpMethod.Delete, GetResourcePath(call, call.GetValue(name))), call.CancellationToken);
+            var path = GetResourcePath(call, call.GetValue(name));
+            var resource = await call.Api.SendAsync<ApiValue>(new(HttpMethod.Delete, path), call.CancellationToken);
             return call.Printer.PrintResponse(resource, $"{resource["name"]} removed");
         });
     }

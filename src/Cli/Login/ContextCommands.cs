@@ -70,7 +70,8 @@ internal static class ContextCommands
             if (ApiConnectionSettings.FindDevFile(context) is { Tokens.Count: > 0 } local)
                 items.Add(new ContextRow(ContextStore.LocalContextName, list.Current is null, local.Api, null, null, LoggedIn: true));
             var printer = output.CreatePrinter(context, parsed);
-            return printer.PrintResponse(ApiValue.Serialize(new ContextRows(items), ContextRowsJsonContext.Default.ContextRows), () => printer.PrintTable(
+            var json = ApiValue.Serialize(new ContextRows(items), ContextRowsJsonContext.Default.ContextRows);
+            return printer.PrintResponse(json, () => printer.PrintTable(
                 items,
                 $"no contexts; to create one, run: {context.CommandName} login SERVER",
                 new("NAME", row => row.Name),

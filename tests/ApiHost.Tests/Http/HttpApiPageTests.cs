@@ -39,6 +39,32 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change.
             - For distributed tracing, the server accepts and returns the W3C `traceparent` header.
 
+            ## Clients
+
+            The NuGet package `Cavra.Client` is a typed .NET client. Its properties follow the API's paths. This program starts a run and follows it:
+
+            ```csharp
+            using Cavra.Actors.Client;
+            using Cavra.Actors.Client.Models;
+
+            var server = new Uri(Environment.GetEnvironmentVariable("CAVRA_API")!);
+            using var client = new CavraClient(server, Environment.GetEnvironmentVariable("CAVRA_TOKEN")!);
+
+            var run = await client.Executions.PostAsync(
+                new ExecutionRequest { RunbookId = "rb-check-worker", TicketId = "OPS-7", Environment = "dev" });
+            await foreach (var item in client.Executions[run.SessionId].WatchAsync())
+                Console.Write(item.Payload.Data);
+            await foreach (var listed in client.Executions.ListAsync(new() { TicketId = "OPS-7" }))
+                Console.WriteLine($"run {listed.SessionId}: {listed.State}");
+            ```
+
+            - `ListAsync` reads every page, and `WatchAsync` resumes after a disconnect.
+            - Requests that accept an idempotency key get one, and are retried for 15 seconds while their outcome is unknown.
+            - An error response throws `ApiProblemException`, which has the [error code](#errors).
+            - A field that an older server omits reads as empty. `Json` has the response as it was sent.
+
+            For other languages, generate a client from `/openapi/v1.json`, or from `src/Client/openapi.json` in the repository.
+
             ## Roles
 
             The roles in a token determine what the caller can do. Roles are independent, so no role includes the permissions of another. If a

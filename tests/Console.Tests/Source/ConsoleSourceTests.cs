@@ -9,8 +9,7 @@ public sealed class ConsoleSourceTests(ConsoleFixture fixture)
     private const long MaxFirstPaintBytes = 250 * 1024;
 
     [Fact]
-    public async Task NpmCheck_AgainstServedOpenApiDocument_Passes() =>
-        await ConsoleToolRunner.RunAsync("env", $"CAVRA_API={fixture.Address.GetLeftPart(UriPartial.Authority)}", "npm", "run", "check");
+    public async Task NpmCheck_AgainstCommittedOpenApiDocument_Passes() => await ConsoleToolRunner.RunAsync("npm", "run", "check");
 
     [Fact]
     public async Task FirstPaint_CompressedAssets_TotalAtMost250KiB()

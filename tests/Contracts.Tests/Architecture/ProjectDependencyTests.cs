@@ -50,6 +50,9 @@ public class ProjectDependencyTests
 
         // Connects a worker to a silo's gateway.
         [GrainClient] = "Cluster.Tests",
+
+        // Runs in the compiler, and its output is the client.
+        ["Client.Generator"] = "Client.Tests",
     };
 
     [Fact]

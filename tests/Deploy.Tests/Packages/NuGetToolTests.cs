@@ -90,7 +90,7 @@ public sealed class NuGetToolTests : IDisposable
     [Theory]
     [InlineData("", "--output is missing")]
     [InlineData("--output", "--output requires a value")]
-    [InlineData("--output x --only rpm", "--only ... tool, tarball, deb, chart, notes, sbom")]
+    [InlineData("--output x --only rpm", "--only ... tool, tarball, deb, chart, client, notes, sbom")]
     [InlineData("--output x --since v0.0", "--since is not a tag or commit")]
     [InlineData("--output x --sign none", "cannot read the --sign key file")]
     [InlineData("--output x --architecture mips", "--architecture must be x64, arm64 or x64,arm64")]

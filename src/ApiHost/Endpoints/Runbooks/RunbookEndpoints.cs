@@ -222,8 +222,8 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                 grains, AuthenticatedCaller.FromContext(context).Actor.Tenant, requirements)
             : [];
         var remarks = FindWarnings(text, mediaType);
-        return new RunbookValidation(
-            problems.IsEmpty, problems, [.. warnings, .. remarks.Select(FormatProblem)], remarks, checkResult.Lines.IsDefault ? [] : checkResult.Lines);
+        var lines = checkResult.Lines.IsDefault ? [] : checkResult.Lines;
+        return new RunbookValidation(problems.IsEmpty, problems, [.. warnings, .. remarks.Select(FormatProblem)], remarks, lines);
     }
 
     private static Refusal CreateValidationRefusal(ImmutableArray<RunbookProblem> problems)

@@ -1,2 +1,2 @@
-// The types of the API's own document. They are no source: `npm run types` asks a running API for them, and a test does before it checks the sources.
+// The API's types. `npm run types` generates them from the committed OpenAPI document.
 export type * from '../../../../artifacts/console/api'
