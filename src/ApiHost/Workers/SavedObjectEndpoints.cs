@@ -1,14 +1,14 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.Kubernetes;
+using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
-/// <summary>Endpoints on the worker port for the Kubernetes objects that steps with <c>rollback: auto</c> save.</summary>
+/// <summary>Endpoints on the worker port for the objects that steps with <c>rollback: auto</c> save.</summary>
 internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
 {
     private const string Path = "/{worker_id}/sessions/{id}/saved-objects";

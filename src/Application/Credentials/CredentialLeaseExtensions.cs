@@ -1,5 +1,5 @@
 using Cavra.Actors.Application.Hosts;
-using Cavra.Actors.Application.Kubernetes;
+using Cavra.Actors.Application.ReversibleChanges;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Application.Credentials;

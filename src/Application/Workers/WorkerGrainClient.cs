@@ -1,4 +1,5 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
@@ -47,9 +48,9 @@ public sealed class WorkerGrainClient(IGrainFactory grains, LocalWorkerChannelRe
         var view = await grains.GetGrain<IExecutionSession>(session.Value).GetViewAsync();
         return view?.WorkerId == worker && view.Steps.Any(CanSaveArtifacts) ? view.TenantId : null;
 
-        // A playbook saves the files that it fetches, without declaring them.
         static bool CanSaveArtifacts(StepView step) =>
-            step.Connector == "ansible" || (!step.Fields.IsDefault && step.Fields.Any(f => f.Name == "keep"));
+            StepConnectorRegistry.FindByName(step.Connector ?? StepConnectorRegistry.Default) is { SavesUndeclaredArtifacts: true }
+            || (!step.Fields.IsDefault && step.Fields.Any(f => f.Name == "keep"));
     }
 
     /// <summary>

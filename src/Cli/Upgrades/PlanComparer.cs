@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -55,7 +56,7 @@ internal static class PlanComparer
             if (before != after && (!isOnlyStricter || IsStricter(before, plan, step)))
                 yield return new("approval_changed", $"{FormatStep(step)} will need {after} instead of {before}. {step.Decision.Reason} {Advice}");
 
-            if (step.Connector == "ansible" && old.GetItems("command").Count() < step.DisplayCommand.Argv.Length)
+            if (step.Connector == "ansible" && old.GetItems("command").Count() < step.GetDisplayCommand().Argv.Length)
             {
                 yield return new("typed_variables", $"{FormatStep(step)} will pass Boolean and numeric inputs to its playbook with their types. "
                     + "Check that the playbook does not treat them as strings.");

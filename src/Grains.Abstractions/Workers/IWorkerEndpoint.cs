@@ -63,7 +63,7 @@ public interface IWorkerEndpoint : IGrainWithStringKey
     [Alias("KeepFile"), ResponseTimeout("02:00:00")]
     Task<EndpointReply<(long Stored, bool IsWhole)>> StoreArtifactChunkAsync(SessionId session, KeptFileChunk chunk);
 
-    /// <summary>Saves, loads or removes a Kubernetes object for a step's automatic rollback. Idempotent.</summary>
+    /// <summary>Saves, loads or removes an object for a step's automatic rollback. Idempotent.</summary>
     [Alias("SavedObject"), ResponseTimeout("00:02:00")]
     Task<EndpointReply<SavedObject?>> AccessSavedObjectAsync(SavedObjectRequest request);
 

@@ -6,7 +6,7 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
-using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
@@ -58,12 +58,12 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
 
     /// <summary>Creates the uploader for the files listed under <c>keep</c> or fetched by a playbook. Returns null if there can be none.</summary>
     internal ArtifactUploader? CreateArtifactUploader(CommandFrame command, PlannedStep step, TimeProvider time) =>
-        (command.IsRollback || step.Keep.IsDefaultOrEmpty) && !StepConnectorRegistry.GetForStep(step).HandlesMultipleHosts
+        (command.IsRollback || step.Keep.IsDefaultOrEmpty) && !StepConnectorRegistry.GetForStep(step).SavesUndeclaredArtifacts
             ? null
             : new ArtifactUploader(server, command.SessionId, step.Keep.IsDefault ? [] : step.Keep,
                 Path.Combine(folders.GetFilesFolderPath(command.AssignmentId), "kept"), time);
 
-    /// <summary>Creates the client for the Kubernetes objects that a step saves. Returns null unless the step has <c>rollback: auto</c>.</summary>
+    /// <summary>Creates the client for the objects that a step saves. Returns null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? CreateSavedObjectClient(CommandFrame command, PlannedStep step, TimeProvider time) =>
         step.Rollback is { Automatic: true } ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time) : null;
 

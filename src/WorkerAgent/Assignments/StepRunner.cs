@@ -6,7 +6,6 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Journal;
-using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
@@ -139,16 +138,13 @@ internal sealed partial class StepRunner(
             using var logins = credentials.CreateCertificateProvider(command, prepared.Hosts);
             if (logins is not null)
                 prepared = prepared with { Certificates = logins, Credentials = [logins.PrivateKeyFile] };
-            var savedObjects = files.CreateSavedObjectClient(command, step!, time);
             prepared = prepared with
             {
                 Files = inputFiles,
                 FilesFolder = folders.GetFilesFolderPath(command.AssignmentId),
-                SavedObjects = savedObjects,
-                KubeInterceptor = savedObjects is null ? null : new ObjectSavingInterceptor(savedObjects, time),
+                SavedObjects = files.CreateSavedObjectClient(command, step!, time),
                 AcceptedConflictId = command.AcceptedConflictId,
-                Uploader = files.CreateArtifactUploader(
-                command, step!, time),
+                Uploader = files.CreateArtifactUploader(command, step!, time),
                 LaterSteps = execution.LaterSteps,
                 ConnectionDemand = execution.ConnectionDemand,
                 IsPauseRequested = () => execution.IsPauseRequested
@@ -274,9 +270,8 @@ internal sealed partial class StepRunner(
 
     private async ValueTask ReportOutputAsync(CommandFrame command, StepKey key, OutputChunk chunk, CancellationToken cancellationToken)
     {
-        // A Kubernetes request is sent only after the server has stored its record, so the evidence lists it even if this worker dies.
-        var stored = chunk.KubernetesRequest is { StatusCode: null }
-            ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        // A change is made only after the server has stored its record, so the evidence lists it even if this worker dies.
+        var stored = chunk.MustBeStored ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
         await outbox.EnqueueOutputAsync(key, StepFrameFactory.CreateOutputFrame(command, key, chunk), cancellationToken, stored);
         if (stored is not null)
             await stored.Task.WaitAsync(RequestRecordTimeout, time, cancellationToken);

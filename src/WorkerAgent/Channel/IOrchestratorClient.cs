@@ -53,7 +53,7 @@ public interface IOrchestratorClient : IAsyncDisposable
     /// <summary>Uploads one chunk of an artifact. The response indicates where to continue. Idempotent.</summary>
     Task<ArtifactUploadStatus> UploadArtifactChunkAsync(SessionId session, ArtifactUploadChunk piece, CancellationToken cancellationToken);
 
-    /// <summary>Saves, loads or removes a Kubernetes object for a step's automatic rollback. Only a load returns an object. Idempotent.</summary>
+    /// <summary>Saves, loads or removes an object for a step's automatic rollback. Only a load returns an object. Idempotent.</summary>
     Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken);
 
     /// <summary>Tells the orchestrator to stop assigning new work to this worker.</summary>

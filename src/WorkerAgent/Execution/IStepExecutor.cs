@@ -49,9 +49,15 @@ internal sealed record OutputChunk(long SequenceNumber, string Type, string Data
     /// <summary>The per-host progress, for a chunk of type <c>hosts</c>.</summary>
     internal ImmutableArray<HostProgress> Hosts { get; init; }
 
-    /// <summary>
-    /// The request, for a chunk of type <c>kubernetes</c>. If it has no status, the receiver completes only when the server has stored the
-    /// chunk, and throws <see cref="TimeoutException"/> if the server does not.
-    /// </summary>
+    /// <summary>The request, for a chunk of type <c>kubernetes</c>.</summary>
     internal KubernetesRequestRecord? KubernetesRequest { get; init; }
+
+    /// <summary>Whether the chunk records a change for the run's evidence. It is delivered even if the output is discarded.</summary>
+    internal bool IsEvidence => KubernetesRequest is not null;
+
+    /// <summary>
+    /// Whether the chunk announces a change that must not happen until the server has stored the chunk. The receiver completes only then, and
+    /// throws <see cref="TimeoutException"/> if the server does not confirm it.
+    /// </summary>
+    internal bool MustBeStored => KubernetesRequest is { StatusCode: null };
 }

@@ -2,12 +2,12 @@ using System.Diagnostics;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>Runs a step's command on its hosts in the order and with the concurrency set by its <see cref="RolloutSchedule"/>.</summary>
-internal sealed class RolloutRunner(
-    StepCommandRunner commands, StepExecution step, IStepObserver observer, StepOutputPump pump, PreviewDriftChecker driftChecker)
+internal sealed class RolloutRunner(ChangeRunner changes, StepExecution step, IStepObserver observer, StepOutputPump pump)
 {
     /// <summary>
     /// The maximum number of concurrent processes, regardless of the runbook's setting. Each needs a sandbox and a connection.
@@ -83,24 +83,15 @@ internal sealed class RolloutRunner(
         if (!_isMultiHostProcess)
         {
             foreach (var host in hosts)
-                _running.Add(RunOnHostAsync(host, recordStart, cancellationToken), host);
+                _running.Add(changes.RunAsync(host, recordStart, cancellationToken), host);
         }
         else if (!hosts.IsEmpty)
         {
-            var batchTask = RunOnHostBatchAsync(hosts, recordStart, cancellationToken);
+            var batchTask = changes.RunOnMultipleHostsAsync(hosts, recordStart, cancellationToken);
             foreach (var host in hosts)
                 _running.Add(GetHostResultAsync(batchTask, host), host);
         }
     }
-
-    private async Task<StepExecutionResult> RunOnHostAsync(PlannedHost host, Func<Task> recordStart, CancellationToken cancellationToken) =>
-        await driftChecker.CheckForDriftAsync(host, recordStart, cancellationToken)
-        ?? await commands.RunAsync(step, host, recordStart, observer.WaitForLeaseAsync, pump, cancellationToken);
-
-    private async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnHostBatchAsync(
-        ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken) =>
-        await driftChecker.CheckForDriftAsync(hosts, recordStart, cancellationToken)
-            ?? await commands.RunOnMultipleHostsAsync(step, hosts, recordStart, observer.WaitForLeaseAsync, pump, cancellationToken);
 
     private static async Task<StepExecutionResult> GetHostResultAsync(
         Task<IReadOnlyDictionary<string, StepExecutionResult>> batchTask, PlannedHost host) => (await batchTask)[host.Name];

@@ -2,16 +2,19 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>Runs steps as sandboxed processes: one on the worker, or one for each of the step's hosts.</summary>
+/// <param name="changeHandlers">One handler for each kind of reversible change.</param>
 /// <param name="proofs">The probe results for sandbox profiles that require verification.</param>
 /// <param name="outputLimitBytes">The output limit. Beyond it, only the beginning and the tail are kept, and a notice is added.</param>
 internal sealed class SandboxStepExecutor(
     StepCommandRunner commands,
+    ImmutableArray<IChangeHandler> changeHandlers,
     MachineSandboxSupport machine,
     SandboxVerifier proofs,
     TimeProvider time,
@@ -44,13 +47,8 @@ internal sealed class SandboxStepExecutor(
             return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, denial);
         step = step with { ShellState = shellState };
         await using var pump = new StepOutputPump(observer.OnOutputAsync, time, outputLimitBytes, cancellationToken, step.Hosts.Length);
-        var driftChecker = new PreviewDriftChecker(commands, step, observer, pump, time);
-        var result = step is { IsRollback: true, SavedObjects: not null }
-            ? await commands.RestoreObjectsAsync(step, observer, pump, cancellationToken)
-            : !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
-            : await driftChecker.CheckForDriftAsync(observer.OnStartingAsync, cancellationToken)
-                ?? await commands.RunAsync(step with { ApprovedChanges = driftChecker.ApprovedChanges }, null, observer.OnStartingAsync,
-                    observer.WaitForLeaseAsync, pump, cancellationToken);
+        var handler = changeHandlers.FirstOrDefault(candidate => candidate.CanHandle(step));
+        var result = await new ChangeRunner(commands, handler, step, observer, pump, time).RunStepAsync(cancellationToken);
         var shellChanges = shellState?.GetChanges() ?? default;
         return result with
         {

@@ -6,10 +6,7 @@ using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
-using Cavra.Actors.WorkerAgent.Kubernetes;
-using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
-using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
-using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -59,23 +56,14 @@ internal sealed record StepExecution
 
     internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
 
-    /// <summary>Runs around each change that the step makes in its Kubernetes cluster. Null if changes are only forwarded.</summary>
-    internal IKubernetesMutationInterceptor? KubeInterceptor { get; init; }
+    /// <summary>The changes that the step's approved automatic preview showed. Null until the preview has been repeated.</summary>
+    internal IChangePreview? ApprovedPreview { get; init; }
 
-    /// <summary>The Kubernetes changes that the step's approved automatic preview showed. Null until the preview has been repeated.</summary>
-    internal IReadOnlyList<PreviewedChange>? ApprovedChanges { get; init; }
-
-    /// <summary>Whether <see cref="WorkFolder"/> is a temporary copy, which an automatic preview may change.</summary>
-    internal bool HasWorkFolderCopy { get; init; }
-
-    /// <summary>The Kubernetes objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
+    /// <summary>The objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? SavedObjects { get; init; }
 
     /// <summary>The conflict that an operator allowed an automatic rollback to overwrite, or null.</summary>
     internal string? AcceptedConflictId { get; init; }
-
-    /// <summary>The proxy through which the step reaches its Kubernetes cluster. Set only while the command runs.</summary>
-    internal KubernetesProxy? KubeProxy { get; init; }
 
     /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
     internal LoginCertificateProvider? Certificates { get; init; }
@@ -167,7 +155,7 @@ internal sealed record StepExecutionResult
     internal ImmutableArray<KeptFile> Artifacts { get; init; }
 
     /// <summary>What an automatic preview found. Null for any other command.</summary>
-    internal PreviewReport? KubePreview { get; init; }
+    internal IChangePreview? Preview { get; init; }
 
     /// <summary>The number of redactions made in the step's output.</summary>
     internal ImmutableArray<RedactionCount> Redactions { get; init; } = [];

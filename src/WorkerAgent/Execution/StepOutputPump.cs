@@ -1,4 +1,3 @@
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -65,8 +64,8 @@ internal sealed class StepOutputPump : IAsyncDisposable
         await DeliverChunkAsync(("hosts", null), "", hosts);
     });
 
-    /// <summary>Reports a Kubernetes request, in order with the output. Returns false if the server may not have it.</summary>
-    internal async Task<bool> ReportKubernetesRequestAsync(KubernetesRequestRecord request)
+    /// <summary>Numbers and delivers a chunk of evidence, in order with the output. Returns false if the server may not have it.</summary>
+    internal async Task<bool> ReportEvidenceAsync(OutputChunk evidence)
     {
         try
         {
@@ -74,8 +73,7 @@ internal sealed class StepOutputPump : IAsyncDisposable
             {
                 await FlushPendingAsync();
                 if (!_cancellationToken.IsCancellationRequested)
-                    await _receive(
-                        new(++LastSequenceNumber, KubernetesRequestRecord.ChunkType, "") { KubernetesRequest = request }, _cancellationToken);
+                    await _receive(evidence with { SequenceNumber = ++LastSequenceNumber }, _cancellationToken);
             });
             return !_cancellationToken.IsCancellationRequested;
         }

@@ -8,6 +8,7 @@ using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Journal;
+using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Sandbox.Probes;
@@ -372,15 +373,13 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
             );
         }
 
-        private IStepExecutor CreateStepExecutor(NetworkTargetResolver targets) =>
-            options.UseNoopExecutor
-                ? new NoopStepExecutor()
-                : new SandboxStepExecutor(
-                    new StepCommandRunner(setup.Launcher, targets, time, label),
-                    setup.Machine,
-                    setup.Proofs,
-                    time,
-                    options.OutputLimitBytes
-                );
+        private IStepExecutor CreateStepExecutor(NetworkTargetResolver targets)
+        {
+            if (options.UseNoopExecutor)
+                return new NoopStepExecutor();
+            var commands = new StepCommandRunner(setup.Launcher, targets, time, label);
+            var kubernetes = new KubernetesChangeHandler(commands, setup.Launcher, targets, time);
+            return new SandboxStepExecutor(commands, [kubernetes], setup.Machine, setup.Proofs, time, options.OutputLimitBytes);
+        }
     }
 }

@@ -7,14 +7,9 @@ using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes;
-
-/// <summary>Thrown when a step cannot use its cluster. Nothing has run.</summary>
-internal sealed class KubernetesStartException(StepReason reason, string message) : Exception(message)
-{
-    internal StepReason Reason { get; } = reason;
-}
 
 /// <summary>One step's authenticated connection to its cluster.</summary>
 internal sealed class KubernetesSession : IDisposable
@@ -53,7 +48,7 @@ internal sealed class KubernetesSession : IDisposable
 
     /// <summary>Connects to the cluster and verifies that it accepts the credential.</summary>
     /// <param name="address">The checked address of the API server. If null, the server's name is resolved.</param>
-    /// <exception cref="KubernetesStartException">The cluster is unreachable or rejects the credential.</exception>
+    /// <exception cref="StepStartException">The cluster is unreachable or rejects the credential.</exception>
     internal static async Task<KubernetesSession> OpenAsync(
         KubeAccess access, IPAddress? address, KubernetesAuditTrail auditTrail, CancellationToken cancellationToken)
     {
@@ -64,7 +59,7 @@ internal sealed class KubernetesSession : IDisposable
         }
         catch (Exception error) when (error is CryptographicException or ArgumentException)
         {
-            throw new KubernetesStartException(StepReason.CredentialError,
+            throw new StepStartException(StepReason.CredentialError,
                 $"cluster {access.Cluster.Name}: the CA certificate, client certificate or private key is not valid PEM: {error.Message}");
         }
 
@@ -107,7 +102,7 @@ internal sealed class KubernetesSession : IDisposable
             return connection with { ClientCertificatePem = credential, ClientKeyPem = credential };
         return credential.Length > 0 && !credential.AsSpan().ContainsAnyExceptInRange('!', '~')
             ? connection with { GetToken = () => credential }
-            : throw new KubernetesStartException(StepReason.CredentialError,
+            : throw new StepStartException(StepReason.CredentialError,
                 $"cluster {cluster.Name}: the credential must contain either a bearer token on one line, or a PEM client certificate and key");
     }
 
@@ -130,7 +125,7 @@ internal sealed class KubernetesSession : IDisposable
         }
         catch (KubernetesConnectionException error)
         {
-            throw new KubernetesStartException(StepReason.Unreachable, $"cluster {Cluster.Name}: {error.Message}");
+            throw new StepStartException(StepReason.Unreachable, $"cluster {Cluster.Name}: {error.Message}");
         }
 
         if (response.IsSuccess)
@@ -141,7 +136,7 @@ internal sealed class KubernetesSession : IDisposable
             403 => (StepReason.CredentialError, ". Apply the manifest from 'cavra kube rbac' to grant the missing permission"),
             _ => (StepReason.Unreachable, ""),
         };
-        throw new KubernetesStartException(
+        throw new StepStartException(
             reason, $"cluster {Cluster.Name}: the API server returned {response.StatusCode}: {response.GetErrorMessage().TrimEnd('.')}{advice}");
     }
 }

@@ -27,6 +27,27 @@ public sealed class AutomaticRollbackPlanTests
         StepDigest.ComputeForStep(asCommand, StepOrigin.FromPlan(plan)).ShouldNotBe(step.Digest, "an approval covers the kind of rollback");
     }
 
+    [Fact]
+    public void Compile_OmittedStepWithoutCluster_KeepsThePreviewTextsOfItsDigest()
+    {
+        var runbook = RunbookLoader.Load("""
+            runbook_id: rb-a
+            title: T
+            cluster: shop
+            inputs: [{name: scale, type: boolean, default: false}]
+            steps:
+              - {name: Look, command: [kubectl, get, pods]}
+              - {name: Scale, command: [kubectl, scale, deployment/web, --replicas=5], when: inputs.scale, preview: auto, rollback: auto}
+            """);
+        runbook.Problems.ShouldBeEmpty();
+
+        var plan = PlanFixture.CompilePlan(CreateRequest("[kubectl, version]") with { Runbook = runbook.Runbook! });
+
+        var omitted = plan.Steps.Where(step => step is { Omitted: not null, Cluster: null });
+        omitted.Select(step => PlannedStepFields.GetDisplayValues(step).Single(field => field.Name == "preview").Value)
+            .ShouldBe(["this step is a server-side dry run and cannot change anything", "auto (server-side dry run)"]);
+    }
+
     [Theory]
     [InlineData("[kubectl, exec, web-1, --, ls]", "kubectl exec")]
     [InlineData("[kubectl, drain, node-1]", "kubectl drain")]

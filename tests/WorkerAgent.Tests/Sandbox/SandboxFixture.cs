@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
@@ -71,15 +72,17 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     /// <summary>Creates a step executor that uses this fixture's launcher.</summary>
     /// <param name="allowedNetworks">Networks that a step may list although the default egress policy denies them.</param>
-    internal SandboxStepExecutor CreateExecutor(string allowedNetworks = "", MachineSandboxSupport? machine = null, TimeProvider? time = null) =>
-        new(
-            new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allowedNetworks)!), time ?? TimeProvider.System, "cavra-test")
-            {
-                ClientSearchPath = Testing.Kubernetes.KubernetesPrograms.Folder,
-            },
-            machine ?? MachineSupport,
-            Verifier,
-            TimeProvider.System);
+    internal SandboxStepExecutor CreateExecutor(string allowedNetworks = "", MachineSandboxSupport? machine = null, TimeProvider? time = null)
+    {
+        time ??= TimeProvider.System;
+        var targets = new NetworkTargetResolver(EgressAddressPolicy.Parse(allowedNetworks)!);
+        var commands = new StepCommandRunner(Launcher, targets, time, "cavra-test");
+        var kubernetes = new KubernetesChangeHandler(commands, Launcher, targets, time)
+        {
+            ClientSearchPath = Testing.Kubernetes.KubernetesPrograms.Folder,
+        };
+        return new(commands, [kubernetes], machine ?? MachineSupport, Verifier, TimeProvider.System);
+    }
 
     internal Task<SandboxTestResult> RunInSandboxAsync(string profile, params string[] argv) => RunInSandboxAsync(CreateRequest(profile, argv));
 

@@ -18,7 +18,7 @@ internal sealed record PreviewStep : ApprovalStep
     {
         var step = shown.Step;
         Phase = step.Phase;
-        Command = step.DisplayCommand;
+        Command = step.GetDisplayCommand();
         Verdict = step.Decision.Verdict;
         Rules = step.Decision.Rules;
         Reason = step.Decision.Reason;

@@ -3,10 +3,10 @@ using Cavra.Actors.Kubernetes;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Identifies a saved Kubernetes object.</summary>
+/// <summary>Identifies a saved object.</summary>
 public readonly record struct SavedObjectId(TenantId Tenant, SessionId Session, int StepNumber, long Position);
 
-/// <summary>Stores the encrypted Kubernetes objects that automatic rollbacks restore. They are deleted after their run ends.</summary>
+/// <summary>Stores the encrypted objects that automatic rollbacks restore. They are deleted after their run ends.</summary>
 public interface ISavedObjectStore
 {
     /// <summary>Stores or replaces an object. Returns false if the run has reached its limits or another worker saved this position.</summary>

@@ -154,15 +154,6 @@ public sealed record PlannedStep
     [JsonIgnore]
     public StepQuestion? Question => Ask is null ? null : Ask with { Text = Command.Argv[^1] };
 
-    /// <summary>
-    /// The command as displayed to users. A manual step shows its question, and an Ansible step shows the <c>ansible-playbook</c>
-    /// invocation.
-    /// </summary>
-    [JsonIgnore]
-    public StepCommand DisplayCommand => Ask is not null ? StepQuestion.ToDisplayCommand(Command)
-        : Connector == "ansible" ? new StepCommand { Argv = ["ansible-playbook", .. Command.Argv] }
-        : Command;
-
     /// <summary>Names and patterns of the files in the step's folder that are stored as artifacts. Default: none.</summary>
     [Id(41), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Keep { get; init; }

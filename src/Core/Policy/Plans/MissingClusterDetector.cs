@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -10,7 +11,8 @@ public static class MissingClusterDetector
     /// <summary>Returns a warning that names the affected steps, or no warning if there are none.</summary>
     public static ImmutableArray<string> GetWarnings(SessionPlan plan)
     {
-        var steps = plan.Steps.Where(s => s is { Cluster: null, Connector: null, Omitted: null, Ask: null, Network.IsEmpty: true })
+        var steps = plan.Steps.Where(s => s is { Cluster: null, Omitted: null, Ask: null, Network.IsEmpty: true })
+            .Where(s => StepConnectorRegistry.FindForStep(s) is { SupportsCluster: true })
             .Select(s => (s.Number, Program: FindClient(s.Command))).Where(s => s.Program is not null).ToList();
         if (steps.Count == 0)
             return [];

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 
@@ -50,30 +51,12 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         var names = new List<string>();
         foreach (var command in facts.Commands.Where(c => !IsRead(c)))
         {
-            if (FindEditedObjects(command) is not [_, ..] edited)
+            if (ChangeKindRegistry.All.SelectMany(kind => kind.FindEditedObjects(command)).ToList() is not [_, ..] edited)
                 return null;
             names.AddRange(edited);
         }
 
         return names;
-    }
-
-    private static List<string> FindEditedObjects(AnalyzedCommand command)
-    {
-        if (command is not { Program: "kubectl" or "oc", Subcommand.Verb.Text: "scale" or "set" or "rollout" or "label" or "annotate" or "patch" }
-            || command.Arguments.Any(word => word.Dynamic || word.Text is ['-', 'l' or 'f' or 'k', ..] or "--all"
-                || word.Text.Split('=')[0] is "--selector" or "--filename" or "--kustomize"))
-            return [];
-        var arguments = command.Arguments;
-        var verb = Subcommand.Parse(
-            command.Program, [.. arguments.Where((_, i) => i == 0 || arguments[i - 1].Text is not ("-n" or "--namespace" or "--replicas" or "-p"))
-                .Where(word => word.Text is not ("-n" or "--namespace"))]);
-        var operands = verb.Operands.Skip(verb.Verb?.Text is "set" or "rollout" ? 1 : 0).Select(word => word.Text)
-            .Where(text => !text.Contains('=', StringComparison.Ordinal)).ToList();
-        // Objects are written as TYPE/NAME or as TYPE NAME. Comparing only names errs on the side of a second approval.
-        return operands.Exists(text => text.Contains('/', StringComparison.Ordinal))
-            ? [.. operands.Where(text => text.Contains('/', StringComparison.Ordinal)).Select(text => text.Split('/')[^1])]
-            : [.. operands.Skip(1)];
     }
 
     private static bool IsRead(AnalyzedCommand command) => command.AppearsReadOnly || command.Origin == CommandOrigin.StepShell;

@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
@@ -280,7 +281,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             EnforceReadOnly = planned.EnforceReadOnly
                 || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, decision),
-            RollbackDecision = planned.Rollback is { Automatic: true } ? AutomaticRollbackRule.Evaluate(planned, request)
+            RollbackDecision = planned.Rollback is { Automatic: true }
+                ? AutomaticRollbackRule.Evaluate(planned, ChangeKindRegistry.GetForStep(step), request)
                 : rollbackDecision is null ? null
                 : HideShellValues(planned, rollbackDecision),
             MaxRetries = StepFailureRules.GetMaxRetries(step, planned.Phase, destructive),

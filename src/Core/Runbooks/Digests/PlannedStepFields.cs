@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -15,13 +16,16 @@ public static class PlannedStepFields
 
     /// <summary>The field capabilities that every worker of this release supports.</summary>
     public static ImmutableArray<string> Capabilities { get; } =
-        [.. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, StepPreview.EnforcementCapability];
+    [
+        .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability,
+        .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability),
+    ];
 
     /// <summary>Returns the worker capabilities that the step's fields require.</summary>
     public static IEnumerable<string> GetRequiredCapabilities(RunbookStep step) =>
         WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
         .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
-        .Concat(step.Preview is { IsAuto: true } ? [StepPreview.EnforcementCapability] : [])
+        .Concat(step.Preview is { IsAuto: true } ? [ChangeKindRegistry.GetForStep(step).PreviewCapability] : [])
         // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
         .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);
 

@@ -42,7 +42,7 @@ internal static class KubeStepFields
     /// <summary>Removes the runbook's cluster and namespace from a step that is not a command on the worker.</summary>
     public static void RemoveInapplicableDefaults(RunbookStep step, RawMapReader reader)
     {
-        if (step is { Connector: StepConnectorRegistry.Default, Ask: null })
+        if (step.Ask is null && StepConnectorRegistry.FindByName(step.Connector) is { SupportsCluster: true })
             return;
         step.Cluster = reader.GetString(ClusterField);
         step.Namespace = reader.GetString(NamespaceField);
@@ -61,7 +61,7 @@ internal static class KubeStepFields
 
         if (!InputTemplateParser.HasTemplate(cluster) && !KubernetesCluster.IsValidName(cluster))
             yield return (ClusterField, $"'{HostSelector.SanitizeForMessage(cluster)}' is not a valid cluster name. Run `cavra kube list` to see the available clusters.");
-        if (step.Connector != StepConnectorRegistry.Default)
+        if (StepConnectorRegistry.FindByName(step.Connector) is not { SupportsCluster: true })
             yield return (ClusterField, "A step with a cluster runs its command on the worker, so it cannot have hosts or use a different connector.");
         if (step.Credentials.Any(c => c.Env == "KUBECONFIG" || c.PathEnv == "KUBECONFIG"))
             yield return ("credentials", "Cavra sets KUBECONFIG for a step with a cluster. Remove the credential that sets this variable.");

@@ -1,9 +1,10 @@
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Defines <c>rollback: auto</c>, which restores the Kubernetes objects that a step changed.</summary>
+/// <summary>Defines <c>rollback: auto</c>, which restores the objects that a step changed.</summary>
 public static class AutomaticRollback
 {
     /// <summary>The value of a step's <c>rollback</c> field. It is also displayed in place of a rollback command.</summary>
@@ -16,16 +17,11 @@ public static class AutomaticRollback
     internal static readonly RollbackCommand Command =
         new(new StepCommand { Argv = [Keyword] }, RunbookStep.DefaultTimeout, ["failure"]) { IsAutomatic = true };
 
-    /// <summary>Returns why the step cannot be rolled back automatically. The step must be unable to change anything outside its cluster.</summary>
+    /// <summary>Returns why the step cannot be rolled back automatically, or null.</summary>
     internal static string? FindProblem(RunbookStep step)
     {
         if (step.Ask is not null)
             return "A manual step cannot use 'rollback: auto'. Describe its rollback with 'rollback: {ask: TEXT}'.";
-        if (step.Cluster is null)
-            return "'rollback: auto' restores Kubernetes objects, so the step needs a cluster. Add 'cluster: NAME', or write a rollback command.";
-        var field = !step.Network.IsEmpty ? "network" : !step.Writable.IsEmpty ? "writable" : !step.Services.IsEmpty ? "services" : null;
-        return field is null
-            ? null
-            : $"This step can make changes outside the cluster because it sets '{field}', and 'rollback: auto' cannot undo those changes. Move them to a separate step, or write a rollback command.";
+        return ChangeKindRegistry.FindForStep(step) is { } kind ? kind.FindRollbackProblem(step) : ChangeKindRegistry.NoRollbackMessage;
     }
 }

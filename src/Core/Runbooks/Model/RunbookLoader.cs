@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
-using Cavra.Actors.Runbooks.StepConnectors.Ansible;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -102,11 +102,11 @@ public static partial class RunbookLoader
         if (problems.HasProblems)
             return new RunbookLoadResult(null, problems.ToSortedList());
         var (runbook, _, fieldFormat) = parsed!.Value;
-        var formats = new[]
-        {
-            fieldFormat, AnsibleConnector.GetRequiredFormat(runbook), StepFolder.GetRequiredFormat(runbook),
-            HereDocumentTemplates.GetRequiredFormat(runbook),
-        };
+        var connectorFormats = runbook.EnumerateAllSteps()
+            .Select(s => StepConnectorRegistry.FindByName(s.Step.Connector)?.GetRequiredFormat(s.Step) ?? default);
+        var formats = connectorFormats.Prepend(fieldFormat)
+            .Append(StepFolder.GetRequiredFormat(runbook))
+            .Append(HereDocumentTemplates.GetRequiredFormat(runbook));
         return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
     }
 
@@ -154,7 +154,7 @@ public static partial class RunbookLoader
     /// <summary>Returns the directories within a folder that contain the playbooks of a document's steps.</summary>
     public static IReadOnlyList<string> ReadPlaybookDirectories(string text, RunbookFormat format, string folderPath) =>
         ParseTree(text, format, new RunbookProblemCollector()) is RawMap map
-            ? AnsibleConnector.FindPlaybookDirectories(RunbookBinder.BindRunbook(map), folderPath)
+            ? StepFolder.FindPlaybookDirectories(RunbookBinder.BindRunbook(map), folderPath)
             : [];
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
@@ -147,16 +148,19 @@ internal sealed partial class RunbookValidator
             AddError(path + ".preview", $"{stepOutput} is an output of an earlier step. A preview can use only inputs and values.");
     }
 
-    private static string? FindAutoPreviewError(RunbookStep step) => step switch
+    private static string? FindAutoPreviewError(RunbookStep step)
     {
-        { Cluster: null } => "`preview: auto` works only for a step with a Kubernetes cluster. Set `cluster`, or write a preview command.",
-        { Terminal: not null } => "`preview: auto` cannot be used in a step that shares shell variables with other steps, because the preview "
-            + "runs without them. Use inputs or values instead of shell variables.",
-        { Wave: not null } => "`preview: auto` cannot be used in a rolling update, because all previews run before the first host is updated.",
-        _ when StepOutputSubstitution.GetReferencedOutputs(step.Command).FirstOrDefault() is { } output =>
-            $"The command uses {output}, which is an output of an earlier step. With `preview: auto`, it can use only inputs and values.",
-        _ => null,
-    };
+        if (ChangeKindRegistry.FindForStep(step) is not { } kind)
+            return ChangeKindRegistry.NoPreviewMessage;
+        if (step.Terminal is not null)
+            return "`preview: auto` cannot be used in a step that shares shell variables with other steps, because the preview "
+                + "runs without them. Use inputs or values instead of shell variables.";
+        if (kind.FindPreviewProblem(step) is { } problem)
+            return problem;
+        return StepOutputSubstitution.GetReferencedOutputs(step.Command).FirstOrDefault() is { } output
+            ? $"The command uses {output}, which is an output of an earlier step. With `preview: auto`, it can use only inputs and values."
+            : null;
+    }
 
     /// <summary>Validates a step's outputs and registers them so that later steps can refer to them.</summary>
     private void ValidateStepOutputs(string path, RunbookStep step)

@@ -27,7 +27,7 @@ internal static class ShortFormExpander
     private static RawMap ExpandStep(RawMap step)
     {
         // The other connectors take only lists of arguments.
-        var runsScripts = step.GetText("connector") is null or StepConnectorRegistry.Default or StepConnectorRegistry.DefaultWithHosts or "host";
+        var runsScripts = step.GetText("connector") is not { } name || StepConnectorRegistry.FindByName(name) is { SupportsScripts: true };
         step = Rewrite(AddPrefix(step, "use"), field => field switch
         {
             { Name: StepWave.Field } => ExpandSteps(field.Value),

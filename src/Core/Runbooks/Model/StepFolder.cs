@@ -117,4 +117,12 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
     public static IReadOnlyDictionary<string, StepFolder> GetStoredFoldersByPath(Runbook runbook) =>
         runbook.EnumerateAllSteps().Select(s => s.Step.Folder).OfType<StepFolder>()
             .Where(f => f.Sha256 is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, StringComparer.Ordinal);
+
+    /// <summary>Returns the directories of the playbooks that run in a folder. The folder itself is an empty string.</summary>
+    internal static IReadOnlyList<string> FindPlaybookDirectories(Runbook runbook, string folderPath) =>
+    [
+        .. runbook.EnumerateAllSteps().Select(s => s.Step).Where(step => step.Folder?.Path == folderPath)
+            .SelectMany(step => StepConnectorRegistry.FindByName(step.Connector)?.FindPlaybookDirectories(step.Command) ?? [])
+            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
+    ];
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -22,9 +23,6 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
 
     /// <summary>The worker capability that is required to rerun a preview and compare its result.</summary>
     public const string Capability = "previews";
-
-    /// <summary>The capability of a worker that limits a step to the changes in its automatic preview.</summary>
-    public const string EnforcementCapability = "enforced-previews";
 
     private const string AutoValue = "auto";
 
@@ -74,8 +72,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     internal static ImmutableArray<string> DescribePreview(PlannedStep step, Func<StepCommand, string> format) => step switch
     {
         // These texts are part of the step's digest.
-        { IsDryRun: true } => ["this step is a server-side dry run and cannot change anything"],
-        { Preview.IsAuto: true } => ["auto (server-side dry run)"],
+        { IsDryRun: true } => [ChangeKindRegistry.GetForStep(step).PreviewStepDescription],
+        { Preview.IsAuto: true } => [ChangeKindRegistry.GetForStep(step).PreviewDescription],
         { Preview: { } preview } => [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)],
         _ => [],
     };
@@ -177,6 +175,6 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             SourcePath = step.SourcePath,
             Use = step.Use,
         };
-        return preview.IsAuto ? previewStep with { IsDryRun = true, Credentials = [], Writable = [], Network = [], Targets = [] } : previewStep;
+        return preview.IsAuto ? ChangeKindRegistry.GetForStep(step).RestrictToPreview(previewStep) : previewStep;
     }
 }

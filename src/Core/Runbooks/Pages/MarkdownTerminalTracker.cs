@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
@@ -37,7 +38,8 @@ internal sealed partial class MarkdownTerminalTracker
     /// <summary>Returns the terminal name for the next command step, or null if no earlier block changes shell state.</summary>
     public string? AddCommand(MarkdownCommandBlock block, StepCommand command)
     {
-        if (block.Fields.Any(f => f is { Name: "connector", Value: RawScalar { Text: not ("command" or "ssh" or "host") } }))
+        if (block.Fields.Any(f => f is { Name: "connector", Value: RawScalar name }
+            && StepConnectorRegistry.FindByName(name.Text) is not { SupportsScripts: true }))
             return null;
         _hasState |= ShellBlock.Analyze(command).ChangesShell;
         return _hasState ? string.Create(CultureInfo.InvariantCulture, $"page{_terminalNumber}") : null;

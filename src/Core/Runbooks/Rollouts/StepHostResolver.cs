@@ -3,7 +3,6 @@ using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Rollouts;
@@ -41,10 +40,10 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         }
 
         var maxTimeout = runbookStep.Rollback is { } rollback && rollback.Timeout > runbookStep.Timeout ? rollback.Timeout : runbookStep.Timeout;
-        var certificateHost = connector.HandlesMultipleHosts ? hosts.SelectMany(h => h.ConnectionChain).FirstOrDefault(h => h.Certificate) : null;
-        if (certificateHost is not null && maxTimeout > AnsibleConnector.MaxCertificateStepTimeout)
+        if (connector.MaxCertificateStepTimeout is { } limit && maxTimeout > limit
+            && hosts.SelectMany(h => h.ConnectionChain).FirstOrDefault(h => h.Certificate) is { } certificateHost)
             problem ??= $"{certificateHost.Name} uses SSH certificates, and the certificate issued for a playbook must stay valid for the whole step. Set the step's timeout to at "
-                + $"most {DurationFormat.Format(AnsibleConnector.MaxCertificateStepTimeout)}, or use a stored key for {certificateHost.Name}.";
+                + $"most {DurationFormat.Format(limit)}, or use a stored key for {certificateHost.Name}.";
         if (problem is null && hosts.Count > 0)
             return hosts.DrainToImmutable();
         Problems[stepNumber] = problem ?? "No hosts are selected.";

@@ -12,7 +12,7 @@ internal static class ConnectorFieldValidator
         if (StepConnectorRegistry.FindByName(step.Connector) is not { } connector)
             return [];
         var problems = connector.ValidateStep(step)
-            .Concat(connector.RequiresHosts ? ValidateHostStepFields(step, connector) : ValidateWorkerStepFields(step))
+            .Concat(connector.RequiresHosts ? ValidateHostStepFields(step, connector) : ValidateWorkerStepFields(step, connector))
             .Concat(ValidateFolderField(step, connector))
             .Concat(KubeStepFields.ValidateStep(step));
         return step.Inventory.IsEmpty || connector.HandlesMultipleHosts ? problems
@@ -46,14 +46,14 @@ internal static class ConnectorFieldValidator
                 $"The credential {fileCredential.Id} requires 'env'. On remote hosts, credentials are passed as environment variables, not as files.");
     }
 
-    private static IEnumerable<(string Field, string Message)> ValidateWorkerStepFields(RunbookStep step)
+    private static IEnumerable<(string Field, string Message)> ValidateWorkerStepFields(RunbookStep step, StepConnector connector)
     {
         if (!step.Hosts.IsEmpty)
             yield return ("hosts", $"A step with connector: {step.Connector} runs on the worker and cannot have hosts.");
         if ((step.Become ?? step.Rollback?.Become) is not null)
             yield return ("become",
                 "'become' applies only to steps that run on hosts over SSH. Steps on the worker always run as an unprivileged user.");
-        if (!step.Services.IsEmpty && step.Connector != "host")
+        if (!step.Services.IsEmpty && !connector.HasMachineAccess)
             yield return ("services", "'services' requires 'connector: host'.");
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -11,23 +12,13 @@ public static class PreviewStepFactory
 {
     /// <summary>
     /// Creates a step that runs the preview command with the original step's hosts, user and credentials. It saves no artifacts.
-    /// An automatic preview gets only the cluster.
+    /// An automatic preview gets only the access that its kind of change needs.
     /// </summary>
     public static PlannedStep CreateFromStep(PlannedStep step)
     {
         var preview = step.Preview ?? throw new ArgumentException("the step has no preview", nameof(step));
         if (preview.IsAuto)
-        {
-            step = step with
-            {
-                IsDryRun = true,
-                Credentials = [.. step.Credentials.Where(credential => credential.Id == step.Cluster?.Credential)],
-                Network = [],
-                Writable = [],
-                Services = default,
-            };
-        }
-
+            step = ChangeKindRegistry.GetForStep(step).RestrictToPreview(step);
         return step with
         {
             Command = preview.Command,

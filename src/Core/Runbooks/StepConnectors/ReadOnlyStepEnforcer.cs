@@ -1,5 +1,4 @@
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -7,17 +6,9 @@ namespace Cavra.Actors.Runbooks.StepConnectors;
 /// <summary>Restricts a step that policy classified as read-only, in case the classification missed a write.</summary>
 public static class ReadOnlyStepEnforcer
 {
-    /// <summary>
-    /// Returns the command to execute, restricted to reading if the step requires it. The SSH connector restricts its own commands.
-    /// </summary>
+    /// <summary>Returns the command to execute, restricted to reading if the step requires it.</summary>
     public static StepCommand RestrictCommand(PlannedStep step, StepCommand command) =>
-        !step.EnforceReadOnly ? command
-        : StepConnectorRegistry.GetForStep(step) switch
-        {
-            SqlConnector => command with { Argv = [SqlStepRequest.ReadOnlyMarker, .. command.Argv] },
-            RemoteClientConnector or SshConnector => command,
-            _ => ReadOnlySqlClientRewriter.RestrictToReadOnly(command),
-        };
+        step.EnforceReadOnly ? StepConnectorRegistry.GetForStep(step).RestrictToReadOnly(command) : command;
 
     /// <summary>
     /// Returns the <c>writable</c> paths to mount read-only. Excludes paths that may contain a database that the step opens with

@@ -17,6 +17,9 @@ public abstract class RemoteClientConnector : StepConnector
     /// <inheritdoc/>
     internal override bool SupportsArtifacts => false;
 
+    /// <inheritdoc/>
+    internal override bool HasFileAccess => false;
+
     /// <summary>The environment variable that holds the step's timeout, in seconds.</summary>
     public const string TimeoutVariable = "CAVRA_STEP_SECONDS";
 
@@ -46,6 +49,9 @@ public abstract class RemoteClientConnector : StepConnector
 
     /// <inheritdoc/>
     public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => [Name];
+
+    /// <inheritdoc/>
+    internal override StepCommand RestrictToReadOnly(StepCommand command) => command;
 
     /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call) => new() { Argv = call.Command.Argv, UsesWorkerExecutable = true };

@@ -32,10 +32,13 @@ public static class StepConnectorRegistry
 
     public static StepConnector? FindByName(string name) => ConnectorsByName.GetValueOrDefault(name);
 
+    /// <summary>Returns the connector of a planned step, or null if the step was planned by a later version that has more connectors.</summary>
+    public static StepConnector? FindForStep(PlannedStep step) => FindByName(step.Connector ?? Default);
+
     /// <summary>
     /// Returns the connector of a planned step. Throws if this version does not support it, because the step must never run with a
     /// different connector.
     /// </summary>
     public static StepConnector GetForStep(PlannedStep step) =>
-        FindByName(step.Connector ?? Default) ?? throw new NotSupportedException($"this version does not support the connector {step.Connector}");
+        FindForStep(step) ?? throw new NotSupportedException($"this version does not support the connector {step.Connector}");
 }

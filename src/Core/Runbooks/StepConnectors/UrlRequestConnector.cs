@@ -12,6 +12,9 @@ public abstract class UrlRequestConnector : RemoteClientConnector
     /// <inheritdoc/>
     internal override bool SupportsListInputs => false;
 
+    /// <inheritdoc/>
+    internal override string DescribeFinishedWork(string location) => $"the service{location} has finished the request";
+
     /// <summary>The index of the URL in the command's arguments.</summary>
     protected abstract int UrlArgumentIndex { get; }
 

@@ -42,7 +42,7 @@ public static partial class StepFileAccessAnalyzer
     /// <summary>Returns which files the step's command, rollback and preview may read and write.</summary>
     public static (FileAccessScope Reads, FileAccessScope Writes) AnalyzeFileAccess(PlannedStep step)
     {
-        if (step.Ask is not null || StepConnectorRegistry.GetForStep(step) is RemoteClientConnector)
+        if (step.Ask is not null || !StepConnectorRegistry.GetForStep(step).HasFileAccess)
             return (FileAccessScope.None, FileAccessScope.None);
         var commands = new[] { step.Command, step.Rollback is { Ask: null } rollback ? rollback.Command : null, step.Preview?.Command };
         var scopes = commands.OfType<StepCommand>().Select(StepConnectorRegistry.GetForStep(step).ToPolicyCommand)

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Terminals;
@@ -15,7 +16,7 @@ internal sealed class TerminalValidator(Func<string, bool> isSafeInput)
     {
         if (step.Terminal is not { } name)
             return null;
-        if (step.Ask is not null || step.Connector is not ("command" or "ssh" or "host"))
+        if (step.Ask is not null || StepConnectorRegistry.FindByName(step.Connector) is not { SupportsScripts: true })
             return "Only a step that runs a command on the worker or over SSH can use a terminal.";
         var history = _terminals.TryGetValue(name, out var known) ? known : _terminals[name] = new TerminalHistory();
         var block = ShellBlock.Analyze(step.Command);

@@ -1,10 +1,12 @@
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
 /// <summary>
 /// Thrown to refuse a step's request. The proxy answers with a Kubernetes <c>Status</c> whose message is
 /// <c>Cavra refused this request: MESSAGE</c>, and kubectl prints that message.
 /// </summary>
-internal sealed class KubernetesRefusalException(string message, int statusCode = 403) : Exception(message)
+internal sealed class KubernetesRefusalException(string message, int statusCode = 403) : TargetAccessException(message)
 {
     internal int StatusCode { get; } = statusCode;
 
@@ -12,7 +14,8 @@ internal sealed class KubernetesRefusalException(string message, int statusCode 
 }
 
 /// <summary>Thrown when the API server sends no usable response. The message names the cause and contains no secret.</summary>
-internal sealed class KubernetesConnectionException(string message, bool mayHaveBeenApplied, Exception? cause = null) : Exception(message, cause)
+internal sealed class KubernetesConnectionException(string message, bool mayHaveBeenApplied, Exception? cause = null)
+    : TargetAccessException(message, cause)
 {
     /// <summary>Whether the API server may have received the request. If so, the outcome of a mutating request is unknown.</summary>
     internal bool MayHaveBeenApplied { get; } = mayHaveBeenApplied;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
@@ -8,9 +9,6 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 /// </summary>
 internal sealed class KubernetesObjectDiff
 {
-    // Above this size, the differing middle of a list or text is shown as removed and added in full.
-    private const int MaxComparisonCells = 1_000_000;
-
     private static readonly string[] VolatileMetadata =
         ["uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "managedFields", "selfLink"];
 
@@ -117,33 +115,10 @@ internal sealed class KubernetesObjectDiff
         static string FormatItem(JsonNode? item) => string.Join('\n', YamlLineFormatter.FormatItem(item));
     }
 
-    /// <summary>Writes the entries that are not part of the longest common subsequence.</summary>
     private void CompareSequences(string[] before, string[] after, int depth)
     {
-        var start = before.AsSpan().CommonPrefixLength(after);
-        (before, after) = (before[start..], after[start..]);
-        var end = Enumerable.Reverse(before).Zip(Enumerable.Reverse(after)).TakeWhile(pair => pair.First == pair.Second).Count();
-        (before, after) = (before[..^end], after[..^end]);
-        var width = after.Length + 1;
-        var common = (long)(before.Length + 1) * width <= MaxComparisonCells ? new int[(before.Length + 1) * width] : null;
-        for (var i = before.Length - 1; common is not null && i >= 0; i--)
-        {
-            for (var j = after.Length - 1; j >= 0; j--)
-            {
-                var cell = (i * width) + j;
-                common[cell] = before[i] == after[j] ? common[cell + width + 1] + 1 : Math.Max(common[cell + width], common[cell + 1]);
-            }
-        }
-
-        for (int i = 0, j = 0; i < before.Length || j < after.Length;)
-        {
-            if (common is not null && i < before.Length && j < after.Length && before[i] == after[j])
-                (i, j) = (i + 1, j + 1);
-            else if (j == after.Length || (i < before.Length && (common is null || common[((i + 1) * width) + j] >= common[(i * width) + j + 1])))
-                AppendLines('-', depth, before[i++].Split('\n'));
-            else
-                AppendLines('+', depth, after[j++].Split('\n'));
-        }
+        foreach (var (sign, entry) in SequenceDiff.FindDifferences(before, after))
+            AppendLines(sign, depth, entry.Split('\n'));
     }
 
     private void AppendLines(char sign, int depth, IEnumerable<string> lines)

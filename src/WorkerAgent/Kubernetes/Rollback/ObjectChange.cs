@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
@@ -11,14 +12,14 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// <param name="After">
 /// The object after the change. Until the API server responds, this is the result of a dry run. Null for a deletion, or if unknown.
 /// </param>
-internal sealed record ObjectChange(string CollectionPath, string Name, JsonObject? Before, JsonObject? After)
+internal sealed record ObjectChange(string CollectionPath, string Name, JsonObject? Before, JsonObject? After) : ISavedChange
 {
     internal bool IsDeletion { get; init; }
 
     /// <summary>The previous replica count if the step used the <c>scale</c> subresource. The rollback then uses it too.</summary>
     internal int? PreviousScale { get; init; }
 
-    internal string Path => $"{CollectionPath}/{Name}";
+    public string Path => $"{CollectionPath}/{Name}";
 
     internal KubernetesRequestInfo Address => KubernetesRequestParser.Parse("GET", CollectionPath) with { Name = Name };
 
@@ -35,7 +36,7 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
     }
 
     /// <summary>Returns the record as compressed JSON. A worker of a later release may read it, so only add fields.</summary>
-    internal byte[] Serialize()
+    public byte[] Serialize()
     {
         var content = new MemoryStream();
         using (var compressed = new GZipStream(content, CompressionLevel.Optimal))

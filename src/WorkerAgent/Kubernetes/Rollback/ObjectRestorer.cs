@@ -2,19 +2,15 @@ using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
-
-/// <summary>The result of undoing the changes to one object.</summary>
-/// <param name="Summary">One line that names the object and says what happened to it.</param>
-/// <param name="Conflict">What restoring the object anyway would change, or empty if there is no conflict. Secret values are masked.</param>
-internal sealed record RestoreResult(bool IsRestored, string Summary, string Conflict = "");
 
 /// <summary>
 /// Undoes the changes to single objects. Each write has the object's current version as a precondition, so it never overwrites a change
 /// that it has not examined. Undoing a change twice has no further effect.
 /// </summary>
-internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider time)
+internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider time) : IChangeRestorer<ObjectChange>
 {
     private const string MergePatch = "application/merge-patch+json";
     private const string MissingOwner = "its owner does not exist, so Kubernetes would delete it. Restore the owner first";
@@ -22,13 +18,15 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private readonly OwnerResolver _owners = new(client);
 
-    /// <summary>Undoes the changes to one object, as far as they do not conflict with what somebody else has changed since.</summary>
-    /// <param name="changes">The changes, newest first.</param>
-    /// <param name="acceptedConflict">A conflict to overwrite. Any other conflict is reported.</param>
-    /// <exception cref="KubernetesConnectionException">The API server sent no usable response.</exception>
-    internal async Task<RestoreResult> RestoreAsync(
+    public string ObjectsName => "Kubernetes objects";
+
+    public ObjectChange Deserialize(byte[] content) => ObjectChange.Deserialize(content);
+
+    public async Task<RestoreResult> RestoreAsync(
         ImmutableArray<ObjectChange> changes, string? acceptedConflict, CancellationToken cancellationToken)
     {
+        if (changes[0].Name.Length == 0)
+            return CreateUnnamedFailure(changes[0]);
         for (var attempt = 1; ; attempt++)
         {
             var (result, canRetry) = await TryRestoreAsync(changes, acceptedConflict, cancellationToken);
@@ -41,6 +39,13 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
     private static string? GetMetadata(JsonObject? item, string name) => item?["metadata"]?[name]?.ToString();
 
     private static RestoreResult CreateFailure(ObjectChange change, string reason) => new(false, $"{change} was not restored: {reason}");
+
+    private static RestoreResult CreateUnnamedFailure(ObjectChange change)
+    {
+        var prefix = GetMetadata(change.After, "generateName") is { } name ? $" with a name that starts with '{name}'" : "";
+        var summary = $"the step may have created an object of type {change}{prefix}. If it exists, delete it yourself. Then retry the rollback";
+        return new(false, summary) { IsFinal = true };
+    }
 
     private static string DescribeConflict(JsonObject? current, JsonObject? original) => original is null
         ? $"Restoring it anyway deletes it, because the step created it:\n{KubernetesObjectDiff.Format(current, null)}"

@@ -3,6 +3,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
@@ -266,7 +267,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
         {
             await update;
         }
-        catch (Exception error) when (error is OrchestratorClientException or KubernetesConnectionException or KubernetesRefusalException)
+        catch (Exception error) when (error is OrchestratorClientException or TargetAccessException)
         {
             // If the earlier record does not match the object, the rollback pauses and shows the difference.
         }

@@ -4,6 +4,7 @@ using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Kubernetes.Rollback;
 
@@ -86,8 +87,9 @@ internal sealed class RollbackTestStep : IDisposable
     internal async Task<string?> RollBackAsync(string? acceptedConflictId = null)
     {
         Output = "";
-        var restorer = new StepRestorer(
-            CreateSavedObjectClient(), new(_client, TimeProvider.System), text => Task.FromResult(Output += text), () => Task.CompletedTask);
+        var restorer = new StepRestorer<ObjectChange>(
+            CreateSavedObjectClient(), new ObjectRestorer(_client, TimeProvider.System), text => Task.FromResult(Output += text),
+            () => Task.CompletedTask);
         var problem = await restorer.RestoreAllAsync(acceptedConflictId, CancellationToken.None);
         ConflictId = restorer.ConflictId;
         return problem;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -57,5 +58,6 @@ internal sealed class AnswerFileTracker
     private static IEnumerable<string> GetMachines(PlannedStep step) =>
         step.Hosts.IsDefaultOrEmpty
             ? [WorkerMachineKey]
-            : step.Hosts.Select(host => host.Name).Concat(step.Connector == "ansible" ? [WorkerMachineKey] : []);
+            : step.Hosts.Select(host => host.Name)
+                .Concat(StepConnectorRegistry.FindForStep(step) is { UsesWorkFolderWithHosts: true } ? [WorkerMachineKey] : []);
 }

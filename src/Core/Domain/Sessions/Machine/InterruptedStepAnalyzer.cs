@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -25,13 +26,14 @@ internal static class InterruptedStepAnalyzer
     {
         WorkerLossEvidence.ProcessesStopped => RunsOnlyOnWorker(step),
         // Such a step can only change its sandbox, which was lost with the worker.
-        WorkerLossEvidence.Gone => RunsOnlyOnWorker(step) && step.Connector != "host" && step.Writable.IsDefaultOrEmpty,
+        WorkerLossEvidence.Gone =>
+            RunsOnlyOnWorker(step) && !StepConnectorRegistry.GetForStep(step).HasMachineAccess && step.Writable.IsDefaultOrEmpty,
         _ => false,
     };
 
     /// <summary>Returns whether the step does all of its work in processes on the worker, so that the work ends when they exit.</summary>
     public static bool RunsOnlyOnWorker(PlannedStep step) =>
-        step.Connector is null or "command" or "host" && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty
+        StepConnectorRegistry.FindForStep(step) is { RunsOnWorker: true } && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty
         && (step.Cluster is null || step.EnforceReadOnly);
 
     /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
@@ -48,11 +50,7 @@ internal static class InterruptedStepAnalyzer
         if (step.Cluster is { } cluster)
             return $"its processes on worker {worker} have ended and cluster {cluster.Name} has finished its last request";
         var location = step.Network.IsDefaultOrEmpty ? "" : $" at {PauseMessages.FormatNameList([.. step.Network])}";
-        return step.Connector switch
-        {
-            "sql" => $"the database{location} has finished the statement",
-            "http" or "mcp" => $"the service{location} has finished the request",
-            _ => $"its processes on worker {worker} have ended" + (location.Length == 0 ? "" : $" and its requests{location} have finished"),
-        };
+        return StepConnectorRegistry.FindForStep(step)?.DescribeFinishedWork(location)
+            ?? $"its processes on worker {worker} have ended" + (location.Length == 0 ? "" : $" and its requests{location} have finished");
     }
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -58,7 +59,7 @@ internal static partial class SessionFold
             Gate = gate,
             StepNumbers = e.StepNumbers,
             Attempts = attempts,
-            Commands = [.. steps.Select(s => s.DisplayCommand)],
+            Commands = [.. steps.Select(s => s.GetDisplayCommand())],
             Steps = [.. RepeatedStepMerger.MergeRepeatedSteps(steps).Select(s => ApprovalStep.FromPlannedStep(s.Step, s.Fields))],
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,

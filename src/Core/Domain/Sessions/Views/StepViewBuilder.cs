@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -20,7 +21,7 @@ public static class StepViewBuilder
         State = row.State,
         Reason = row.Reason,
         Outcome = row.Outcome,
-        Command = planned.DisplayCommand,
+        Command = planned.GetDisplayCommand(),
         Ask = planned.Question,
         When = planned.Template?.When,
         Args = new(planned.TimeoutSeconds, planned.WorkingDirectory, planned.Command.Shell),

@@ -21,11 +21,6 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>The capability of a worker that accepts <c>--inventory</c> in a playbook's command.</summary>
     private const string InventoryOptionCapability = "ansible-inventory-option";
 
-    /// <summary>
-    /// The maximum timeout of a step that logs in with certificates, because each certificate allows any command until the step ends.
-    /// </summary>
-    public static readonly TimeSpan MaxCertificateStepTimeout = TimeSpan.FromHours(1);
-
     /// <summary>The maximum number of hosts that Ansible handles in parallel. Each fork is a process of about 40 MB.</summary>
     private const int MaxForks = 20;
 
@@ -63,6 +58,15 @@ public sealed class AnsibleConnector : StepConnector
     /// <inheritdoc/>
     internal override bool SupportsArtifacts => false;
 
+    /// <summary>A playbook saves the files that it fetches.</summary>
+    public override bool SavesUndeclaredArtifacts => true;
+
+    /// <inheritdoc/>
+    internal override bool UsesWorkFolderWithHosts => true;
+
+    /// <summary>Limited because each certificate allows any command until the step ends.</summary>
+    internal override TimeSpan? MaxCertificateStepTimeout => TimeSpan.FromHours(1);
+
     /// <inheritdoc/>
     internal override bool SupportsListInputs => false;
 
@@ -97,22 +101,16 @@ public sealed class AnsibleConnector : StepConnector
             : capabilities;
     }
 
-    /// <summary>Returns the format level that a runbook needs because its playbook commands have options that older servers reject.</summary>
-    internal static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Select(s => s.Step).Any(step => StepConnectorRegistry.FindByName(step.Connector) is AnsibleConnector
-            && PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command))
+    /// <inheritdoc/>
+    internal override FormatLevelRequirement GetRequiredFormat(RunbookStep step) =>
+        PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
             ? new(FormatLevel.Seventh, "--inventory")
             : default;
 
-    /// <summary>Returns the directories of the playbooks that run in a folder. The folder itself is an empty string.</summary>
-    internal static IReadOnlyList<string> FindPlaybookDirectories(Runbook runbook, string folderPath) =>
-    [
-        .. runbook.EnumerateAllSteps().Select(s => s.Step)
-            .Where(step => step.Folder?.Path == folderPath && StepConnectorRegistry.FindByName(step.Connector) is AnsibleConnector)
-            .SelectMany(step => PlaybookCommandLine.Parse(step.Command.Argv, out _)?.Playbooks ?? [""])
-            .Select(playbook => string.Join('/', playbook.Split('/')[..^1].Where(part => part is not ("" or "." or ".."))))
-            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
-    ];
+    /// <inheritdoc/>
+    internal override IEnumerable<string> FindPlaybookDirectories(StepCommand command) =>
+        (PlaybookCommandLine.Parse(command.Argv, out _)?.Playbooks ?? [""])
+        .Select(playbook => string.Join('/', playbook.Split('/')[..^1].Where(part => part is not ("" or "." or ".."))));
 
     /// <summary>
     /// Warns approvers that the step's certificates allow any command. With other connectors, a certificate allows only the approved
@@ -137,6 +135,9 @@ public sealed class AnsibleConnector : StepConnector
 
     /// <inheritdoc/>
     public override StepCommand ToPolicyCommand(StepCommand command) => new() { Argv = [ProgramName, .. command.Argv] };
+
+    /// <inheritdoc/>
+    internal override StepCommand ToDisplayCommand(StepCommand command) => ToPolicyCommand(command);
 
     private const string ProgramName = "ansible-playbook";
 

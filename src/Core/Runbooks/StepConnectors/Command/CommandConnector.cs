@@ -10,5 +10,14 @@ public sealed class CommandConnector : StepConnector
     internal override bool SupportsFolder => true;
 
     /// <inheritdoc/>
+    internal override bool SupportsScripts => true;
+
+    /// <inheritdoc/>
+    internal override bool RunsOnWorker => true;
+
+    /// <inheritdoc/>
+    internal override bool SupportsCluster => true;
+
+    /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call);
 }

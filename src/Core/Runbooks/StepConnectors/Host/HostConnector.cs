@@ -22,6 +22,15 @@ public sealed class HostConnector : StepConnector
     internal override bool SupportsFolder => true;
 
     /// <inheritdoc/>
+    internal override bool SupportsScripts => true;
+
+    /// <inheritdoc/>
+    internal override bool RunsOnWorker => true;
+
+    /// <inheritdoc/>
+    internal override bool HasMachineAccess => true;
+
+    /// <inheritdoc/>
     public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
     [
         new(ReadCapability, "start a worker with --host-access read") { RequiredAccess = HostAccess.Read },

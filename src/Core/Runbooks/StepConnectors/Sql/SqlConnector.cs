@@ -20,6 +20,12 @@ public sealed class SqlConnector : RemoteClientConnector
         new[] { step.Command, step.Preview?.Command }.OfType<StepCommand>().Any(c => c.Argv.Contains(SqlStepRequest.DryRunOption))
             ? [Name, DryRunCapability] : [Name];
 
+    /// <inheritdoc/>
+    internal override StepCommand RestrictToReadOnly(StepCommand command) => command with { Argv = [SqlStepRequest.ReadOnlyMarker, .. command.Argv] };
+
+    /// <inheritdoc/>
+    internal override string DescribeFinishedWork(string location) => $"the database{location} has finished the statement";
+
     /// <summary>Substitutes inputs into the command, and escapes any value that would be parsed as the statement separator.</summary>
     public override StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs)
     {

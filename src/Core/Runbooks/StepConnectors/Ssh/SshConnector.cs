@@ -38,7 +38,13 @@ public sealed class SshConnector : StepConnector
     internal override bool SupportsFolder => true;
 
     /// <inheritdoc/>
+    internal override bool SupportsScripts => true;
+
+    /// <inheritdoc/>
     public override bool RequiresHosts => true;
+
+    /// <summary>Leaves the command unchanged, because <see cref="CreateLaunch"/> restricts it.</summary>
+    internal override StepCommand RestrictToReadOnly(StepCommand command) => command;
 
     /// <inheritdoc/>
     public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>

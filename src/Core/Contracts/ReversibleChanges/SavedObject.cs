@@ -1,8 +1,9 @@
 using Cavra.Actors.Identity;
 
+// These types serve every kind of reversible change. Their namespace cannot change, because servers exchange the full type names.
 namespace Cavra.Actors.Kubernetes;
 
-/// <summary>A Kubernetes object that a step with <c>rollback: auto</c> saved before changing it.</summary>
+/// <summary>An object that a step with <c>rollback: auto</c> saved before changing it.</summary>
 /// <param name="Position">Orders the step's changes. See <see cref="GetPosition"/>.</param>
 /// <param name="Content">The worker's record of the change. The server does not interpret it.</param>
 [GenerateSerializer, Alias("cavra.saved-object"), Immutable]
@@ -32,7 +33,7 @@ public sealed record SavedObject(long Position, byte[] Content)
     /// <summary>Returns the attempt that a position belongs to.</summary>
     public static long GetAttempt(long position) => position / PositionsPerAttempt;
 
-    /// <summary>Omits the content, which may hold a Secret.</summary>
+    /// <summary>Omits the content, which may hold a secret.</summary>
     public override string ToString() => $"{nameof(SavedObject)} {Position}";
 }
 
@@ -54,6 +55,6 @@ public enum SavedObjectAction
 [GenerateSerializer, Alias("cavra.saved-object-request"), Immutable]
 public sealed record SavedObjectRequest(SavedObjectAction Action, SessionId Session, int StepNumber, long Position, byte[] Content)
 {
-    /// <summary>Omits the content, which may hold a Secret.</summary>
+    /// <summary>Omits the content, which may hold a secret.</summary>
     public override string ToString() => $"{Action} {Session}/{StepNumber}/{Position}";
 }

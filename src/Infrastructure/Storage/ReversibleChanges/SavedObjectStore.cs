@@ -3,7 +3,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
 
-namespace Cavra.Actors.Storage.Kubernetes;
+namespace Cavra.Actors.Storage.ReversibleChanges;
 
 /// <inheritdoc/>
 internal sealed class SavedObjectStore(DatabaseExecutor database) : ISavedObjectStore

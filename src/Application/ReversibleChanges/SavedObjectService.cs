@@ -8,11 +8,11 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Application.Kubernetes;
+namespace Cavra.Actors.Application.ReversibleChanges;
 
 /// <summary>
-/// Keeps the Kubernetes objects that steps with <c>rollback: auto</c> save. A worker can save objects only while it runs the step, and can
-/// load them only while it rolls the run back. The objects may be Secrets, so they are encrypted with a key that is derived for the run.
+/// Keeps the objects that steps with <c>rollback: auto</c> save. A worker can save objects only while it runs the step, and can
+/// load them only while it rolls the run back. The objects may hold secrets, so they are encrypted with a key that is derived for the run.
 /// </summary>
 public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore store, SealedValueService values, IAuditLog audit, TimeProvider time)
 {

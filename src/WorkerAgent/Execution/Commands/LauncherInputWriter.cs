@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.StepConnectors;
 
-namespace Cavra.Actors.WorkerAgent.Execution;
+namespace Cavra.Actors.WorkerAgent.Execution.Commands;
 
 /// <summary>
 /// Writes the input for a remote launcher that runs only an approved script. The script comes first, then the password, files and secrets,
@@ -12,7 +12,7 @@ internal static class LauncherInputWriter
     {
         await WriteBlockAsync(input, Encoding.UTF8.GetBytes(launch.InputScript!));
         if (launch.PasswordCredentialId is { } password)
-            await WriteBlockAsync(input, StepCommandRunner.GetFirstLine(step.Credentials.Single(c => c.Id == password).Content));
+            await WriteBlockAsync(input, CommandInputWriter.GetFirstLine(step.Credentials.Single(c => c.Id == password).Content));
         foreach (var stepFile in step.Files)
         {
             await using var file = new FileStream(stepFile.SourcePath, FileMode.Open, FileAccess.Read, FileShare.Read);

@@ -3,7 +3,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 
-namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 /// <summary>
 /// Keeps one step's changes on the Cavra server, so that they survive this worker. Every method retries while the server is unavailable,
@@ -18,14 +18,14 @@ internal sealed class SavedObjectClient(
     private int _changeCount;
 
     /// <summary>Saves a new change and returns its position.</summary>
-    internal async Task<long> AddAsync(ObjectChange change, CancellationToken cancellationToken)
+    internal async Task<long> AddAsync(ISavedChange change, CancellationToken cancellationToken)
     {
         var position = SavedObject.GetPosition(attempt, Interlocked.Increment(ref _changeCount));
         await ReplaceAsync(position, change, cancellationToken);
         return position;
     }
 
-    internal Task ReplaceAsync(long position, ObjectChange change, CancellationToken cancellationToken) =>
+    internal Task ReplaceAsync(long position, ISavedChange change, CancellationToken cancellationToken) =>
         change.Serialize() is { Length: <= SavedObject.MaxBytes } content
             ? SendAsync(SavedObjectAction.Save, position, content, cancellationToken)
             : throw new OrchestratorClientException(ApiError.FileTooLarge, $"the object is larger than {SavedObject.MaxBytes >> 10} KiB when compressed");
@@ -34,10 +34,8 @@ internal sealed class SavedObjectClient(
         SendAsync(SavedObjectAction.Remove, position, [], cancellationToken);
 
     /// <summary>Returns the last change before a position, from any attempt of the step, or null if there is none.</summary>
-    internal async Task<(long Position, ObjectChange Change)?> LoadPreviousAsync(long position, CancellationToken cancellationToken) =>
-        await SendAsync(SavedObjectAction.LoadPrevious, position, [], cancellationToken) is { } found
-            ? (found.Position, ObjectChange.Deserialize(found.Content))
-            : null;
+    internal Task<SavedObject?> LoadPreviousAsync(long position, CancellationToken cancellationToken) =>
+        SendAsync(SavedObjectAction.LoadPrevious, position, [], cancellationToken);
 
     private async Task<SavedObject?> SendAsync(SavedObjectAction action, long position, byte[] content, CancellationToken cancellationToken)
     {

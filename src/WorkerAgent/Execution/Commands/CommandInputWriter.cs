@@ -1,13 +1,13 @@
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
-namespace Cavra.Actors.WorkerAgent.Execution;
+namespace Cavra.Actors.WorkerAgent.Execution.Commands;
 
 /// <summary>Writes a command's script, files and secrets to its standard input.</summary>
-internal sealed partial class StepCommandRunner
+internal static class CommandInputWriter
 {
     /// <summary>Writes the script to standard input with its files and secrets inserted, and leaves the stream open.</summary>
-    private static async Task WriteScriptToInputAsync(RunningCommand running)
+    internal static async Task WriteScriptAsync(RunningCommand running)
     {
         // A multi-host process has no script, and already has its secrets in its environment.
         if (running.Process.Input is not { } input || running.Launch.InputScript is not { Length: > 0 } script)

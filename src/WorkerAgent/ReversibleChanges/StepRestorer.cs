@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.WorkerAgent.Channel;
-using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
-namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 /// <summary>
 /// Undoes the saved changes of one step, newest first. An object that cannot be restored does not stop the others. Each undone change is
@@ -10,7 +9,9 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// </summary>
 /// <param name="writeOutput">Receives the text for the rollback's output.</param>
 /// <param name="waitForLease">Completes when this worker is still allowed to act for the run.</param>
-internal sealed class StepRestorer(SavedObjectClient saved, ObjectRestorer objects, Func<string, Task> writeOutput, Func<Task> waitForLease)
+internal sealed class StepRestorer<TChange>(
+    SavedObjectClient saved, IChangeRestorer<TChange> objects, Func<string, Task> writeOutput, Func<Task> waitForLease)
+    where TChange : ISavedChange
 {
     // The objects that were not restored, by path, in the order to restore them.
     private readonly OrderedDictionary<string, BlockedObject> _blocked = new(StringComparer.Ordinal);
@@ -34,7 +35,7 @@ internal sealed class StepRestorer(SavedObjectClient saved, ObjectRestorer objec
                     await RestoreAsync(blocked.Changes, blocked.Positions, blocked.Result.Conflict, cancellationToken);
             }
         }
-        catch (Exception error) when (error is OrchestratorClientException or KubernetesConnectionException or KubernetesRefusalException)
+        catch (Exception error) when (error is OrchestratorClientException or TargetAccessException)
         {
             // The conflicts so far were not shown, so nobody can accept them.
             _blocked.Clear();
@@ -58,50 +59,45 @@ internal sealed class StepRestorer(SavedObjectClient saved, ObjectRestorer objec
     private async Task RestoreSavedChangesAsync(CancellationToken cancellationToken)
     {
         var position = long.MaxValue;
-        while (await saved.LoadPreviousAsync(position, cancellationToken) is var (found, change))
+        while (await saved.LoadPreviousAsync(position, cancellationToken) is { } found)
         {
-            position = found;
-            if (change.Name.Length == 0)
-            {
-                await ReportUnnamedAsync(position, change, cancellationToken);
-                continue;
-            }
-
+            position = found.Position;
+            var change = objects.Deserialize(found.Content);
             // If a later change of this object is blocked, undo both together. Somebody may have restored the object's first state.
             var later = _blocked.GetValueOrDefault(change.Path);
             await RestoreAsync([.. later?.Changes ?? [], change], [.. later?.Positions ?? [], position], null, cancellationToken);
         }
 
         if (position == long.MaxValue)
-            await writeOutput("nothing to restore: the step changed no Kubernetes objects\n");
-    }
-
-    // A retry would know no more than this attempt, so the object is reported only once.
-    private async Task ReportUnnamedAsync(long position, ObjectChange change, CancellationToken cancellationToken)
-    {
-        var prefix = change.After?["metadata"]?["generateName"] is { } name ? $" with a name that starts with '{name}'" : "";
-        _blocked[$"{change.Path}{position}"] = new([], [], new(
-            false, $"the step may have created an object of type {change}{prefix}. If it exists, delete it yourself. Then retry the rollback"));
-        await saved.RemoveAsync(position, cancellationToken);
+            await writeOutput($"nothing to restore: the step changed no {objects.ObjectsName}\n");
     }
 
     private async Task RestoreAsync(
-        ImmutableArray<ObjectChange> changes, ImmutableArray<long> positions, string? acceptedConflict, CancellationToken cancellationToken)
+        ImmutableArray<TChange> changes, ImmutableArray<long> positions, string? acceptedConflict, CancellationToken cancellationToken)
     {
         await waitForLease();
         cancellationToken.ThrowIfCancellationRequested();
         var result = await objects.RestoreAsync(changes, acceptedConflict, cancellationToken);
-        if (!result.IsRestored)
+        if (!result.IsRestored && !result.IsFinal)
         {
             _blocked[changes[0].Path] = new(changes, positions, result);
             return;
         }
 
         _blocked.Remove(changes[0].Path);
-        await writeOutput(result.Summary + "\n");
+        if (result.IsRestored)
+        {
+            await writeOutput(result.Summary + "\n");
+        }
+        else
+        {
+            // A key of its own keeps a final failure from being combined with an earlier change.
+            _blocked[$"{changes[0].Path}{positions[0]}"] = new([], [], result);
+        }
+
         foreach (var done in positions)
             await saved.RemoveAsync(done, cancellationToken);
     }
 
-    private sealed record BlockedObject(ImmutableArray<ObjectChange> Changes, ImmutableArray<long> Positions, RestoreResult Result);
+    private sealed record BlockedObject(ImmutableArray<TChange> Changes, ImmutableArray<long> Positions, RestoreResult Result);
 }

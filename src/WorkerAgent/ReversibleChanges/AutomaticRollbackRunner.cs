@@ -1,42 +1,34 @@
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Journal;
-using Cavra.Actors.WorkerAgent.Kubernetes;
-using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
-namespace Cavra.Actors.WorkerAgent.Execution;
+namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 
-// Runs a step's `rollback: auto`. The worker calls the cluster itself, so there is no process and no sandbox.
-internal sealed partial class StepCommandRunner
+/// <summary>Runs a step's <c>rollback: auto</c> in place of a command, on this or any other worker, and reports the ID of any conflict.</summary>
+internal static class AutomaticRollbackRunner
 {
-    /// <summary>Restores the Kubernetes objects that the step changed, on this or any other worker.</summary>
-    internal async Task<StepExecutionResult> RestoreObjectsAsync(
-        StepExecution step, IStepObserver observer, StepOutputPump pump, CancellationToken cancellationToken)
+    internal static async Task<StepExecutionResult> RunAsync<TChange>(
+        CommandInvocation invocation, IChangeRestorer<TChange> objects, TimeProvider time, CancellationToken cancellationToken)
+        where TChange : ISavedChange
     {
+        var step = invocation.Step;
+        var pump = invocation.Pump;
         try
         {
-            using var session = await OpenKubernetesSessionAsync(step, pump, cancellationToken);
-            await observer.OnStartingAsync();
-            return await RestoreObjectsAsync(step, session, observer, pump, cancellationToken);
-        }
-        catch (KubernetesStartException error)
-        {
-            return StepExecutionResult.CreateNotRun(error.Reason, step.Redactor.MaskText(error.Message));
+            await invocation.RecordStart();
         }
         catch (StepJournalException error)
         {
             return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"journal: {error.Message}");
         }
-    }
 
-    private async Task<StepExecutionResult> RestoreObjectsAsync(
-        StepExecution step, KubernetesSession session, IStepObserver observer, StepOutputPump pump, CancellationToken cancellationToken)
-    {
         using var output = new RedactingOutputDecoder("stdout", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), null);
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var restorer = new StepRestorer(step.SavedObjects!, new ObjectRestorer(session.Client, time),
-            text => pump.WriteBytesAsync(output, Encoding.UTF8.GetBytes(text)), observer.WaitForLeaseAsync);
+        var restorer = new StepRestorer<TChange>(
+            step.SavedObjects!, objects, text => pump.WriteBytesAsync(output, Encoding.UTF8.GetBytes(text)), invocation.EnsureLease);
         var started = time.GetTimestamp();
         pump.RegisterStream(output);
         StepExecutionResult result;
@@ -50,12 +42,13 @@ internal sealed partial class StepCommandRunner
         }
         catch (OperationCanceledException) when (linkedCts.IsCancellationRequested)
         {
-            var (reason, cause) = cancellationToken.IsCancellationRequested ? (StepReason.Cancelled, "was stopped") : (StepReason.Timeout, "timed out");
+            var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.Timeout;
+            var cause = reason == StepReason.Cancelled ? "was stopped" : "timed out";
             result = new() { Outcome = StepOutcome.Failed, Reason = reason, Detail = $"the rollback {cause}. Retry it to restore the remaining objects" };
         }
 
         await pump.CompleteStreamAsync(output);
-        return session.AddToResult(result, step.Redactor) with
+        return result with
         {
             ExecutionMs = (long)time.GetElapsedTime(started).TotalMilliseconds,
             StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),

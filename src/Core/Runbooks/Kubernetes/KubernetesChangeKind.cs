@@ -1,0 +1,87 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Kubernetes;
+
+/// <summary>Plans changes to the objects in a step's Kubernetes cluster. The preview is a server-side dry run of the step's own command.</summary>
+internal sealed class KubernetesChangeKind : ChangeKind
+{
+    private static readonly string[] IrreversibleVerbs = ["exec", "attach", "cp", "debug", "drain", "port-forward", "rsh", "rsync"];
+
+    private static readonly string[] UnrecoverableResources =
+    [
+        "ns", "namespace", "project", "crd", "customresourcedefinition", "pv", "persistentvolume", "pvc", "persistentvolumeclaim",
+        "po", "pod", "job", "no", "node", "volumesnapshot", "volumesnapshotcontent",
+    ];
+
+    public override string ObjectsName => "Kubernetes objects";
+
+    public override string PreviewCapability => "enforced-previews";
+
+    public override string PreviewDescription => "auto (server-side dry run)";
+
+    public override string PreviewStepDescription => "this step is a server-side dry run and cannot change anything";
+
+    public override bool AppliesTo(RunbookStep step) => step.Cluster is not null;
+
+    public override bool AppliesTo(PlannedStep step) => step.Cluster is not null;
+
+    public override string? FindPreviewProblem(RunbookStep step) => step.Wave is null
+        ? null
+        : "`preview: auto` cannot be used in a rolling update, because all previews run before the first host is updated.";
+
+    /// <summary>The step must be unable to change anything outside its cluster.</summary>
+    public override string? FindRollbackProblem(RunbookStep step)
+    {
+        var field = !step.Network.IsEmpty ? "network" : !step.Writable.IsEmpty ? "writable" : !step.Services.IsEmpty ? "services" : null;
+        return field is null
+            ? null
+            : $"This step can make changes outside the cluster because it sets '{field}', and 'rollback: auto' cannot undo those changes. Move them to a separate step, or write a rollback command.";
+    }
+
+    public override string? FindIrreversibleAction(AnalyzedCommand command)
+    {
+        if (command is not { Program: "kubectl" or "oc", AppearsReadOnly: false, Subcommand.Verb: { Dynamic: false } verb })
+            return null;
+        if (IrreversibleVerbs.Contains(verb.Text))
+            return $"{command.Program} {verb.Text}";
+        if (verb.Text != "delete" || command.Subcommand.Operands is not [{ Dynamic: false } target, ..])
+            return null;
+        // A name with an API group, such as jobs.example.com, may be a custom resource, so it is left to the proxy.
+        var resource = target.Text.Split('/')[0].ToLowerInvariant().Split(',')
+            .FirstOrDefault(name => UnrecoverableResources.Any(known => name == known || name == known + "s"));
+        return resource is null ? null : $"{command.Program} delete {resource}";
+    }
+
+    public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command)
+    {
+        if (command is not { Program: "kubectl" or "oc", Subcommand.Verb.Text: "scale" or "set" or "rollout" or "label" or "annotate" or "patch" }
+            || command.Arguments.Any(word => word.Dynamic || word.Text is ['-', 'l' or 'f' or 'k', ..] or "--all"
+                || word.Text.Split('=')[0] is "--selector" or "--filename" or "--kustomize"))
+            return [];
+        var arguments = command.Arguments;
+        var verb = Subcommand.Parse(
+            command.Program, [.. arguments.Where((_, i) => i == 0 || arguments[i - 1].Text is not ("-n" or "--namespace" or "--replicas" or "-p"))
+                .Where(word => word.Text is not ("-n" or "--namespace"))]);
+        var operands = verb.Operands.Skip(verb.Verb?.Text is "set" or "rollout" ? 1 : 0).Select(word => word.Text)
+            .Where(text => !text.Contains('=', StringComparison.Ordinal)).ToList();
+        // Objects are written as TYPE/NAME or as TYPE NAME. Comparing only names errs on the side of a second approval.
+        return operands.Exists(text => text.Contains('/', StringComparison.Ordinal))
+            ? [.. operands.Where(text => text.Contains('/', StringComparison.Ordinal)).Select(text => text.Split('/')[^1])]
+            : [.. operands.Skip(1)];
+    }
+
+    public override RunbookStep RestrictToPreview(RunbookStep step) =>
+        step with { IsDryRun = true, Credentials = [], Writable = [], Network = [], Targets = [] };
+
+    public override PlannedStep RestrictToPreview(PlannedStep step) => step with
+    {
+        IsDryRun = true,
+        Credentials = [.. step.Credentials.Where(credential => credential.Id == step.Cluster?.Credential)],
+        Network = [],
+        Writable = [],
+        Services = default,
+    };
+}

@@ -1,0 +1,51 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.ReversibleChanges;
+
+/// <summary>
+/// The planning rules for one kind of change that supports <c>preview: auto</c> and <c>rollback: auto</c> (ADR 37). The worker's part is
+/// an <c>IChangeHandler</c>.
+/// </summary>
+internal abstract class ChangeKind
+{
+    /// <summary>What a rollback restores, as a plural noun for messages.</summary>
+    public abstract string ObjectsName { get; }
+
+    /// <summary>The capability of a worker that limits a step to the changes in its automatic preview.</summary>
+    public abstract string PreviewCapability { get; }
+
+    /// <summary>Describes the automatic preview of a step. The text is part of step digests, so it must never change.</summary>
+    public abstract string PreviewDescription { get; }
+
+    /// <summary>Describes the generated step that runs the preview. The text is part of step digests, so it must never change.</summary>
+    public abstract string PreviewStepDescription { get; }
+
+    /// <summary>Returns whether the step makes this kind of change.</summary>
+    public abstract bool AppliesTo(RunbookStep step);
+
+    /// <inheritdoc cref="AppliesTo(RunbookStep)"/>
+    public abstract bool AppliesTo(PlannedStep step);
+
+    /// <summary>Returns why the step's fields rule out <c>preview: auto</c>, or null.</summary>
+    public abstract string? FindPreviewProblem(RunbookStep step);
+
+    /// <summary>Returns why the step's fields rule out <c>rollback: auto</c>, or null.</summary>
+    public abstract string? FindRollbackProblem(RunbookStep step);
+
+    /// <summary>Names what the command does that evidently cannot be undone, or returns null. The worker must enforce the same limits.</summary>
+    public abstract string? FindIrreversibleAction(AnalyzedCommand command);
+
+    /// <summary>
+    /// Returns the names of the existing objects that the command edits, or nothing if it could have any other effect. A later preview can
+    /// run before this command if their objects differ.
+    /// </summary>
+    public abstract IEnumerable<string> FindEditedObjects(AnalyzedCommand command);
+
+    /// <summary>Removes from a generated preview step all access that the preview does not need.</summary>
+    public abstract RunbookStep RestrictToPreview(RunbookStep step);
+
+    /// <summary>Removes the same access for the repeated preview, which runs immediately before the step.</summary>
+    public abstract PlannedStep RestrictToPreview(PlannedStep step);
+}

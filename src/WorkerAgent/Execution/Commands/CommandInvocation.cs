@@ -1,0 +1,25 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Execution.Commands;
+
+/// <summary>One request to run a step's command: on the worker, on one host, or for several hosts in one process.</summary>
+/// <param name="RecordStart">Called when the command is ready. It runs only after this callback succeeds.</param>
+/// <param name="EnsureLease">Called immediately before the command runs, because connecting to a host may have taken a long time.</param>
+internal sealed record CommandInvocation(StepExecution Step, StepOutputPump Pump, Func<Task> RecordStart, Func<Task> EnsureLease)
+{
+    /// <summary>The target host, or null if the process runs on the worker or handles several hosts.</summary>
+    internal PlannedHost? Host { get; init; }
+
+    /// <summary>The reader of per-host events, or null if the process is not a multi-host process.</summary>
+    internal MultiHostOutputReader? HostOutputReader { get; init; }
+
+    /// <summary>Adjusts the sandbox before it starts.</summary>
+    internal Func<SandboxRequest, SandboxRequest> ConfigureSandbox { get; init; } = static request => request;
+
+    /// <summary>
+    /// Returns the text to show in place of standard output, given the exit code and the end of standard error. An automatic preview sets
+    /// it, because the command's own output claims that the changes were made.
+    /// </summary>
+    internal Func<int?, string, string>? ReplaceOutput { get; init; }
+}

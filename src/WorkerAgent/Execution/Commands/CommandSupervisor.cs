@@ -1,0 +1,102 @@
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Terminals;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Execution.Commands;
+
+/// <summary>Releases a started command, streams its output until it ends, and evaluates its result.</summary>
+internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider time)
+{
+    private const int MaxListedNames = 5;
+
+    internal async Task<StepExecutionResult> RunToCompletionAsync(
+        RunningCommand running, CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        var step = running.Step;
+        var process = running.Process;
+        var pump = invocation.Pump;
+        var tail = StepOutputExtractor.ShouldExtractOutputs(step)
+            ? StepExpectationEvaluator.MaxSearchedChars
+            : SandboxStepExecutor.ResultTailCharacters;
+        using var plainTail = step.Expect.StdoutMatches is null ? null : new UnredactedTailBuffer(StepExpectationEvaluator.MaxSearchedChars);
+        using var output = new RedactingOutputDecoder("stdout", tail, step.Redactor.OpenStream(), running.Host?.Name, plainTail);
+        using var error = new RedactingOutputDecoder(
+            "stderr", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), running.Host?.Name);
+        var (outSource, errorSource) = OpenOutputStreams(running);
+        await using var snapshots = running.Call is { SavedVariables.IsEmpty: false } call ? new ShellSnapshotStream(outSource, call.Nonce) : null;
+        using var deadline = new CancellationTokenSource(step.Timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var started = running.ConnectStartedAt ?? time.GetTimestamp();
+        process.Release();
+        var inputTask = CommandInputWriter.WriteScriptAsync(running);
+        var stopTask = stopper.StopOnCancellationAsync(
+            running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
+        var outputTask = invocation.ReplaceOutput is not null ? outSource.CopyToAsync(Stream.Null, CancellationToken.None)
+            : running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
+                ?? pump.PumpStreamAsync(snapshots ?? outSource, output);
+        await Task.WhenAll(outputTask, pump.PumpStreamAsync(errorSource, error));
+        var exit = await process.Completion;
+        await WriteReplacementOutputAsync(invocation, exit, output, error);
+        var elapsed = time.GetElapsedTime(started);
+        await inputTask;
+        var stoppedGracefully = await stopTask;
+        await CommandStopper.CloseStreamsAsync(process);
+        // Do not warn for Ansible: it can leave background processes running, such as persistent SSH connections.
+        if (!exit.LeftoverProcesses.IsEmpty && !running.Launch.ReportsPerHostStatus)
+            await pump.WriteStatusAsync(FormatLeftoverProcessWarning(step, exit));
+
+        var stop = new CommandResultEvaluator.CommandStopInfo(GetStopCause(deadline, cancellationToken), stoppedGracefully);
+        var result = CommandResultEvaluator.Evaluate(running, exit, errorSource as RemoteOutputStream, stop, new(output, error, plainTail));
+        if (snapshots is not null)
+            await RecordShellChangesAsync(running, snapshots, result, pump);
+        return result with
+        {
+            ExecutionMs = (long)elapsed.TotalMilliseconds,
+            ReusedLogin = process.ReusedLogin,
+            StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),
+            StderrTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters),
+        };
+    }
+
+    private static (Stream Output, Stream Error) OpenOutputStreams(RunningCommand running)
+    {
+        var (output, error) = OutputPipeSequencer.WrapStreams(running.Process.Output, running.Process.Error);
+        if (running.Launch.Marks is not { } marks)
+            return (output, error);
+        var marked = new RemoteOutputStream(output, marks);
+        return (marked, new RemoteOutputStream(error, marks, marked));
+    }
+
+    private static async Task WriteReplacementOutputAsync(
+        CommandInvocation invocation, SandboxExitStatus exit, RedactingOutputDecoder output, RedactingOutputDecoder error)
+    {
+        if (invocation.ReplaceOutput is not { } replaceOutput)
+            return;
+        var text = replaceOutput(exit.ExitCode, error.GetTail(SandboxStepExecutor.ResultTailCharacters));
+        using var source = new MemoryStream(Encoding.UTF8.GetBytes(text));
+        await invocation.Pump.PumpStreamAsync(source, output);
+    }
+
+    private static StepStopCause GetStopCause(CancellationTokenSource deadline, CancellationToken stopRequest) =>
+        stopRequest.IsCancellationRequested ? StepStopCause.Request
+        : deadline.IsCancellationRequested ? StepStopCause.TimeLimit
+        : StepStopCause.None;
+
+    private static async Task RecordShellChangesAsync(
+        RunningCommand running, ShellSnapshotStream snapshots, StepExecutionResult result, StepOutputPump pump)
+    {
+        running.Step.ShellState?.RecordSnapshots(
+            running.Host?.Name ?? ShellStates.Worker, snapshots.Before, snapshots.After, result.Outcome == StepOutcome.Succeeded);
+        if (running.Call!.SavedVariables.Contains(ShellVariable.Any))
+            await pump.WriteStatusAsync("this step's variables carry over to later steps, but its shell functions, aliases and options do not\n");
+    }
+
+    private static string FormatLeftoverProcessWarning(StepExecution step, SandboxExitStatus exit)
+    {
+        var names = string.Join(", ", exit.LeftoverProcesses.Take(MaxListedNames)) + (exit.LeftoverProcesses.Length > MaxListedNames ? ", ..." : "");
+        return $"background processes were terminated when the step finished: {step.Redactor.MaskText(names)}. Use a service manager for processes that "
+            + "must outlive a step\n";
+    }
+}

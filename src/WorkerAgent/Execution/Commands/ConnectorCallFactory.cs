@@ -1,0 +1,31 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.WorkerAgent.Execution.Commands;
+
+/// <summary>Describes one command of a planned step to its connector.</summary>
+internal static class ConnectorCallFactory
+{
+    internal static string CreateNonce() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
+
+    internal static ConnectorCall CreateCall(StepExecution step, PlannedHost? host, MultiHostOutputReader? lines)
+    {
+        var command = host is null || step.Planned!.HostValues.IsDefault
+            ? step.Command
+            : PerHostOutputResolver.GetCommandForHost(step.Planned, host.Name, step.IsRollback);
+        var call = new ConnectorCall(step.Planned!, command, host, CreateNonce())
+        {
+            Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
+            IsRollback = step.IsRollback,
+            Hosts = lines?.Hosts ?? [],
+            DelegateHosts = lines?.DelegateHosts ?? [],
+            Waves = lines is null ? [] : RolloutRunner.CreateSchedule(step, isMultiHostProcess: true).GetWaves(),
+            PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
+                : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
+        };
+        return TerminalStepBinder.AddState(call, step.IsRollback);
+    }
+}

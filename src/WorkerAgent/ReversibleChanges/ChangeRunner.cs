@@ -1,0 +1,83 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+
+namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+/// <summary>
+/// Takes one step through the stages of a change: repeats its preview, compares that with the approval, and then applies the change. For
+/// <c>rollback: auto</c>, it restores what the step saved.
+/// </summary>
+/// <param name="handler">The handler for the step's kind of change, or null if its commands run as they are.</param>
+internal sealed class ChangeRunner(
+    StepCommandRunner commands, IChangeHandler? handler, StepExecution step, IStepObserver observer, StepOutputPump pump, TimeProvider time)
+{
+    private readonly PreviewDriftChecker _driftChecker = new(step, pump, time);
+
+    /// <summary>Runs the step or its rollback wherever it has to run.</summary>
+    internal Task<StepExecutionResult> RunStepAsync(CancellationToken cancellationToken)
+    {
+        // Without a handler, a preview would make its changes, and a step would save nothing.
+        if (handler is null && step.Planned is { IsDryRun: true } or { Preview.IsAuto: true } or { Rollback.Automatic: true })
+            return Task.FromResult(StepExecutionResult.CreateNotRun(
+                StepReason.SandboxError, "this worker cannot preview or roll back this kind of step automatically. Upgrade the worker"));
+        if (step is { IsRollback: true, SavedObjects: not null })
+            return DispatchAsync(CreateInvocation(observer.OnStartingAsync), cancellationToken);
+        return step.Hosts.IsEmpty
+            ? RunAsync(null, observer.OnStartingAsync, cancellationToken)
+            : new RolloutRunner(this, step, observer, pump).RunAsync(cancellationToken);
+    }
+
+    /// <summary>Runs the command on one host or on the worker, unless its preview has changed there.</summary>
+    internal async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
+    {
+        var invocation = CreateInvocation(recordStart) with { Host = host };
+        if (_driftChecker.CreatePreviewExecution() is { } previewStep)
+        {
+            await using var silentPump = _driftChecker.CreateSilentPump(1, cancellationToken);
+            var current = await DispatchAsync(invocation with { Step = previewStep, Pump = silentPump }, cancellationToken);
+            if (await _driftChecker.FindDriftAsync(host?.Name, current) is { } drift)
+                return drift;
+            invocation = invocation with { Step = step with { ApprovedPreview = current.Preview } };
+        }
+
+        return await DispatchAsync(invocation, cancellationToken);
+    }
+
+    /// <summary>Runs the command for hosts that share one process, unless its preview has changed on any of them.</summary>
+    internal async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
+        ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken)
+    {
+        var invocation = CreateInvocation(recordStart);
+        if (_driftChecker.CreatePreviewExecution() is { } previewStep)
+        {
+            await using var silentPump = _driftChecker.CreateSilentPump(hosts.Length, cancellationToken);
+            var current = await commands.RunOnMultipleHostsAsync(invocation with { Step = previewStep, Pump = silentPump }, hosts, cancellationToken);
+            if (await _driftChecker.FindDriftAsync(hosts, current) is { } drift)
+                return drift;
+        }
+
+        return await commands.RunOnMultipleHostsAsync(invocation, hosts, cancellationToken);
+    }
+
+    private CommandInvocation CreateInvocation(Func<Task> recordStart) => new(step, pump, recordStart, observer.WaitForLeaseAsync);
+
+    private async Task<StepExecutionResult> DispatchAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        if (handler is null)
+            return await commands.RunAsync(invocation, cancellationToken);
+        try
+        {
+            return await (invocation.Step switch
+            {
+                { IsRollback: true, SavedObjects: not null } => handler.RestoreAsync(invocation, cancellationToken),
+                { Planned.IsDryRun: true } => handler.PreviewAsync(invocation, cancellationToken),
+                _ => handler.ApplyAsync(invocation, cancellationToken),
+            });
+        }
+        catch (StepStartException error)
+        {
+            return StepExecutionResult.CreateNotRun(error.Reason, step.Redactor.MaskText(error.Message));
+        }
+    }
+}

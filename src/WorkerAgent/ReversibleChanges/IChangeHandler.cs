@@ -1,0 +1,29 @@
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+
+namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+/// <summary>
+/// Previews, applies and restores one kind of reversible change (ADR 37). <see cref="ChangeRunner"/> decides which of them to call. A method
+/// throws <see cref="StepStartException"/> if it cannot begin.
+/// </summary>
+internal interface IChangeHandler
+{
+    /// <summary>Returns whether all of the step's commands must run through this handler.</summary>
+    bool CanHandle(StepExecution step);
+
+    /// <summary>
+    /// Finds out what the command would change, without changing it. The output is the text for approvers, and
+    /// <see cref="StepExecutionResult.Preview"/> holds the changes.
+    /// </summary>
+    Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Runs the command. If the step has <see cref="StepExecution.SavedObjects"/>, each object must be saved before it changes. If it has an
+    /// <see cref="StepExecution.ApprovedPreview"/>, the handler verifies each change against it, and the step fails on any other change.
+    /// </summary>
+    Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken);
+
+    /// <summary>Connects to the target and undoes the step's saved changes with <see cref="AutomaticRollbackRunner"/>.</summary>
+    Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken);
+}
