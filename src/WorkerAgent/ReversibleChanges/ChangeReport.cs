@@ -5,7 +5,7 @@ namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 /// <param name="Phase">Orders the changes to one object.</param>
 /// <param name="Action">A verb such as <c>create</c>, <c>update</c> or <c>delete</c>, or else <c>unchanged</c>.</param>
 /// <param name="Heading">One line that names the action and the object.</param>
-/// <param name="Details">The lines below the heading. The console and the CLI highlight those that start with <c>-</c> or <c>+</c>.</param>
+/// <param name="Details">The lines below the heading. The console highlights those that start with <c>-</c> or <c>+</c>.</param>
 internal record ChangeEntry(string Path, int Phase, string Action, string Heading, string Details);
 
 /// <summary>
